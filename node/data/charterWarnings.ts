@@ -31,13 +31,16 @@ export async function addCharterWarnings(
 }
 
 function listMinimumWarnings(detail: DatasetDetail, minimumRecords: number): string[] {
-	const counted = detail.persons ?? detail.rows;
-	// The node has no count while it is still reading, or if an app loads the records itself.
-	const total = counted === 0 ? detail.statedRecords : counted;
-	if (total === undefined) return [];
-
+	const total = detail.persons ?? detail.rows;
 	const training = total - (detail.heldOutPersons ?? detail.heldOutRows);
 	const required = `The charter requires ${minimumRecords} ${detail.persons === undefined ? "records" : "persons"} from each participant`;
+	// The node has no count of its own while it is still reading, or if an app loads the records itself.
+	if (total === 0)
+		return (detail.statedRecords ?? minimumRecords) < minimumRecords
+			? [
+					`${required}, but the number of records that was stated for this dataset is ${detail.statedRecords}.`,
+				]
+			: [];
 	if (total < minimumRecords)
 		return [
 			`${required}, but this dataset has ${total}. This node will refuse the federation's jobs without noise on it. A differentially private job compares the minimum with the rounded or declared size instead, and may still use the dataset.`,

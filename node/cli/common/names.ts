@@ -265,8 +265,10 @@ export async function jobIdOf(
 	});
 }
 
-/** Completes "Waiting for". Any job that already has the name has ended, or it would have been chosen. */
+/** Completes "Waiting for". */
 function describeAwaitedJob(candidates: readonly Named[], text: string): string {
+	if (looksLikeId(text)) return `a job whose ID starts with ${text}`;
+	// An open job with this name would have been chosen.
 	const ended = candidates.filter(({ name }) => name === text);
 	if (ended.length === 0) return `a member to propose the job ${text}`;
 	const { id, about } = newestOf(ended);

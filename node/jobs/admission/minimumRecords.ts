@@ -17,6 +17,8 @@ import { HOW_TO_STATE_RECORDS } from "../../trainers/appRecords.ts";
 import { type Judgement, type Refusal, refuse } from "./judgement.ts";
 
 type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;
+type Participant = { readonly peer: PeerId; readonly submitted: boolean };
+type CountedJob = { readonly spec: ResolvedSpecification; readonly minimumRecords: number };
 
 /** Whether a job trains on the dataset's training set alone. Other jobs read the test set too. */
 function countsTrainingSet(spec: ResolvedSpecification): boolean {
@@ -104,13 +106,28 @@ export async function requireMinimumRecords(
 ): Promise<void> {
 	const own = { peer: self, submitted: proposal.submitter === self };
 	const { minimumRecords } = charter.rules.dataRequirements;
-	const { promise, bringsRecords } = traitsOf(spec);
-	if (minimumRecords === 0 || promise !== undefined || bringsRecords?.(self) === false) return;
+	if (traitsOf(spec).bringsRecords?.(self) === false) return;
 	const dataset = datasets.get(spec.data.set, jobId);
 	if (dataset !== undefined) requireDatasetMinimum(spec, dataset, minimumRecords);
-	if ((spec.data.description?.derivation ?? ownChoice(spec, own)) === undefined) return;
+	await requireCohortMinimum({ spec, minimumRecords }, own, dataset ?? spec.data.set, datasets);
+}
 
-	const set = dataset ?? spec.data.set;
+/** Whether a job may use only some of this organization's records, and those must reach the minimum too. */
+export function hasCountedCohort({ spec, minimumRecords }: CountedJob, own: Participant): boolean {
+	const { promise, bringsRecords } = traitsOf(spec);
+	if (minimumRecords === 0 || promise !== undefined || bringsRecords?.(own.peer) === false) return false;
+	return (spec.data.description?.derivation ?? ownChoice(spec, own)) !== undefined;
+}
+
+/** Reads the dataset until the job's cohort reaches the minimum. @throws AlthingError `policy.few_records`, `data.*` */
+export async function requireCohortMinimum(
+	job: CountedJob,
+	own: Participant,
+	set: RegisteredDataset | string,
+	datasets: Pick<Datasets, "source" | "streams">,
+): Promise<void> {
+	if (!hasCountedCohort(job, own)) return;
+	const { spec, minimumRecords } = job;
 	const description = ownSchema(spec, { ...own, description: datasets.source(set).description });
 	const part = countsTrainingSet(spec) ? "train" : "all";
 	if (await datasets.streams.reaches(datasets.source(set, description), minimumRecords, part)) return;
@@ -118,7 +135,7 @@ export async function requireMinimumRecords(
 	const remedy =
 		spec.technique === "study"
 			? "Widen the condition (`--where`, or `data.where` in a job file), or use differential privacy. In a job file, you can also move the condition to each analysis's `where`, so that only the pooled records are counted"
-			: "Widen the condition that selects the cohort, or use differential privacy";
+			: "Widen the cohort, or use differential privacy";
 	throw new AlthingError(
 		"policy.few_records",
 		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here${part === "train" ? " in its training set" : ""}. ${remedy}. ${howToAmend("dataRequirements.minimumRecords")}`,
@@ -155,17 +172,17 @@ export function missingCountNotices(
 export function cohortMinimumNotices(
 	spec: ResolvedSpecification,
 	{ rules }: Charter,
-	own: Parameters<typeof ownChoice>[1],
+	own: Participant,
 ): string[] {
 	const { minimumRecords } = rules.dataRequirements;
-	const { promise, fixedSet } = traitsOf(spec);
-	const cohort = spec.data.description?.derivation ?? ownChoice(spec, own);
-	if (minimumRecords === 0 || promise !== undefined || cohort?.where === undefined) return [];
+	if (!hasCountedCohort({ spec, minimumRecords }, own)) return [];
 
-	const counted = countsTrainingSet(spec) ? "records in your training set" : "of your records";
-	const outcome = fixedSet ? "the job ends for all participants" : "your organization drops out of the job";
+	const counted = countsTrainingSet(spec) ? "records of your training set" : "of your records";
+	const outcome = traitsOf(spec).fixedSet
+		? "the job ends for all participants, and they are told why"
+		: "the job fails at your organization, and continues only if the others can do without you";
 	return [
-		`The charter requires that at least ${minimumRecords} ${counted} meet the job's condition. Your node checks this when the job starts. If fewer do, ${outcome}, and the other members can tell why.`,
+		`The charter requires that the job's cohort includes at least ${minimumRecords} ${counted}. Your node counts them when the job starts. If there are fewer, ${outcome}.`,
 	];
 }
 

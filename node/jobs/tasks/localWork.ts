@@ -52,7 +52,11 @@ import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
 import type { JobPolicy } from "../admission/judgement.ts";
 import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
-import { requireDatasetMinimum } from "../admission/minimumRecords.ts";
+import {
+	hasCountedCohort,
+	requireCohortMinimum,
+	requireDatasetMinimum,
+} from "../admission/minimumRecords.ts";
 import { sameRowsCheck } from "../admission/partRules.ts";
 import type { Standing } from "../admission/standing.ts";
 import type { StudyNotes } from "../admission/studyNotes.ts";
@@ -108,6 +112,8 @@ export class LocalWork {
 	readonly keyQuota: KeyQuota;
 	/** Each job's records, held while it runs so that jobs on one dataset share them. */
 	readonly #records = new Map<string, Promise<LocalRecords>>();
+	/** For each job, the edition of its dataset in which the cohort last reached the charter's minimum. */
+	readonly #countedEditions = new Map<string, string>();
 
 	constructor(options: LocalWorkOptions) {
 		this.#options = options;
@@ -231,6 +237,7 @@ export class LocalWork {
 		const { datasets } = this.#options;
 		const dataset = this.#dataset(job);
 		requireDatasetMinimum(spec, dataset, job.minimumRecords);
+		await this.#requireCohort(job, dataset);
 		if (traitsOf(spec).fixedSet) await requirePinnedData(this.#options.store, jobId, dataset);
 		const isAlwaysStreamed =
 			isQueryPasses(plan.passes) || isTallyPasses(plan.passes) || traitsOf(spec).validates;
@@ -244,7 +251,7 @@ export class LocalWork {
 				? datasets
 						.parts(dataset, description, { float32Codes: isHistogramPasses(plan.passes) })
 						.then((parts) => ({ kind: "parts", ...parts }) as const)
-				: this.#whole(job);
+				: this.#whole(job, dataset);
 		this.#records.set(jobId, records);
 		// The next round tries again.
 		records.catch(() => this.#records.delete(jobId));
@@ -252,16 +259,19 @@ export class LocalWork {
 	}
 
 	/** Loads all records, in aligned order if the job has one. */
-	async #whole(job: ChargedJob): Promise<Extract<LocalRecords, { kind: "whole" }>> {
+	async #whole(
+		job: ChargedJob,
+		registered: RegisteredDataset,
+	): Promise<Extract<LocalRecords, { kind: "whole" }>> {
 		const { jobId, spec } = job;
 		const { datasets, siteStates } = this.#options;
 		const schema = this.#schemaOf(job);
 		if (traitsOf(spec).readsSides) {
-			const set = datasets.source(this.#dataset(job), schema);
+			const set = datasets.source(registered, schema);
 			return { kind: "whole", dataset: await datasets.streams.collectWithSides(set) };
 		}
 		const dataset = await datasets.records(
-			this.#dataset(job),
+			registered,
 			traitsOf(spec).readsClusters ? withClusterColumns(schema) : schema,
 		);
 		if (traitsOf(spec).alignment === undefined) return { kind: "whole", dataset };
@@ -291,6 +301,7 @@ export class LocalWork {
 		const dataset = this.#dataset(job);
 		requireAccounted(job);
 		requireCurrentFit(job, dataset, this.self);
+		await this.#requireCohort(job, dataset);
 		await datasets.requireUnchanged(dataset);
 		const { keys, personStarts } = await datasets.records(dataset, this.#schemaOf(job), { withKeys: true });
 		if (keys !== undefined) return keyedRecords(keys, personStarts);
@@ -324,6 +335,7 @@ export class LocalWork {
 		const dataset = this.#dataset(job);
 		requireAccounted(job);
 		requireCurrentFit(job, dataset, this.self);
+		await this.#requireCohort(job, dataset);
 		const { datasets, backend } = this.#options;
 		const { streams } = datasets;
 		const { passes } = plan;
@@ -383,11 +395,27 @@ export class LocalWork {
 	 * Streams the keys of the job's records without loading them all.
 	 * @throws AlthingError `job.no_data`, `data.*`, `psi.same_keys`, and as {@link requireCurrentFit}
 	 */
-	overKeys<Kind extends KeyPass["kind"]>(job: ChargedJob, pass: KeyPass<Kind>): Promise<KeyPassResult<Kind>> {
+	async overKeys<Kind extends KeyPass["kind"]>(
+		job: ChargedJob,
+		pass: KeyPass<Kind>,
+	): Promise<KeyPassResult<Kind>> {
+		const dataset = this.#dataset(job);
 		requireAccounted(job);
-		requireCurrentFit(job, this.#dataset(job), this.self);
+		requireCurrentFit(job, dataset, this.self);
+		await this.#requireCohort(job, dataset);
 		const { datasets } = this.#options;
-		return datasets.streams.overKeys(datasets.source(this.#dataset(job), this.#schemaOf(job)), pass);
+		return datasets.streams.overKeys(datasets.source(dataset, this.#schemaOf(job)), pass);
+	}
+
+	/**
+	 * Counts the job's cohort once in each edition of its dataset, which may be replaced while the job runs.
+	 * @throws AlthingError `policy.few_records`, `data.*`
+	 */
+	async #requireCohort(job: ChargedJob, dataset: RegisteredDataset): Promise<void> {
+		const own = { peer: this.self, submitted: job.submitter === this.self };
+		if (!hasCountedCohort(job, own) || this.#countedEditions.get(job.jobId) === editionOf(dataset)) return;
+		await requireCohortMinimum(job, own, dataset, this.#options.datasets);
+		this.#countedEditions.set(job.jobId, editionOf(dataset));
 	}
 
 	/**
@@ -450,6 +478,7 @@ export class LocalWork {
 	async forget(jobId: string): Promise<void> {
 		this.charges.forget(jobId);
 		this.#records.delete(jobId);
+		this.#countedEditions.delete(jobId);
 		this.uses.forget(jobId);
 		this.#options.pool.tell({ kind: "forget", jobId });
 

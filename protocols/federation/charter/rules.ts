@@ -99,7 +99,7 @@ export const rulesSchema = z.strictObject({
 				.min(0)
 				.default(0)
 				.describe(
-					"The minimum number of records that a participant must have. If the schema names a person, it counts persons. A job that trains only on the dataset's training set counts that set, and any other job without noise counts all records. If such a job selects a cohort with `data.where`, the cohort must also reach the minimum, or the job ends when it starts. An analysis's own `where` does not affect the count. A differentially private job uses the public size of the training set, which is rounded up or declared, so it can include a smaller dataset. `althing data add` warns the operator about a dataset below the minimum.",
+					"The minimum number of records that a participant must have. If the schema names a person, it counts persons. A job that trains only on the dataset's training set counts that set, and any other job without noise counts all records. If such a job selects a cohort with `data.where`, the cohort must also reach the minimum, or the job fails at that participant. An analysis's own `where` does not affect the count. A differentially private job uses the public size of the training set, which is rounded up or declared, so it can include a smaller dataset. `althing data add` warns the operator about a dataset below the minimum.",
 				),
 		})
 		.prefault({})

@@ -157,6 +157,12 @@ describe("a job's name", () => {
 		expect(await jobFor(["bbbb", "--wait", "1"], jobs)).toBe(SECOND);
 	});
 
+	it("is awaited as an id if it could be one", async () => {
+		await expect(jobFor(["2026", "--wait", "0.01"], [job(FIRST, "2026")])).rejects.toThrow(
+			"for a job whose ID starts with 2026.",
+		);
+	});
+
 	it("can be waited for", async () => {
 		expect(await jobFor(["fit", "--wait", "60"], [], [job(FIRST, "fit")])).toBe(FIRST);
 		const error = await jobFor(["fit", "--wait", "0.01"], []).catch((thrown) => thrown);
@@ -343,6 +349,12 @@ describe("a name that is shorter than any id", () => {
 		await program.parseAsync(line.split(" "), { from: "user" });
 		return printed.join("");
 	}
+
+	it("is awaited as an id if it could be one", async () => {
+		await expect(jobFor(["2026", "--wait", "0.01"], [job(FIRST, "2026")])).rejects.toThrow(
+			"for a job whose ID starts with 2026.",
+		);
+	});
 
 	it("can be waited for", async () => {
 		expect(await runCommand("inbox ill --wait 60", [], [job(FIRST, "ill")])).toContain("Job ill");

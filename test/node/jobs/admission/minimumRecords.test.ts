@@ -167,10 +167,27 @@ it("tells the approver of a job without noise what happens if the cohort is too 
 		).join();
 	const cohort = { where: "age < 30" };
 	expect(listNotices(STUDY, cohort)).toMatch(/at least 10 of your records.*ends for all participants/);
-	expect(listNotices(EXACT_TRAINING, cohort)).toMatch(/in your training set.*drops out/);
+	expect(listNotices(EXACT_TRAINING, cohort)).toMatch(/of your training set.*fails at your organization/);
 	expect([listNotices(STUDY, {}), listNotices(TRAINING, cohort), listNotices(STUDY, cohort, 0)]).toEqual([
 		"",
 		"",
 		"",
 	]);
+});
+
+it.each([
+	[
+		9,
+		[
+			"The charter requires 10 records from each participant, but the number of records that was stated for this dataset is 9.",
+		],
+	],
+	[10, undefined],
+	[undefined, undefined],
+])("compares an app's stated count of %s with the minimum", async (statedRecords, expected) => {
+	const view = { members: [], rules: { dataRequirements: { minimumRecords: 10 } } };
+	const detail = { rows: 0, heldOutRows: 0, statedRecords } as never;
+	const context = { caller: { role: "admin" } } as never;
+	const { warnings } = await addCharterWarnings(detail, { show: async () => view as never }, context);
+	expect(warnings).toEqual(expected);
 });
