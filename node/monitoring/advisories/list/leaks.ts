@@ -731,7 +731,7 @@ export const LEAKS: readonly Advisory[] = [
 		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.5.0",
-		fixes: ["fd89c4a6", "28bf4e1c", "6e2512a7"],
+		fixes: ["fd89c4a6", "28bf4e1c", "6e2512a7", "d16c0af0"],
 		subject: "a job without differential privacy, under a charter that sets `minimumRecords`",
 		fault:
 			"exact sums that include a dataset below the minimum, because the node compared the minimum with a size that was rounded up or declared",
