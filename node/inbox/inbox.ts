@@ -18,17 +18,17 @@ import { ownsData } from "../api/roles.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { FederationCommands } from "../federation/commands.ts";
 import type { Federation } from "../federation/federation.ts";
+import { listSmallCohortWarnings } from "../jobs/admission/minimumRecords.ts";
 import type { Claim } from "../jobs/admission/standing.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
+import type { JobRuntime } from "../jobs/runtime/jobRuntime.ts";
 import { codeItem, codeRequest, withCode } from "./codeRequests.ts";
 import { type JobCircumstances, jobItem, jobRequest, type WaitingJob } from "./jobRequests.ts";
 import { charterRequests, openingRequest } from "./memberRequests.ts";
 
 export interface InboxParts {
 	readonly self: PeerId;
-	readonly jobs: Pick<AllJobs, "show" | "code" | "trialOf" | "claimOf"> & {
-		waitingForPerson(): WaitingJob[];
-	};
+	readonly jobs: Pick<AllJobs, "show" | "code" | "trialOf" | "claimOf" | "waitingForPerson">;
 	readonly approvals: { explain(claim: Claim): string[] };
 	readonly files: {
 		needsFile(job: WaitingJob): boolean;
@@ -42,7 +42,7 @@ export interface InboxParts {
 	readonly federation: Pick<Federation, "chain" | "organizations">;
 	readonly federationCommands: Pick<FederationCommands, "show">;
 	readonly openings: Pick<OpeningService, "list">;
-	readonly datasets: Pick<Datasets, "get">;
+	readonly datasets: Pick<Datasets, "get" | "source" | "streams">;
 	readonly registers: Pick<RegisterService, "statement">;
 	readonly trainers: Pick<TrainerService, "requests">;
 	readonly forecasts: Pick<ForecastService, "make">;
@@ -107,6 +107,7 @@ export class Inbox implements InboxService {
 					...files.explain(found),
 					...request.warnings,
 					...fileWarnings,
+					...(trial === undefined ? [] : await listSmallCohortWarnings(found, datasets)),
 					...(await this.#parts.federatedValidations.warnOfOverlap(detail.spec, context)),
 				],
 				...(trial && { trial }),
@@ -149,7 +150,7 @@ export class Inbox implements InboxService {
 		return this.#trialOf(job, context)?.isFlagged ? { ...item, summary: `flagged ${item.summary}` } : item;
 	}
 
-	async #find(prefix: string, context: CallContext): Promise<WaitingJob | CodeRequest | InboxDetail> {
+	async #find(prefix: string, context: CallContext): Promise<JobRuntime | CodeRequest | InboxDetail> {
 		const [found, another] = [
 			...this.#parts.jobs.waitingForPerson().filter(({ jobId }) => jobId.startsWith(prefix)),
 			...this.#parts.trainers.requests().filter(({ id }) => id.startsWith(prefix)),

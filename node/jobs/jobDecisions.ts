@@ -713,7 +713,7 @@ function requireUndecided({ jobId, agreement, needsRestart, hasExpired, isRecipi
 	if (isRecipient)
 		throw new AlthingError(
 			"job.decided",
-			`This organization contributes no records to job ${jobId}, so it has nothing to decide. To end the job, run \`althing job abort\`.`,
+			`This organization contributes no records to job ${jobId}, so it has nothing to decide. To end the job, run \`althing job abort ${jobId}\`.`,
 			{ job: jobId },
 		);
 	if (hasExpired && agreement.ownResponse === undefined)
@@ -725,13 +725,13 @@ function requireUndecided({ jobId, agreement, needsRestart, hasExpired, isRecipi
 	if (agreement.ownResponse !== undefined)
 		throw new AlthingError(
 			"job.decided",
-			`This organization has already ${agreement.ownResponse.accept ? "accepted" : "refused"} job ${jobId}, by a person's decision or automatically. To see the job's state, run \`althing job show\`.`,
+			`This organization has already ${agreement.ownResponse.accept ? "accepted" : "refused"} job ${jobId}, by a person's decision or automatically. To see the job's state, run \`althing job show ${jobId}\`.`,
 			{ job: jobId },
 		);
 	if (!agreement.isOpen)
 		throw new AlthingError(
 			"job.decided",
-			`Job ${jobId} has started or ended without this organization, so there is nothing left to decide. To see the job's state, run \`althing job show\`.`,
+			`Job ${jobId} has started or ended without this organization, so there is nothing left to decide. To see the job's state, run \`althing job show ${jobId}\`.`,
 			{ job: jobId },
 		);
 	// The stopped agreement would neither store nor send the answer.

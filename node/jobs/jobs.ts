@@ -338,7 +338,7 @@ export class Jobs implements Omit<JobService, "check"> {
 	async continue(params: { job: string }): Promise<JobSummary> {
 		const job = await this.open(params.job);
 		if (!job.agree()) {
-			const message = `job ${params.job} is not waiting for consent to continue. Check its state with \`althing job show\``;
+			const message = `job ${params.job} is not waiting for consent to continue. Check its state with \`althing job show ${params.job}\``;
 			throw new AlthingError("job.not_waiting", message, { job: job.jobId });
 		}
 		await this.#parts.progress.setState(job, "running");

@@ -50,7 +50,7 @@ export function refusalByMinimum(
 			? undefined
 			: refuse(
 					"policy.few_records",
-					`the charter requires ${minimumRecords} records, and we have fewer${where}. The other members can run the job without us if there are enough of them. ${howToAmend("dataRequirements.minimumRecords")}`,
+					`the charter requires ${minimumRecords} records, and the dataset has fewer${where}. Its owner can register a larger one. ${howToAmend("dataRequirements.minimumRecords")}`,
 				);
 
 	const isExact = traitsOf(spec).promise === undefined;
@@ -84,7 +84,7 @@ export function requireDatasetMinimum(
 }
 
 /**
- * Call it only after approval, because the outcome is exact: a refusal of the proposal would answer a question about
+ * Other members may learn its outcome only after approval, because it is exact: a refusal of the proposal would answer a question about
  * the cohort for free. A differentially private job is never checked, since its cohort's size must not show.
  * @throws AlthingError `policy.few_records`, `data.*`
  */
@@ -134,8 +134,8 @@ export async function requireCohortMinimum(
 
 	const remedy =
 		spec.technique === "study"
-			? "Widen the condition (`--where`, or `data.where` in a job file), or use differential privacy. In a job file, you can also move the condition to each analysis's `where`, so that only the pooled records are counted"
-			: "Widen the cohort, or use differential privacy";
+			? "Widen the condition (`--where`, or `data.where` in a job file). In a job file, you can instead move the condition to each analysis's `where`, so that only the pooled records are counted"
+			: "Widen the cohort";
 	throw new AlthingError(
 		"policy.few_records",
 		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here${part === "train" ? " in its training set" : ""}. ${remedy}. ${howToAmend("dataRequirements.minimumRecords")}`,
@@ -184,6 +184,23 @@ export function cohortMinimumNotices(
 	return [
 		`The charter requires that the job's cohort includes at least ${minimumRecords} ${counted}. Your node counts them when the job starts. If there are fewer, ${outcome}.`,
 	];
+}
+
+/** Warns that an approval would fail. The outcome is exact, so show it only to this organization's approvers. */
+export async function listSmallCohortWarnings(
+	...given: Parameters<typeof requireMinimumRecords>
+): Promise<string[]> {
+	try {
+		await requireMinimumRecords(...given);
+		return [];
+	} catch (error) {
+		if (!(error instanceof AlthingError)) throw error;
+		// The study's trial reports a dataset that cannot be read.
+		if (error.code !== "policy.few_records") return [];
+		return [
+			"Your node has counted your records in this study's cohort, and there are fewer than the charter's minimum. If you approve, the study ends without a result. Reject it instead, and ask the requester to widen the cohort.",
+		];
+	}
 }
 
 /** Tells an approver what the minimum does not cover, if a study's analyses select rows of their own. */

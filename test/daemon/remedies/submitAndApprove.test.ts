@@ -196,7 +196,7 @@ const APPROVING: readonly Case[] = [
 		before: [propose, APPROVE, AWAIT_COMPLETION],
 		mistake: 'althing job reject "$JOB"',
 		code: "job.decided",
-		remedy: (message) => [`${message.findCommand("job show")} "$JOB" | grep completed`],
+		remedy: (message) => [`${message.findCommand("job show")} | grep completed`],
 	},
 	{
 		name: "a job that has replaced one of the same name",

@@ -442,7 +442,7 @@ class TrainingRun implements Run {
 				return;
 			}
 			case "waits": {
-				const reason = `${output.reason}. To continue anyway, run \`althing job continue\``;
+				const reason = `${output.reason}. To continue anyway, run \`althing job continue ${this.#started.jobId}\``;
 				await onEvent({ kind: "waits", reason });
 				return;
 			}
