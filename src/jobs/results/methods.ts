@@ -51,10 +51,7 @@ export function dataSentences(
 /** Assumptions in words for the reader of a paper, who does not know the charter's f or the disclosure guards. */
 const FOR_PAPERS = new Map<string, string>([
 	[ASSUMPTIONS.fewCorrupt, "no more corrupt members than the federation is configured to tolerate"],
-	[
-		ASSUMPTIONS.noFalseTotals,
-		"that no organization modified its software to send false totals, which could defeat the checks on small groups and reveal single records",
-	],
+	[ASSUMPTIONS.noFalseTotals, "that no organization sent false totals, which could expose single records"],
 ]);
 
 /** Restates a disclosure statement. Every item is mentioned, with its recipients and the statement's assumptions. */
