@@ -34,6 +34,6 @@ it("shows the ring of a large model with its reason", { tags: "slow", timeout: 1
 	const silent = { write: () => true };
 	const text = jobText(shown, createOutput(false, { stdout: silent, stderr: silent }));
 	expect(text).toMatch(/^ring:? +\d+ bits: the job sets aggregation.narrowRing to false$/m);
-	expect(text).toMatch(/at most \d+ of the participants may be dishonest\. This job can allow for more/);
+	expect(text).toMatch(/at most \d+ of the participants (is|are) dishonest\. That number can be higher/);
 	await jobs.abort({ job });
 });
