@@ -93,9 +93,7 @@ describe("presets", () => {
 		expect(givenUp({})).not.toMatch(/other's totals/);
 		expect(givenUp(PRESETS["clinical-studies"].rules)).toMatch(/can reveal individual records/);
 		expect(givenUp(PRESETS["two-partners"].rules)).toMatch(/each learns the other's totals: with noise\./);
-		expect(givenUp(PRESETS["clinical-studies"].rules)).toContain(
-			"`waiting`, cannot join. This build has it.",
-		);
+		expect(givenUp(PRESETS["clinical-studies"].rules)).toContain("must be upgraded before it can join.");
 		expect(SPOKEN.capabilities).toContain("waiting");
 		expect(givenUp({ minimumCohort: 2 })).toMatch(/With two participants/);
 		expect(givenUp({ privacyFloor: { requireDifferentialPrivacy: false } })).toMatch(
