@@ -80,7 +80,9 @@ export class Inbox implements InboxService {
 		if ("review" in found) return codeRequest(found, this.#names());
 		if (!("jobId" in found)) return found;
 		const { self, jobs, datasets, registers, files, jointTrainings } = this.#parts;
-		const trial = await this.#trialOf(found, context)?.report();
+		const tried = this.#trialOf(found, context);
+		const trial = await tried?.report();
+		const studied = tried?.findDataset();
 		const own = datasets.get(found.spec.data.set);
 		const detail = await jobs.show({ job: found.jobId });
 		const request = jobRequest(found, {
@@ -107,7 +109,7 @@ export class Inbox implements InboxService {
 					...files.explain(found),
 					...request.warnings,
 					...fileWarnings,
-					...(trial === undefined ? [] : await listSmallCohortWarnings(found, datasets)),
+					...(studied === undefined ? [] : await listSmallCohortWarnings(found, studied, datasets)),
 					...(await this.#parts.federatedValidations.warnOfOverlap(detail.spec, context)),
 				],
 				...(trial && { trial }),

@@ -10,6 +10,7 @@ import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobPlan, JobPlanRequest, JobSummary } from "../api/jobs/jobs.ts";
 import type { LocalTrial } from "../api/operations/inbox.ts";
+import type { RegisteredDataset } from "../data/registered.ts";
 import { textWithPeerIds } from "../federation/namesInJobFiles.ts";
 import type { Removal } from "../models/removedJobs.ts";
 import type { Collection } from "../store/index.ts";
@@ -164,10 +165,18 @@ export class AllJobs implements JobService {
 	}
 
 	/** Returns the local trial of an exact study. Only the roles that approve may learn anything of it. */
-	trialOf(params: { job: string }): { isFlagged: boolean; report(): Promise<LocalTrial> } {
+	trialOf(params: { job: string }): {
+		isFlagged: boolean;
+		report(): Promise<LocalTrial>;
+		findDataset(): RegisteredDataset | undefined;
+	} {
 		const jobs = this.#with(params);
 		const job = jobs.find(params.job);
-		return { isFlagged: jobs.trials.isFlagged(job), report: () => jobs.trials.report(job) };
+		return {
+			isFlagged: jobs.trials.isFlagged(job),
+			report: () => jobs.trials.report(job),
+			findDataset: () => jobs.trials.findDataset(job),
+		};
 	}
 
 	async status(params: { job: string }, context?: CallContext): Promise<JobStatus> {

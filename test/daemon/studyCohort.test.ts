@@ -44,6 +44,17 @@ it("warns only that node's approver, whose remedy works", { timeout: 120_000 }, 
 	expect(await readRequest(few, wide)).not.toContain(WARNING);
 	for (const node of [enough, few]) await node.call("job.approve", { job: wide });
 	await author.untilCompleted(wide);
+
+	// An approval includes the deliveries that arrived while the study was waiting.
+	const filled = await submit("x >= 100");
+	expect(await readRequest(few, filled)).toContain(WARNING);
+	const path = join(few.directory, "delivery.csv");
+	await writeFile(
+		path,
+		["x,y", ...Array.from({ length: 60 }, (_, row) => [120 + row, (37 * row) % 89])].join("\n"),
+	);
+	await few.call("data.extend", { name: "patients", path, accept: true });
+	expect(await readRequest(few, filled)).not.toContain(WARNING);
 });
 
 async function readRequest(reader: Pick<FleetNode, "call">, id: string): Promise<string> {

@@ -84,7 +84,7 @@ export function requireDatasetMinimum(
 }
 
 /**
- * Other members may learn its outcome only after approval, because it is exact: a refusal of the proposal would answer a question about
+ * Call it only after approval, because the outcome is exact: a refusal of the proposal would answer a question about
  * the cohort for free. A differentially private job is never checked, since its cohort's size must not show.
  * @throws AlthingError `policy.few_records`, `data.*`
  */
@@ -188,10 +188,14 @@ export function cohortMinimumNotices(
 
 /** Warns that an approval would fail. The outcome is exact, so show it only to this organization's approvers. */
 export async function listSmallCohortWarnings(
-	...given: Parameters<typeof requireMinimumRecords>
+	{ spec, charter, self, proposal }: Parameters<typeof requireMinimumRecords>[0],
+	dataset: RegisteredDataset,
+	datasets: Pick<Datasets, "source" | "streams">,
 ): Promise<string[]> {
+	const { minimumRecords } = charter.rules.dataRequirements;
+	const own = { peer: self, submitted: proposal.submitter === self };
 	try {
-		await requireMinimumRecords(...given);
+		await requireCohortMinimum({ spec, minimumRecords }, own, dataset, datasets);
 		return [];
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;

@@ -208,7 +208,7 @@ export class StudyTrials {
 	}
 
 	#scopeOf(job: Job): string {
-		const dataset = this.#datasetOf(job);
+		const dataset = this.findDataset(job);
 		const others = this.#comparedWith(job).jobs.map(({ jobId, agreement }) => [
 			jobId,
 			agreement.ownResponse !== undefined,
@@ -217,7 +217,8 @@ export class StudyTrials {
 	}
 
 	/** A study reads the deliveries that its part has read. */
-	#datasetOf(job: Job): RegisteredDataset | undefined {
+	/** Returns the records that the study would read if it were approved now. */
+	findDataset(job: Job): RegisteredDataset | undefined {
 		const { datasets, notes } = this.#options;
 		return notes.of(job.jobId).part === undefined
 			? datasets.get(job.spec.data.set)
@@ -240,7 +241,7 @@ export class StudyTrials {
 	async #run(job: Job): Promise<Outcome> {
 		const { datasets, limits, store, starting } = this.#options;
 		const { spec: study, agreement } = job;
-		const dataset = this.#datasetOf(job);
+		const dataset = this.findDataset(job);
 		const isUndecided = agreement.isOpen && agreement.ownResponse === undefined;
 		if (!isExactStudy(study) || dataset === undefined || !isUndecided)
 			throw new AlthingError("study.trial_unfinished", "the job has ended, or its dataset was removed");
