@@ -70,14 +70,14 @@ export class JobCache {
 		}
 	}
 
-	/** Closes the entries of a job that has ended, either now or when their current use ends. */
+	/** Closes a job's entries, either now or when their current use ends. A later task opens the job again. */
 	async forget(jobId: string): Promise<void> {
-		for (const [name, site] of [...this.#sites]) {
-			if (!name.startsWith(`${jobId}/`)) continue;
+		const entries = [...this.#sites].filter(([name]) => name.startsWith(`${jobId}/`));
+		for (const [name, site] of entries) {
 			this.#sites.delete(name);
 			this.#forgotten.set(name, site);
-			if (!this.#inUse.has(name)) await this.#closeForgotten(name);
 		}
+		for (const [name] of entries) if (!this.#inUse.has(name)) await this.#closeForgotten(name);
 	}
 
 	async #closeForgotten(name: string): Promise<void> {

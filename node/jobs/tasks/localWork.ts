@@ -52,11 +52,7 @@ import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
 import type { JobPolicy } from "../admission/judgement.ts";
 import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
-import {
-	hasCountedCohort,
-	requireCohortMinimum,
-	requireDatasetMinimum,
-} from "../admission/minimumRecords.ts";
+import { requireCohortMinimum, requireDatasetMinimum } from "../admission/minimumRecords.ts";
 import { sameRowsCheck } from "../admission/partRules.ts";
 import type { Standing } from "../admission/standing.ts";
 import type { StudyNotes } from "../admission/studyNotes.ts";
@@ -64,7 +60,7 @@ import type { TimeLimits } from "../admission/timeLimits.ts";
 import { JobUses } from "./jobUse.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 import type { LocalStates } from "./localStates.ts";
-import { requirePinnedData } from "./pinnedData.ts";
+import { requirePinnedData, requirePinnedKeys } from "./pinnedData.ts";
 import { RoundCharges } from "./roundCharges.ts";
 import { type ChargedJob, requireAccounted } from "./roundCosts.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "./trainingTasks.ts";
@@ -112,8 +108,8 @@ export class LocalWork {
 	readonly keyQuota: KeyQuota;
 	/** Each job's records, held while it runs so that jobs on one dataset share them. */
 	readonly #records = new Map<string, Promise<LocalRecords>>();
-	/** For each job, the edition of its dataset in which the cohort last reached the charter's minimum. */
-	readonly #countedEditions = new Map<string, string>();
+	/** For each job, the edition of its dataset that it reads. Its cohort reached the charter's minimum there. */
+	readonly #editions = new Map<string, string>();
 
 	constructor(options: LocalWorkOptions) {
 		this.#options = options;
@@ -237,7 +233,7 @@ export class LocalWork {
 		const { datasets } = this.#options;
 		const dataset = this.#dataset(job);
 		requireDatasetMinimum(spec, dataset, job.minimumRecords);
-		await this.#requireCohort(job, dataset);
+		await this.#followEdition(job, dataset);
 		if (traitsOf(spec).fixedSet) await requirePinnedData(this.#options.store, jobId, dataset);
 		const isAlwaysStreamed =
 			isQueryPasses(plan.passes) || isTallyPasses(plan.passes) || traitsOf(spec).validates;
@@ -278,6 +274,7 @@ export class LocalWork {
 		const order = await siteStates.order(jobId);
 		if (order === undefined)
 			throw new AlthingError("workers.protocol", "the job's records are not aligned yet");
+		await this.#readKeys(job, registered);
 		return { kind: "whole", dataset: gather(dataset, order.rows, SharedArrayBuffer), digest: order.digest };
 	}
 
@@ -296,16 +293,24 @@ export class LocalWork {
 	 *   registered
 	 */
 	async keys(job: ChargedJob): Promise<KeyedRecords> {
-		const { datasets } = this.#options;
-		const { set } = job.spec.data;
 		const dataset = this.#dataset(job);
 		requireAccounted(job);
 		requireCurrentFit(job, dataset, this.self);
-		await this.#requireCohort(job, dataset);
-		await datasets.requireUnchanged(dataset);
+		await this.#followEdition(job, dataset);
+		await this.#options.datasets.requireUnchanged(dataset);
+		return this.#readKeys(job, dataset);
+	}
+
+	/** @throws AlthingError `job.no_key`; `data.changed` if an aligned job has read other keys before */
+	async #readKeys(job: ChargedJob, dataset: RegisteredDataset): Promise<KeyedRecords> {
+		const { datasets, store } = this.#options;
+		const { set } = job.spec.data;
 		const { keys, personStarts } = await datasets.records(dataset, this.#schemaOf(job), { withKeys: true });
-		if (keys !== undefined) return keyedRecords(keys, personStarts);
-		throw new AlthingError("job.no_key", `dataset ${set} is no longer registered with a key column`);
+		if (keys === undefined)
+			throw new AlthingError("job.no_key", `dataset ${set} is no longer registered with a key column`);
+
+		if (traitsOf(job.spec).alignment !== undefined) await requirePinnedKeys(store, job.jobId, set, keys);
+		return keyedRecords(keys, personStarts);
 	}
 
 	/**
@@ -335,7 +340,7 @@ export class LocalWork {
 		const dataset = this.#dataset(job);
 		requireAccounted(job);
 		requireCurrentFit(job, dataset, this.self);
-		await this.#requireCohort(job, dataset);
+		await this.#followEdition(job, dataset);
 		const { datasets, backend } = this.#options;
 		const { streams } = datasets;
 		const { passes } = plan;
@@ -402,20 +407,32 @@ export class LocalWork {
 		const dataset = this.#dataset(job);
 		requireAccounted(job);
 		requireCurrentFit(job, dataset, this.self);
-		await this.#requireCohort(job, dataset);
+		await this.#followEdition(job, dataset);
 		const { datasets } = this.#options;
 		return datasets.streams.overKeys(datasets.source(dataset, this.#schemaOf(job)), pass);
 	}
 
 	/**
-	 * Counts the job's cohort once in each edition of its dataset, which may be replaced while the job runs.
+	 * A dataset may be removed and added again while a job runs. The job then drops the records that it has read, as a
+	 * restart would, and counts its cohort again.
 	 * @throws AlthingError `policy.few_records`, `data.*`
 	 */
-	async #requireCohort(job: ChargedJob, dataset: RegisteredDataset): Promise<void> {
+	async #followEdition(job: ChargedJob, dataset: RegisteredDataset): Promise<void> {
+		const [known, edition] = [this.#editions.get(job.jobId), editionOf(dataset)];
+		if (known === edition) return;
+		if (known !== undefined) await this.#dropRecords(job.jobId);
+
 		const own = { peer: this.self, submitted: job.submitter === this.self };
-		if (!hasCountedCohort(job, own) || this.#countedEditions.get(job.jobId) === editionOf(dataset)) return;
 		await requireCohortMinimum(job, own, dataset, this.#options.datasets);
-		this.#countedEditions.set(job.jobId, editionOf(dataset));
+		this.#editions.set(job.jobId, edition);
+	}
+
+	/** Releases a job's records here, in every worker and in the thread that streams them. */
+	async #dropRecords(jobId: string): Promise<void> {
+		this.#records.delete(jobId);
+		this.#editions.delete(jobId);
+		this.#options.pool.tell({ kind: "forget", jobId });
+		await this.#options.datasets.streams.forget(jobId);
 	}
 
 	/**
@@ -477,13 +494,10 @@ export class LocalWork {
 	/** Releases an ended job's memory, here and in every worker, and deletes its working files. */
 	async forget(jobId: string): Promise<void> {
 		this.charges.forget(jobId);
-		this.#records.delete(jobId);
-		this.#countedEditions.delete(jobId);
 		this.uses.forget(jobId);
-		this.#options.pool.tell({ kind: "forget", jobId });
 
-		const { streams, attachedJobs } = this.#options.datasets;
-		await Promise.all([streams.forget(jobId), attachedJobs.forget(jobId), this.#deleteFilesOf(jobId)]);
+		const { attachedJobs } = this.#options.datasets;
+		await Promise.all([this.#dropRecords(jobId), attachedJobs.forget(jobId), this.#deleteFilesOf(jobId)]);
 	}
 
 	/** Deletes working files that a crash left behind. */

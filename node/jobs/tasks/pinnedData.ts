@@ -22,15 +22,38 @@ export async function requirePinnedData(
 	jobId: string,
 	dataset: RegisteredDataset,
 ): Promise<void> {
+	if (await matchesPin(store, jobId, digestOf(dataset))) return;
+	throw new AlthingError(
+		"data.changed",
+		`Dataset ${dataset.name} has changed since this job began, and all its rounds must read the same records. Add the original dataset again, or abort the job and submit a new one.`,
+	);
+}
+
+/**
+ * Pins the keys of a job whose records are aligned. The alignment is stored as row numbers, so other keys, or the same
+ * keys in another order, would pair one person's columns with another person's.
+ * @param keys one for each row
+ * @throws AlthingError `data.changed`
+ */
+export async function requirePinnedKeys(
+	store: Pick<Store, "collection">,
+	jobId: string,
+	set: string,
+	keys: readonly string[],
+): Promise<void> {
+	if (await matchesPin(store, jobId, toHex(hashFields("althing/job-keys/1", JSON.stringify(keys))))) return;
+	throw new AlthingError(
+		"data.changed",
+		`The keys of dataset ${set}, or their order, have changed since this job matched its records with those of the other organizations. Add the original dataset again and resume the job, or abort the job and submit a new one.`,
+	);
+}
+
+/** The first digest of a job becomes its pin. */
+async function matchesPin(store: Pick<Store, "collection">, jobId: string, digest: string): Promise<boolean> {
 	const pins = store.collection(DATASET_PINS);
-	const digest = digestOf(dataset);
 	const pinned = await pins.get(jobId);
 	if (pinned === undefined) await pins.put(jobId, { digest });
-	else if (pinned.digest !== digest)
-		throw new AlthingError(
-			"data.changed",
-			`Dataset ${dataset.name} has changed since this job began, and all its rounds must read the same records. Add the original dataset again, or abort the job and submit a new one.`,
-		);
+	return pinned === undefined || pinned.digest === digest;
 }
 
 /** Covers the cells, and the mapping and formats that turn them into values. */

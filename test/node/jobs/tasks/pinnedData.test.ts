@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { RegisteredDataset } from "../../../../node/data/registered.ts";
-import { requirePinnedData } from "../../../../node/jobs/tasks/pinnedData.ts";
+import { requirePinnedData, requirePinnedKeys } from "../../../../node/jobs/tasks/pinnedData.ts";
 import { openStore } from "../../../../node/store/index.ts";
 
 const dataset = (changes: object = {}) =>
@@ -21,6 +21,7 @@ test("after a restart, a job accepts the same records again and refuses others",
 	const open = () => openStore({ directory, key: new Uint8Array(32) });
 	const before = await open();
 	await requirePinnedData(before, "job", dataset());
+	await requirePinnedKeys(before, "aligned", "admissions", ["a", "bc"]);
 	await before.close();
 	const store = await open();
 	onTestFinished(async () => {
@@ -35,4 +36,10 @@ test("after a restart, a job accepts the same records again and refuses others",
 	const addedAgain = dataset({ addedAt: "2026-02-02", inMemory: { mapping: { b: 2, a: 1 } } });
 	await expect(requirePinnedData(store, "job", addedAgain)).resolves.toBeUndefined();
 	await expect(requirePinnedData(store, "other", dataset({ content: "3/10/ab" }))).resolves.toBeUndefined();
+
+	for (const keys of [["bc", "a"], ["ab", "c"], ["a"]])
+		await expect(requirePinnedKeys(store, "aligned", "admissions", keys)).rejects.toMatchObject({
+			code: "data.changed",
+		});
+	await expect(requirePinnedKeys(store, "aligned", "admissions", ["a", "bc"])).resolves.toBeUndefined();
 });

@@ -1,0 +1,124 @@
+/** A dataset that is removed and added again, with other records, while a job trains on it. */
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { Datasets } from "../../../../node/data/datasets.ts";
+import { LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
+import { ComputingNodes, type TableFile } from "./computingNodes.ts";
+import { ROWS, schema, TRAINING } from "./wardJobs.ts";
+
+const SLOW = { tags: "slow", timeout: 100_000 };
+const WAIT = { timeout: 40_000, interval: 100 };
+
+/** Starts one node for each file. The second node's dataset can be replaced. */
+async function openNodes(technique: string, files: readonly TableFile[]) {
+	onTestFinished(() => void vi.restoreAllMocks());
+	const opened = vi.spyOn(Datasets, "open");
+	const folder = await mkdtemp(join(tmpdir(), "althing-replaced-"));
+	onTestFinished(() => rm(folder, { recursive: true }));
+	const policy = { techniques: [technique] as never, maximumMemoryMiB: 4096 };
+	const all = await ComputingNodes.withFiles("ward", files, policy);
+	onTestFinished(() => all.close());
+	const datasets: Datasets = await opened.mock.results[1]!.value;
+
+	const replace = async (file: string, csv: string, stream = false) => {
+		const path = join(folder, file);
+		await datasets.remove({ name: "ward" });
+		await writeFile(path, csv);
+		await datasets.add({ name: "ward", path, description: files[1]!.schema, accept: true, stream });
+	};
+	const beforeRound = (round: number, act: () => Promise<void>) => {
+		const { streamed } = LocalWork.prototype;
+		let acted: Promise<void> | undefined;
+		vi.spyOn(LocalWork.prototype, "streamed").mockImplementation(async function (this: LocalWork, ...given) {
+			if (this.self === all.keys[1]!.peer && given[1] >= round) {
+				acted ??= act();
+				await acted;
+			}
+			return streamed.apply(this, given);
+		});
+	};
+	const start = async (spec: object) => {
+		const { id: job } = await all.nodes[0]!.jobs.submit({ spec: spec as never });
+		await vi.waitFor(async () => {
+			for (const { jobs } of all.nodes) if (jobs.waitingForPerson().length > 0) await jobs.approve({ job });
+			const { round, state, reason } = await all.nodes[1]!.jobs.show({ job });
+			expect(round, `${state}: ${reason}`).toBeGreaterThan(0);
+		}, WAIT);
+		return job;
+	};
+	return { all, replace, beforeRound, start };
+}
+
+const writeDeaths = (died: string) =>
+	["age,died", ...Array.from({ length: ROWS }, (_, row) => `${20 + (row % 70)},${died}`)].join("\n");
+
+it.for([
+	["in memory", "first.csv", false],
+	["streamed from the same path", "first.csv", true],
+	["streamed from another path", "second.csv", true],
+] as const)("trains the later rounds on the new records: %s", SLOW, async ([, file, stream]) => {
+	const files = [0, 1, 2].map(() => ({ schema, csv: writeDeaths("no") }));
+	const { all, replace, beforeRound, start } = await openNodes("federated_learning", files);
+	await replace("first.csv", writeDeaths("no"), stream);
+	beforeRound(3, () => replace(file, writeDeaths("yes"), stream));
+
+	const job = await start({
+		...TRAINING,
+		training: { algorithm: "fedavg", rounds: 5, localEpochs: 1, localLearningRate: 0.5, localBatch: 32 },
+		privacy: { mechanism: "none" },
+		aggregation: { updateNormBound: 10 },
+	});
+	await all.answersOf(job);
+	const lossIn = (round: number) => all.nodes[0]!.models.find((one) => one.round === round)!.metrics.loss!;
+	// The first deaths surprise the model, which then learns from them.
+	expect(lossIn(3)).toBeGreaterThan(2 * lossIn(2));
+	expect(lossIn(4)).toBeLessThan(lossIn(3));
+});
+
+const PATIENTS = Array.from({ length: 300 }, (_, index) => index + 1);
+
+function describeTable(column: string, patients: readonly number[]): TableFile & { csv: string } {
+	const features = { scale: "none", columns: { [column]: { kind: "number", bounds: [0, 1] } } };
+	const rows = patients.map((patient) => `${patient},${patient % 2}`);
+	return {
+		schema: { name: column, key: "patient", features },
+		csv: [`patient,${column}`, ...rows].join("\n"),
+	};
+}
+
+it("stops a vertical job whose rows were reordered, until the original is added again", SLOW, async () => {
+	const files = ["severity", "marker", "age"].map((column) => describeTable(column, PATIENTS));
+	const { all, replace, beforeRound, start } = await openNodes("vertical_learning", files);
+	const reversed = describeTable("marker", PATIENTS.toReversed()).csv;
+	beforeRound(2, () => replace("reversed.csv", reversed));
+
+	const job = await start({
+		name: "split",
+		technique: "vertical_learning",
+		data: {
+			set: "ward",
+			records: 280,
+			maximumRecords: 400,
+			classes: ["no", "yes"],
+			label: "ill",
+			at: {
+				[all.keys[0]!.peer]: { derive: { ill: { expression: "severity > 0" } }, features: ["severity"] },
+			},
+		},
+		model: { kind: "split_logistic_regression" },
+		training: { epochs: 2, batch: 140 },
+		privacy: { mechanism: "none" },
+		aggregation: { minimumSurvivors: 3 },
+	});
+	await vi.waitFor(async () => {
+		const shown = await all.nodes[1]!.jobs.show({ job });
+		expect(shown).toMatchObject({ state: "waiting", reason: expect.stringContaining("or their order") });
+	}, WAIT);
+
+	await replace("original.csv", files[1]!.csv);
+	await all.nodes[1]!.jobs.resume({ job });
+	await all.answersOf(job);
+	expect(all.fatal).toEqual([]);
+});
