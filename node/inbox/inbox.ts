@@ -18,7 +18,6 @@ import { ownsData } from "../api/roles.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { FederationCommands } from "../federation/commands.ts";
 import type { Federation } from "../federation/federation.ts";
-import { listSmallCohortWarnings } from "../jobs/admission/minimumRecords.ts";
 import type { Claim } from "../jobs/admission/standing.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import type { JobRuntime } from "../jobs/runtime/jobRuntime.ts";
@@ -42,7 +41,7 @@ export interface InboxParts {
 	readonly federation: Pick<Federation, "chain" | "organizations">;
 	readonly federationCommands: Pick<FederationCommands, "show">;
 	readonly openings: Pick<OpeningService, "list">;
-	readonly datasets: Pick<Datasets, "get" | "source" | "streams">;
+	readonly datasets: Pick<Datasets, "get">;
 	readonly registers: Pick<RegisterService, "statement">;
 	readonly trainers: Pick<TrainerService, "requests">;
 	readonly forecasts: Pick<ForecastService, "make">;
@@ -81,8 +80,7 @@ export class Inbox implements InboxService {
 		if (!("jobId" in found)) return found;
 		const { self, jobs, datasets, registers, files, jointTrainings } = this.#parts;
 		const tried = this.#trialOf(found, context);
-		const trial = await tried?.report();
-		const studied = tried?.findDataset();
+		const [trial, cohortWarnings = []] = await Promise.all([tried?.report(), tried?.listCohortWarnings()]);
 		const own = datasets.get(found.spec.data.set);
 		const detail = await jobs.show({ job: found.jobId });
 		const request = jobRequest(found, {
@@ -109,7 +107,7 @@ export class Inbox implements InboxService {
 					...files.explain(found),
 					...request.warnings,
 					...fileWarnings,
-					...(studied === undefined ? [] : await listSmallCohortWarnings(found, studied, datasets)),
+					...cohortWarnings,
 					...(await this.#parts.federatedValidations.warnOfOverlap(detail.spec, context)),
 				],
 				...(trial && { trial }),

@@ -10,7 +10,6 @@ import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobPlan, JobPlanRequest, JobSummary } from "../api/jobs/jobs.ts";
 import type { LocalTrial } from "../api/operations/inbox.ts";
-import type { RegisteredDataset } from "../data/registered.ts";
 import { textWithPeerIds } from "../federation/namesInJobFiles.ts";
 import type { Removal } from "../models/removedJobs.ts";
 import type { Collection } from "../store/index.ts";
@@ -168,14 +167,14 @@ export class AllJobs implements JobService {
 	trialOf(params: { job: string }): {
 		isFlagged: boolean;
 		report(): Promise<LocalTrial>;
-		findDataset(): RegisteredDataset | undefined;
+		listCohortWarnings(): Promise<string[]>;
 	} {
 		const jobs = this.#with(params);
 		const job = jobs.find(params.job);
 		return {
 			isFlagged: jobs.trials.isFlagged(job),
 			report: () => jobs.trials.report(job),
-			findDataset: () => jobs.trials.findDataset(job),
+			listCohortWarnings: () => jobs.trials.listCohortWarnings(job),
 		};
 	}
 

@@ -11,7 +11,7 @@ import type { OwnRecords, Unfit } from "../jobs/ownRecords.ts";
 import type { Specification } from "../jobs/specification.ts";
 import { techniqueOf, traitsOf } from "./techniques.ts";
 
-type Participant = Pick<OwnRecords, "peer" | "submitted">;
+export type Participant = Pick<OwnRecords, "peer" | "submitted">;
 
 /** Returns the cohort and columns that a job without a shared schema chooses at one participant, if any. */
 export function ownChoice(spec: Specification, participant: Participant): DerivationKeys | undefined {

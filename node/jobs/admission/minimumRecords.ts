@@ -1,9 +1,9 @@
 /** Applies the charter's minimum number of records to datasets, cohorts and apps. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
-import { ownChoice, ownSchema } from "../../../src/catalog/ownSchema.ts";
+import { ownChoice, ownSchema, type Participant } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
@@ -17,8 +17,16 @@ import { HOW_TO_STATE_RECORDS } from "../../trainers/appRecords.ts";
 import { type Judgement, type Refusal, refuse } from "./judgement.ts";
 
 type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;
-type Participant = { readonly peer: PeerId; readonly submitted: boolean };
 type CountedJob = { readonly spec: ResolvedSpecification; readonly minimumRecords: number };
+
+export interface ProposedJob {
+	readonly jobId: string;
+	readonly spec: ResolvedSpecification;
+	readonly charter: Charter;
+	/** This organization's peer id in the job. */
+	readonly self: PeerId;
+	readonly proposal: { readonly submitter: PeerId };
+}
 
 /** Whether a job trains on the dataset's training set alone. Other jobs read the test set too. */
 function countsTrainingSet(spec: ResolvedSpecification): boolean {
@@ -89,19 +97,7 @@ export function requireDatasetMinimum(
  * @throws AlthingError `policy.few_records`, `data.*`
  */
 export async function requireMinimumRecords(
-	{
-		jobId,
-		spec,
-		charter,
-		self,
-		proposal,
-	}: {
-		readonly jobId: string;
-		readonly spec: ResolvedSpecification;
-		readonly charter: Charter;
-		readonly self: PeerId;
-		readonly proposal: { readonly submitter: PeerId };
-	},
+	{ jobId, spec, charter, self, proposal }: ProposedJob,
 	datasets: Pick<Datasets, "get" | "source" | "streams">,
 ): Promise<void> {
 	const own = { peer: self, submitted: proposal.submitter === self };
@@ -113,7 +109,7 @@ export async function requireMinimumRecords(
 }
 
 /** Whether a job may use only some of this organization's records, and those must reach the minimum too. */
-export function hasCountedCohort({ spec, minimumRecords }: CountedJob, own: Participant): boolean {
+function hasCountedCohort({ spec, minimumRecords }: CountedJob, own: Required<Participant>): boolean {
 	const { promise, bringsRecords } = traitsOf(spec);
 	if (minimumRecords === 0 || promise !== undefined || bringsRecords?.(own.peer) === false) return false;
 	return (spec.data.description?.derivation ?? ownChoice(spec, own)) !== undefined;
@@ -122,7 +118,7 @@ export function hasCountedCohort({ spec, minimumRecords }: CountedJob, own: Part
 /** Reads the dataset until the job's cohort reaches the minimum. @throws AlthingError `policy.few_records`, `data.*` */
 export async function requireCohortMinimum(
 	job: CountedJob,
-	own: Participant,
+	own: Required<Participant>,
 	set: RegisteredDataset | string,
 	datasets: Pick<Datasets, "source" | "streams">,
 ): Promise<void> {
@@ -172,7 +168,7 @@ export function missingCountNotices(
 export function cohortMinimumNotices(
 	spec: ResolvedSpecification,
 	{ rules }: Charter,
-	own: Participant,
+	own: Required<Participant>,
 ): string[] {
 	const { minimumRecords } = rules.dataRequirements;
 	if (!hasCountedCohort({ spec, minimumRecords }, own)) return [];
@@ -188,7 +184,7 @@ export function cohortMinimumNotices(
 
 /** Warns that an approval would fail. The outcome is exact, so show it only to this organization's approvers. */
 export async function listSmallCohortWarnings(
-	{ spec, charter, self, proposal }: Parameters<typeof requireMinimumRecords>[0],
+	{ spec, charter, self, proposal }: ProposedJob,
 	dataset: RegisteredDataset,
 	datasets: Pick<Datasets, "source" | "streams">,
 ): Promise<string[]> {
@@ -198,9 +194,8 @@ export async function listSmallCohortWarnings(
 		await requireCohortMinimum({ spec, minimumRecords }, own, dataset, datasets);
 		return [];
 	} catch (error) {
-		if (!(error instanceof AlthingError)) throw error;
 		// The study's trial reports a dataset that cannot be read.
-		if (error.code !== "policy.few_records") return [];
+		if (!hasCode(error, "policy.few_records")) return [];
 		return [
 			"Your node has counted your records in this study's cohort, and there are fewer than the charter's minimum. If you approve, the study ends without a result. Reject it instead, and ask the requester to widen the cohort.",
 		];

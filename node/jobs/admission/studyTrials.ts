@@ -7,7 +7,6 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { shownSchema } from "../../../src/catalog/ownSchema.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import {
@@ -34,6 +33,7 @@ import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { pinnedIfPresent } from "./deliveries.ts";
 import { holdOf, type Outcome } from "./holdStates.ts";
+import { listSmallCohortWarnings, type ProposedJob } from "./minimumRecords.ts";
 import type { StartingParameters } from "./startingParameters.ts";
 import { partsIn, type StudyNote, type StudyNotes } from "./studyNotes.ts";
 import { timeLimitsOf } from "./timeLimits.ts";
@@ -48,17 +48,15 @@ const RUNNING: LocalTrial = {
 	findings: [],
 };
 
-interface Job {
-	readonly jobId: string;
-	/** This organization's peer id in the job. */
-	readonly self: PeerId;
-	readonly spec: ResolvedSpecification;
+const STILL_COUNTING =
+	"Your node is still counting your records in this study's cohort. Check again before you approve.";
+
+interface Job extends ProposedJob {
 	readonly agreement: {
 		readonly isOpen: boolean;
 		readonly ownResponse: object | undefined;
 		readonly holds?: ReadonlyMap<PeerId, unknown>;
 	};
-	readonly proposal: { readonly submitter: PeerId };
 }
 
 export interface StudyTrialsOptions {
@@ -192,6 +190,17 @@ export class StudyTrials {
 		return { ...report, ...(withheld && { withheld }), summary: summary.filter(Boolean).join(" ") };
 	}
 
+	/** Warns an approver if the study's cohort is too small. It is counted once in each edition of the dataset. */
+	async listCohortWarnings(job: Job): Promise<string[]> {
+		const dataset = this.#findDataset(job);
+		if (dataset === undefined) return [];
+
+		const [hold, edition] = [holdOf(job), editionOf(dataset)];
+		if (hold.cohort?.edition !== edition)
+			hold.cohort = { edition, warnings: listSmallCohortWarnings(job, dataset, this.#options.datasets) };
+		return Promise.race([hold.cohort.warnings, sleep(PATIENCE_MS, [STILL_COUNTING], { ref: false })]);
+	}
+
 	stop(): void {
 		this.#stopping.abort();
 	}
@@ -208,7 +217,7 @@ export class StudyTrials {
 	}
 
 	#scopeOf(job: Job): string {
-		const dataset = this.findDataset(job);
+		const dataset = this.#findDataset(job);
 		const others = this.#comparedWith(job).jobs.map(({ jobId, agreement }) => [
 			jobId,
 			agreement.ownResponse !== undefined,
@@ -216,9 +225,8 @@ export class StudyTrials {
 		return [dataset && editionOf(dataset), ...others].join();
 	}
 
-	/** A study reads the deliveries that its part has read. */
-	/** Returns the records that the study would read if it were approved now. */
-	findDataset(job: Job): RegisteredDataset | undefined {
+	/** Returns the records that the study would read if it were approved now, or those that its part has read. */
+	#findDataset(job: Job): RegisteredDataset | undefined {
 		const { datasets, notes } = this.#options;
 		return notes.of(job.jobId).part === undefined
 			? datasets.get(job.spec.data.set)
@@ -241,7 +249,7 @@ export class StudyTrials {
 	async #run(job: Job): Promise<Outcome> {
 		const { datasets, limits, store, starting } = this.#options;
 		const { spec: study, agreement } = job;
-		const dataset = this.findDataset(job);
+		const dataset = this.#findDataset(job);
 		const isUndecided = agreement.isOpen && agreement.ownResponse === undefined;
 		if (!isExactStudy(study) || dataset === undefined || !isUndecided)
 			throw new AlthingError("study.trial_unfinished", "the job has ended, or its dataset was removed");

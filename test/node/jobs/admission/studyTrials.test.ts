@@ -1,11 +1,17 @@
 /** When a node holds a study, and what it tells its approvers. */
 
-import { expect, it, vi } from "vitest";
+import { setTimeout as sleep } from "node:timers/promises";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { StudyNote } from "../../../../node/jobs/admission/studyNotes.ts";
 import { StudyTrials } from "../../../../node/jobs/admission/studyTrials.ts";
 import type { TrialQuestion } from "../../../../src/techniques/study/trial/question.ts";
 import { jobOf, schemaOf } from "../../../src/techniques/study/trial/trying.ts";
+
+vi.mock("node:timers/promises", async (original) => {
+	const timers = await original<typeof import("node:timers/promises")>();
+	return { ...timers, setTimeout: vi.fn(timers.setTimeout) };
+});
 
 const description = schemaOf({ age: [20, 30] });
 const spec = jobOf(description, { analyses: [{ kind: "table_one", columns: ["age"] }] });
@@ -56,6 +62,30 @@ function trialsWith(
 	);
 	return { trials, others, trial, log, notes };
 }
+
+it("counts a cohort once in each edition, and tells an approver if the count is still running", async () => {
+	onTestFinished(() => void vi.mocked(sleep).mockReset());
+	const count = Promise.withResolvers<boolean>();
+	const reaches = vi.fn().mockReturnValueOnce(count.promise).mockResolvedValue(true);
+	const dataset = { description, addedAt: "first" };
+	const datasets = { get: () => dataset, source: () => dataset, streams: { reaches } };
+	const options = { datasets, notes: { of: () => ({}) } };
+	const trials = new StudyTrials(options as never, () => ({ jobs: [], unreadable: [] }), Promise.resolve());
+	const job = {
+		...jobWith("new"),
+		spec: { ...spec, data: { ...spec.data, description: { ...description, derivation: {} } } },
+		charter: { rules: { dataRequirements: { minimumRecords: 10 } } },
+	} as never;
+
+	vi.mocked(sleep).mockImplementationOnce(async (_ms, value) => value);
+	expect(await trials.listCohortWarnings(job)).toEqual([expect.stringContaining("still counting")]);
+	count.resolve(false);
+	expect(await trials.listCohortWarnings(job)).toEqual([expect.stringContaining("there are fewer")]);
+	expect(reaches).toHaveBeenCalledOnce();
+
+	dataset.addedAt = "second";
+	expect(await trials.listCohortWarnings(job)).toEqual([]);
+});
 
 it("tries a study once, and again after another job has come", async () => {
 	const { trials, others, trial } = trialsWith((question) => question.others.map(({ title }) => title));
