@@ -23,7 +23,7 @@ const DELTA_HELP = "delta of the privacy budget, e.g. 1e-6";
 const LEGEND = [
 	"",
 	"SPENT is the value that counts against the limit. It differs from the jobs' epsilons, because the budget has its own delta and accounting.",
-	"PLANNED is for comparison only. It shows the most that the jobs since the last renewal would have cost if they had all been planned in advance, before anyone saw a result.",
+	"PLANNED does not count against the limit. It is an upper bound on the epsilon of all jobs since the last renewal, and holds only if every job was chosen before anyone saw a result.",
 	"The list of all datasets can show a higher PLANNED than `althing budget show ACCOUNT`, which uses a slower and more precise method. Use that command to compare accounts or nodes.",
 ];
 

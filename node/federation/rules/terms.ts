@@ -43,7 +43,7 @@ export function termsOf(rules: Rules): Terms {
 			rules.jobDefaults?.waitFor === "all" &&
 				"A job waits for every member's answer, unless its submitter chooses otherwise.",
 			rules.jobDefaults !== undefined &&
-				"A node that runs an older version of Althing, without support for that waiting rule, must be upgraded before it can join.",
+				"Older versions of Althing cannot read a charter that says how long jobs wait, so a node that runs one must be upgraded before it can join.",
 			rules.maximumMembers !== undefined &&
 				"There is no threshold key, so the federation cannot sign or decrypt anything.",
 		),

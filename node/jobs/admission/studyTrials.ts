@@ -51,7 +51,7 @@ const RUNNING: LocalTrial = {
 const STILL_COUNTING =
 	"Your node is still counting your records in this study's cohort. Check again before you approve.";
 
-interface Job extends ProposedJob {
+interface Job extends Omit<ProposedJob, "charter"> {
 	readonly agreement: {
 		readonly isOpen: boolean;
 		readonly ownResponse: object | undefined;
@@ -191,7 +191,7 @@ export class StudyTrials {
 	}
 
 	/** Warns an approver if the study's cohort is too small. It is counted once in each edition of the dataset. */
-	async listCohortWarnings(job: Job): Promise<string[]> {
+	async listCohortWarnings(job: Job & ProposedJob): Promise<string[]> {
 		const dataset = this.#findDataset(job);
 		if (dataset === undefined) return [];
 

@@ -170,7 +170,7 @@ describe("a brief", () => {
 			],
 			[
 				"At worst",
-				"Participants could infer the values of some individual records and your organization's own totals. All members could infer one person's values from which studies your node flags.",
+				"Participants could infer the values of some individual records and your organization's own totals. All members could infer one person's values by seeing which studies your node flags.",
 			],
 			["Cost", expect.any(String)],
 			[

@@ -963,4 +963,17 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		remedy: 'Predict again with the words "no" and "yes". The study need not run again.',
 		unchecked: "The node does not record the version of the Python or R package.",
 	},
+	{
+		id: "ALT-149",
+		severity: "medium",
+		since: "0.2.0",
+		fixed: "0.5.0",
+		fixes: ["b6f7d740"],
+		subject: "a vertical job during which a participant removed its dataset and added it again",
+		fault:
+			"if the rows or their order had changed, the job could pair one person's columns with another person's, typically after a restart",
+		remedy: "If the audit log shows that the dataset was added again during the job, run the job again.",
+		requires: [["vertical"]],
+		unchecked: "The node did not record the order of the rows that such a job read.",
+	},
 ];

@@ -71,7 +71,8 @@ it.for([
 		aggregation: { updateNormBound: 10 },
 	});
 	await all.answersOf(job);
-	const lossIn = (round: number) => all.nodes[0]!.models.find((one) => one.round === round)!.metrics.loss!;
+	const lossIn = (round: number) =>
+		all.nodes[0]!.models.find((one) => one.round === round)!.commonMetrics.loss!;
 	// The first deaths surprise the model, which then learns from them.
 	expect(lossIn(3)).toBeGreaterThan(2 * lossIn(2));
 	expect(lossIn(4)).toBeLessThan(lossIn(3));
