@@ -182,7 +182,10 @@ export function cohortMinimumNotices(
 	];
 }
 
-/** Warns that an approval would fail. The outcome is exact, so show it only to this organization's approvers. */
+/**
+ * Warns that an approval would fail. The outcome is exact, so show it only to this organization's approvers.
+ * @throws AlthingError `data.*`
+ */
 export async function listSmallCohortWarnings(
 	{ spec, charter, self, proposal }: ProposedJob,
 	dataset: RegisteredDataset,
@@ -194,8 +197,7 @@ export async function listSmallCohortWarnings(
 		await requireCohortMinimum({ spec, minimumRecords }, own, dataset, datasets);
 		return [];
 	} catch (error) {
-		// The study's trial reports a dataset that cannot be read.
-		if (!hasCode(error, "policy.few_records")) return [];
+		if (!hasCode(error, "policy.few_records")) throw error;
 		return [
 			"Your node has counted your records in this study's cohort, and there are fewer than the charter's minimum. If you approve, the study ends without a result. Reject it instead, and ask the requester to widen the cohort.",
 		];

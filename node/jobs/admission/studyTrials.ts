@@ -51,6 +51,9 @@ const RUNNING: LocalTrial = {
 const STILL_COUNTING =
 	"Your node is still counting your records in this study's cohort. Check again before you approve.";
 
+const COUNT_FAILED =
+	"Your node could not count your records in this study's cohort, and its log says why. Check again after the operator has removed the cause.";
+
 interface Job extends Omit<ProposedJob, "charter"> {
 	readonly agreement: {
 		readonly isOpen: boolean;
@@ -198,7 +201,13 @@ export class StudyTrials {
 		const [hold, edition] = [holdOf(job), editionOf(dataset)];
 		if (hold.cohort?.edition !== edition)
 			hold.cohort = { edition, warnings: listSmallCohortWarnings(job, dataset, this.#options.datasets) };
-		return Promise.race([hold.cohort.warnings, sleep(PATIENCE_MS, [STILL_COUNTING], { ref: false })]);
+		const { cohort } = hold;
+		const counted = cohort.warnings.catch((error: unknown) => {
+			if (hold.cohort === cohort) delete hold.cohort;
+			this.#options.log.warn({ job: job.jobId, err: error }, "could not count the study's cohort");
+			return [COUNT_FAILED];
+		});
+		return Promise.race([counted, sleep(PATIENCE_MS, [STILL_COUNTING], { ref: false })]);
 	}
 
 	stop(): void {

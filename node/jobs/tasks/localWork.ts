@@ -172,9 +172,12 @@ export class LocalWork {
 				const site = { ...this.#siteJob(job), minimumRecords: job.minimumRecords };
 				return (await attachedJobs.perform(held.trainer, held.dataset, site, asked, transfer)) as never;
 			}
-			const records = WITH_RECORDS.has(name)
-				? await hiddenIfOnCohort(job, () => this.#recordsOf(job))
-				: undefined;
+			// A pass has checked the records that it read, even if their dataset has been replaced since.
+			const isStreamed = (task as { readonly streamed?: unknown }).streamed !== undefined;
+			const records =
+				WITH_RECORDS.has(name) && !isStreamed
+					? await hiddenIfOnCohort(job, () => this.#recordsOf(job))
+					: undefined;
 			const worked = { kind: "site", job: { ...this.#siteJob(job), records }, name, task } as const;
 			const isPadded = WITH_RECORDS.has(name) && worked.job.paddedTo !== undefined;
 			const timeoutMs = WITH_RECORDS.has(name) ? this.#options.trainingTimeoutMs : undefined;

@@ -44,7 +44,7 @@ export async function requirePinnedKeys(
 	if (await matchesPin(store, jobId, toHex(hashFields("althing/job-keys/1", JSON.stringify(keys))))) return;
 	throw new AlthingError(
 		"data.changed",
-		`The keys of dataset ${set}, or their order, have changed since this job matched its records with those of the other organizations. Add the original dataset again and resume the job, or abort the job and submit a new one.`,
+		`The keys of dataset ${set}, or their order, have changed since this job matched its records with those of the other organizations. If the job is waiting, add the original dataset again and resume it. Otherwise, submit a new job.`,
 	);
 }
 

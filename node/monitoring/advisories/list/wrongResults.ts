@@ -969,11 +969,12 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		since: "0.2.0",
 		fixed: "0.5.0",
 		fixes: ["b6f7d740"],
-		subject: "a vertical job during which a participant removed its dataset and added it again",
+		subject:
+			"a vertical, MPC or homomorphic job that matches records by key, during which a participant removed its dataset and added it again",
 		fault:
-			"if the rows or their order had changed, the job could pair one person's columns with another person's, typically after a restart",
+			"if the rows or their order had changed, the job could pair one person's columns with another person's. This can also happen in a job that began before the upgrade",
 		remedy: "If the audit log shows that the dataset was added again during the job, run the job again.",
-		requires: [["vertical"]],
+		requires: [["vertical"], ["mpc", "keys"], ["homomorphic", "keys"]],
 		unchecked: "The node did not record the order of the rows that such a job read.",
 	},
 ];

@@ -63,13 +63,13 @@ function trialsWith(
 	return { trials, others, trial, log, notes };
 }
 
-it("counts a cohort once in each edition, and tells an approver if the count is still running", async () => {
+it("counts a cohort once in each edition, and tells an approver if the count is still running or has failed", async () => {
 	onTestFinished(() => void vi.mocked(sleep).mockReset());
 	const count = Promise.withResolvers<boolean>();
 	const reaches = vi.fn().mockReturnValueOnce(count.promise).mockResolvedValue(true);
 	const dataset = { description, addedAt: "first" };
 	const datasets = { get: () => dataset, source: () => dataset, streams: { reaches } };
-	const options = { datasets, notes: { of: () => ({}) } };
+	const options = { datasets, notes: { of: () => ({}) }, log: { warn() {} } };
 	const trials = new StudyTrials(options as never, () => ({ jobs: [], unreadable: [] }), Promise.resolve());
 	const job = {
 		...jobWith("new"),
@@ -84,6 +84,8 @@ it("counts a cohort once in each edition, and tells an approver if the count is 
 	expect(reaches).toHaveBeenCalledOnce();
 
 	dataset.addedAt = "second";
+	reaches.mockRejectedValueOnce(new AlthingError("data.changed", "The file is missing."));
+	expect(await trials.listCohortWarnings(job)).toEqual([expect.stringContaining("could not count")]);
 	expect(await trials.listCohortWarnings(job)).toEqual([]);
 });
 

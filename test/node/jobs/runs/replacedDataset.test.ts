@@ -51,6 +51,13 @@ async function openNodes(technique: string, files: readonly TableFile[]) {
 	return { all, replace, beforeRound, start };
 }
 
+const EXACT = {
+	...TRAINING,
+	training: { algorithm: "fedavg", rounds: 5, localEpochs: 1, localLearningRate: 0.5, localBatch: 32 },
+	privacy: { mechanism: "none" },
+	aggregation: { updateNormBound: 10 },
+};
+
 const writeDeaths = (died: string) =>
 	["age,died", ...Array.from({ length: ROWS }, (_, row) => `${20 + (row % 70)},${died}`)].join("\n");
 
@@ -64,19 +71,32 @@ it.for([
 	await replace("first.csv", writeDeaths("no"), stream);
 	beforeRound(3, () => replace(file, writeDeaths("yes"), stream));
 
-	const job = await start({
-		...TRAINING,
-		training: { algorithm: "fedavg", rounds: 5, localEpochs: 1, localLearningRate: 0.5, localBatch: 32 },
-		privacy: { mechanism: "none" },
-		aggregation: { updateNormBound: 10 },
-	});
-	await all.answersOf(job);
+	await all.answersOf(await start(EXACT));
 	const lossIn = (round: number) =>
 		all.nodes[0]!.models.find((one) => one.round === round)!.commonMetrics.loss!;
 	// The first deaths surprise the model, which then learns from them.
 	expect(lossIn(3)).toBeGreaterThan(2 * lossIn(2));
 	expect(lossIn(4)).toBeLessThan(lossIn(3));
 });
+
+it(
+	"finishes a round whose streamed dataset was replaced by one in memory during the pass",
+	SLOW,
+	async () => {
+		const files = [0, 1, 2].map(() => ({ schema, csv: writeDeaths("no") }));
+		const { all, replace, start } = await openNodes("federated_learning", files);
+		await replace("first.csv", writeDeaths("no"), true);
+		const { streamed } = LocalWork.prototype;
+		vi.spyOn(LocalWork.prototype, "streamed").mockImplementation(async function (this: LocalWork, ...given) {
+			const part = await streamed.apply(this, given);
+			if (part !== undefined && given[1] === 2) await replace("second.csv", writeDeaths("yes"));
+			return part;
+		});
+
+		await all.answersOf(await start(EXACT));
+		expect(all.nodes[0]!.models.find(({ round }) => round === 4)!.commonMetrics.accuracy).toBeLessThan(1);
+	},
+);
 
 const PATIENTS = Array.from({ length: 300 }, (_, index) => index + 1);
 
