@@ -28,7 +28,8 @@ import { deliveryViews, detailOf, viewOf, withDurations } from "./datasetViews.t
 import { type DeclaredDataset, declaredDataset, type NewDataset } from "./declarations.ts";
 import { DeliveryStore, editionOf } from "./deliveries/deliveryStore.ts";
 import { extend } from "./deliveries/extension.ts";
-import { exportsOf, joinedLocation, partsOf } from "./deliveries/joined.ts";
+import { exportsOf, isExtensible, joinedLocation, partsOf } from "./deliveries/joined.ts";
+import { warnOfUncorrected } from "./deliveries/uncorrected.ts";
 import { EmbeddingStore } from "./embeddingStore.ts";
 import {
 	type ReadDataset,
@@ -326,7 +327,10 @@ export class Datasets implements DataService {
 		);
 		this.#summaries.delete(dataset.name);
 		this.streams.forgetTrials();
-		return extended;
+		if (extended.change !== "corrected") return extended;
+
+		const uncorrected = warnOfUncorrected(dataset, extended.delivery, this.#all());
+		return { ...extended, warnings: [...extended.warnings, ...uncorrected] };
 	}
 
 	/**
@@ -584,7 +588,9 @@ export class Datasets implements DataService {
 		if (dataset?.deliveries !== undefined)
 			return joinedLocation(dataset.path, await this.#files.confirmDeliveries(dataset, dataset.deliveries));
 		const isLocal = location.kind === "folder" || "sizeBytes" in location;
-		return dataset !== undefined && isLocal ? this.#files.confirm(dataset, location) : location;
+		return dataset !== undefined && isLocal
+			? this.#files.confirm(dataset, location, isExtensible(dataset))
+			: location;
 	}
 
 	/**

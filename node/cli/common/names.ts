@@ -87,7 +87,10 @@ function idChosen(
 	if (named.length < 2) return named[0]?.id;
 
 	const [chosen, another] = use === "read" ? [newestOf(named)] : named.filter(APPLIES[use]);
-	if (chosen === undefined) throw ambiguous(`No job named "${text}" is open on this node.`, named, shortId);
+	if (chosen === undefined) {
+		const wanted = use === "decide" ? "waiting for this organization's decision" : "open on this node";
+		throw ambiguous(`No job named "${text}" is ${wanted}.`, named, shortId);
+	}
 	if (another !== undefined) return idNamed(candidates, text);
 	// A submitter could swap a job for a namesake after its review.
 	if (use === "decide" && named.some((one) => hasEnded(one) && one.job?.decision === "pending"))

@@ -9,6 +9,17 @@ import type { FolderFile, FolderLocation } from "../sources/location.ts";
 
 type Digests = Pick<Delivery, "content" | "fingerprint">;
 
+/** Whether {@link deliveriesIn} accepts a dataset. */
+export function isExtensible(dataset: RegisteredDataset): boolean {
+	return dataset.deliveries !== undefined || findTableLocation(dataset) !== undefined;
+}
+
+function findTableLocation(dataset: RegisteredDataset): Delivery["location"] | undefined {
+	const location = locationOf(dataset);
+	if (location === undefined || !("path" in location) || location.kind === "idx") return undefined;
+	return dataset.content === undefined ? undefined : location;
+}
+
 /**
  * Returns a dataset's deliveries, oldest first. Its registration is the first.
  * @throws AlthingError `data.cannot_extend`
@@ -17,8 +28,8 @@ export function deliveriesIn(dataset: RegisteredDataset): readonly Delivery[] {
 	if (dataset.deliveries !== undefined) return dataset.deliveries;
 	const { name, addedAt, content, fingerprint, assignment, trainingRows, heldOutRows, persons, capacity } =
 		dataset;
-	const location = locationOf(dataset);
-	if (location === undefined || !("path" in location) || location.kind === "idx" || content === undefined)
+	const location = findTableLocation(dataset);
+	if (location === undefined || content === undefined)
 		throw new AlthingError(
 			"data.cannot_extend",
 			`Dataset ${name} cannot be extended with deliveries. Only tables in files or folders can be extended, and only if they were not registered by release 0.1. Remove the dataset and add it again. It keeps its budget.`,

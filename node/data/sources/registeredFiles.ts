@@ -81,16 +81,22 @@ export class RegisteredFiles {
 
 	/**
 	 * Returns a location with the present versions of its local files.
+	 * @param isExtensible whether `althing data extend` can replace the dataset's files
 	 * @throws LostFiles
 	 */
-	async confirm(dataset: Registration, location: Files): Promise<Files> {
+	async confirm(dataset: Registration, location: Files, isExtensible = false): Promise<Files> {
 		const lost: LostFile[] = [];
 		const confirmed = await this.#confirm(dataset, location, (file) => lost.push(file));
 		if (lost.length === 0) return confirmed;
+
+		const { name } = dataset;
+		const replacing = isExtensible
+			? `. If you have no schema file, run \`althing data extend ${name} FILE --replace 1\` instead, and submit unfinished jobs again`
+			: "";
 		throw new LostFiles(
-			dataset.name,
+			name,
 			lost,
-			`remove dataset ${dataset.name} and add it again. It keeps its split key and its budget`,
+			`remove dataset ${name} and add it again${replacing}. The dataset keeps its budget`,
 		);
 	}
 

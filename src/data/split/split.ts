@@ -77,7 +77,7 @@ export function splitterOf(
 export function changed(source: string): AlthingError {
 	return new AlthingError(
 		"data.changed",
-		`${source} has changed since it was registered. Remove the dataset and add it again. It keeps its split key and its budget.`,
+		`${source} has changed since it was registered. Remove the dataset and add it again. It keeps its budget.`,
 		{ source },
 	);
 }

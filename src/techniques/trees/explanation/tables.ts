@@ -10,7 +10,7 @@ import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";
 
 const RANGE_NOTE =
 	"A numeric column's range can be much wider than its actual values, if the range was declared or was estimated with privacy noise. The lowest or highest effect may therefore be at a value that does not occur in the data.";
-/** A network's curve ends at its outer quantiles, but its predictions keep changing beyond them. */
+/** The curve of a network or a spline ends at its outer quantiles, but its predictions keep changing beyond them. */
 const TAILS_NOTE =
 	"The effect of a numeric column is shown only over the range that is estimated to hold most records. For a value outside that range, the effect can be lower or higher than any in this table.";
 
@@ -64,7 +64,7 @@ export function cardSection(
 	const sentences = [
 		`A column's importance is the average amount by which it raises or lowers ${captions.score}.`,
 		...readingNotes(captions),
-		...(hasNumbers && captions.model.kind === "network" ? [TAILS_NOTE] : []),
+		...(hasNumbers && ["network", "boosted_splines"].includes(captions.model.kind) ? [TAILS_NOTE] : []),
 		...(hasNumbers ? [RANGE_NOTE] : []),
 		...(baseline.length === 1
 			? [`The effects are added to the average record's score, which is ${numberText(baseline[0]!, 4)}.`]

@@ -34,6 +34,27 @@ describe("a dataset", { tags: ["slow"] }, () => {
 		await expect(contribute("earlier")).resolves.toBeUndefined();
 	});
 
+	it("whose file was corrected can be read again, like the others that were registered from it", async () => {
+		const path = await add("first", 5000);
+		await site.add("second", { path, description: VISITS });
+		await add("unrelated", 6000);
+		await site.write("5000.csv", visits(numbers(5000).slice(1)));
+		const replace = { first: 1, last: 1 };
+
+		const error = await provoke("data.changed", () => site.datasets.requireUnchanged("first"));
+		error.find("althing data extend first FILE --replace 1");
+		const { warnings } = await site.extend("first", { path, replace });
+		await expect(site.datasets.requireUnchanged("first")).resolves.toBeUndefined();
+		expect(warnings.filter((warning) => warning.includes("was not corrected"))).toEqual([
+			expect.stringContaining("`althing data extend second FILE --replace 1`"),
+		]);
+
+		expect((await site.extend("second", { path, replace })).warnings.join()).not.toContain(
+			"was not corrected",
+		);
+		await expect(site.datasets.requireUnchanged("second")).resolves.toBeUndefined();
+	});
+
 	it("with a person column takes records that were validated under a budget of persons", async () => {
 		const byPerson = { ...PLAIN, person: "id" };
 		await add("rows", 1000);
