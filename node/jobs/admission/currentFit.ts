@@ -30,10 +30,10 @@ interface AcceptedJob {
  * @throws AlthingError `policy.few_records`, or with the code of the technique's refusal
  */
 export function requireCurrentFit(job: AcceptedJob, dataset: RegisteredDataset, self: PeerId): void {
-	// Release 0.1 accepted jobs based on the exact size, and rounding can push the size over their limit.
-	if (job.isOfOldRelease === true) return;
 	const { spec, submitter } = job;
 	requireDatasetMinimum(spec, dataset, job.minimumRecords);
+	// Release 0.1 accepted jobs based on the exact size, and rounding can push the size over their limit.
+	if (job.isOfOldRelease === true) return;
 	const own = { ...withPublicSizes(dataset), submitted: submitter === self, peer: self };
 	const mismatch = unitMismatch(traitsOf(spec).promise, spec.data.set, dataset.description);
 	const unfit =

@@ -19,7 +19,7 @@ interface HoldState {
 	trial?: { readonly scope: string; readonly outcome: Promise<Outcome> };
 	hasFinding?: boolean;
 	/** The latest comparison of the cohort with the charter's minimum, and the dataset's edition that it read. */
-	cohort?: { readonly edition: string; readonly warnings: Promise<string[]> };
+	cohort?: { readonly edition: string; readonly warnings: Promise<readonly string[]> };
 	/** What an approver last read. */
 	shown?: Outcome;
 	/** Whether a trial has ever kept the policy from accepting the study. */

@@ -51,8 +51,9 @@ const RUNNING: LocalTrial = {
 const STILL_COUNTING =
 	"Your node is still counting your records in this study's cohort. Check again before you approve.";
 
-const COUNT_FAILED =
-	"Your node could not count your records in this study's cohort, and its log says why. Check again after the operator has removed the cause.";
+const FAILED_COUNT_WARNINGS: readonly string[] = [
+	"Your node could not count your records in this study's cohort, and its log says why. Check again after the operator has removed the cause.",
+];
 
 interface Job extends Omit<ProposedJob, "charter"> {
 	readonly agreement: {
@@ -200,14 +201,23 @@ export class StudyTrials {
 
 		const [hold, edition] = [holdOf(job), editionOf(dataset)];
 		if (hold.cohort?.edition !== edition)
-			hold.cohort = { edition, warnings: listSmallCohortWarnings(job, dataset, this.#options.datasets) };
+			hold.cohort = { edition, warnings: this.#countCohort(job, dataset) };
 		const { cohort } = hold;
-		const counted = cohort.warnings.catch((error: unknown) => {
-			if (hold.cohort === cohort) delete hold.cohort;
+		const warnings = await Promise.race([
+			cohort.warnings,
+			sleep(PATIENCE_MS, [STILL_COUNTING], { ref: false }),
+		]);
+		// A count that failed is repeated only after an approver has been told.
+		if (warnings === FAILED_COUNT_WARNINGS && hold.cohort === cohort) delete hold.cohort;
+		return [...warnings];
+	}
+
+	/** Never rejects. */
+	#countCohort(job: ProposedJob, dataset: RegisteredDataset): Promise<readonly string[]> {
+		return listSmallCohortWarnings(job, dataset, this.#options.datasets).catch((error: unknown) => {
 			this.#options.log.warn({ job: job.jobId, err: error }, "could not count the study's cohort");
-			return [COUNT_FAILED];
+			return FAILED_COUNT_WARNINGS;
 		});
-		return Promise.race([counted, sleep(PATIENCE_MS, [STILL_COUNTING], { ref: false })]);
 	}
 
 	stop(): void {

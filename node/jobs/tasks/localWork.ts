@@ -430,6 +430,11 @@ export class LocalWork {
 		this.#editions.set(job.jobId, edition);
 	}
 
+	/** Returns the edition of the dataset that the job last read. */
+	getEditionInUse(jobId: string): string | undefined {
+		return this.#editions.get(jobId);
+	}
+
 	/** Releases a job's records here, in every worker and in the thread that streams them. */
 	async #dropRecords(jobId: string): Promise<void> {
 		this.#records.delete(jobId);

@@ -12,6 +12,8 @@ type Output = Noised<RoundOutput>;
 export class CorrelatedRounds {
 	/** Undefined while a worker has it. If the worker fails, the next round starts a new one. */
 	#history: CorrelationHistory | undefined;
+	/** The edition of the dataset whose records the history covers. */
+	#edition: string | undefined;
 	#computing: Promise<unknown> = Promise.resolve();
 	/** The last round whose vector may have left, and that vector until a later round begins. */
 	#committed: { readonly round: number; output?: Output } = { round: -1 };
@@ -48,10 +50,14 @@ export class CorrelatedRounds {
 			);
 	}
 
-	/** Hands the history over, for transfer to a worker. */
-	takeHistory(): CorrelationHistory | undefined {
-		const history = this.#history;
+	/**
+	 * Hands the history over, for transfer to a worker. In another edition of the dataset, a record may fall into another
+	 * round of the cycle and so be used twice. A new history then begins, which pays for the cycle again.
+	 */
+	takeHistory(edition?: string): CorrelationHistory | undefined {
+		const history = edition === this.#edition ? this.#history : undefined;
 		this.#history = undefined;
+		this.#edition = edition;
 		return history;
 	}
 

@@ -168,7 +168,8 @@ export class TrainingWork {
 		const streamed = await this.#site.streamed(job, round, state, own, onAway);
 		const unsent = this.#unsent.settleBefore(jobId, round, previous)?.slice();
 		const momentum = this.#takeMomentum(job, round, previous);
-		const history = correlated?.takeHistory();
+		const edition = correlated && this.#site.getEditionInUse(jobId);
+		const history = correlated?.takeHistory(edition);
 		const result = await this.#atSite(
 			job,
 			"contribute",
@@ -193,6 +194,11 @@ export class TrainingWork {
 			],
 		);
 		if (result.lastMomentum !== undefined) this.#momenta.replaceKept(jobId, result.lastMomentum);
+		if (correlated !== undefined && this.#site.getEditionInUse(jobId) !== edition)
+			throw new AlthingError(
+				"data.changed",
+				`Dataset ${job.spec.data.set} was replaced just as round ${round + 1} began, so nothing was released. If the job is waiting for this node, resume it.`,
+			);
 		this.#site.charges.hold(job, round, result);
 		if (result.momentum !== undefined) this.#momenta.keepAfter(jobId, round, result.momentum);
 		if (result.unsent !== undefined) this.#unsent.keepAfter(jobId, round, result.unsent);

@@ -69,7 +69,7 @@ it("counts a cohort once in each edition, and tells an approver if the count is 
 	const reaches = vi.fn().mockReturnValueOnce(count.promise).mockResolvedValue(true);
 	const dataset = { description, addedAt: "first" };
 	const datasets = { get: () => dataset, source: () => dataset, streams: { reaches } };
-	const options = { datasets, notes: { of: () => ({}) }, log: { warn() {} } };
+	const options = { datasets, notes: { of: () => ({}) }, log: { warn: vi.fn() } };
 	const trials = new StudyTrials(options as never, () => ({ jobs: [], unreadable: [] }), Promise.resolve());
 	const job = {
 		...jobWith("new"),
@@ -84,7 +84,12 @@ it("counts a cohort once in each edition, and tells an approver if the count is 
 	expect(reaches).toHaveBeenCalledOnce();
 
 	dataset.addedAt = "second";
-	reaches.mockRejectedValueOnce(new AlthingError("data.changed", "The file is missing."));
+	const failing = Promise.withResolvers<boolean>();
+	reaches.mockReturnValueOnce(failing.promise);
+	vi.mocked(sleep).mockImplementationOnce(async (_ms, value) => value);
+	expect(await trials.listCohortWarnings(job)).toEqual([expect.stringContaining("still counting")]);
+	failing.reject(new AlthingError("data.changed", "The file is missing."));
+	await vi.waitFor(() => expect(options.log.warn).toHaveBeenCalledOnce());
 	expect(await trials.listCohortWarnings(job)).toEqual([expect.stringContaining("could not count")]);
 	expect(await trials.listCohortWarnings(job)).toEqual([]);
 });

@@ -67,6 +67,7 @@ export async function correlatedSite(own: ReturnType<typeof charter>) {
 		self: "us",
 		tasks: () => atSite,
 		streamed: async () => {},
+		getEditionInUse: () => "first",
 	} as never);
 	const job = {
 		jobId: "job",

@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Datasets } from "../../../../node/data/datasets.ts";
 import { LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
+import { isFree } from "../../../../src/privacy/budget/charges.ts";
 import { ComputingNodes, type TableFile } from "./computingNodes.ts";
-import { ROWS, schema, TRAINING } from "./wardJobs.ts";
+import { ROWS, STUDY, schema, TRAINING } from "./wardJobs.ts";
 
 const SLOW = { tags: "slow", timeout: 100_000 };
 const WAIT = { timeout: 40_000, interval: 100 };
@@ -95,6 +96,53 @@ it(
 
 		await all.answersOf(await start(EXACT));
 		expect(all.nodes[0]!.models.find(({ round }) => round === 4)!.commonMetrics.accuracy).toBeLessThan(1);
+	},
+);
+
+/** The same patients in each export. Only a column that the schema ignores differs. */
+function writeExport(day: string): TableFile & { csv: string } {
+	const rows = Array.from({ length: 400 }, (_, row) => `${20 + row / 10},${row % 3 ? "no" : "yes"},${day}`);
+	return { schema: { ...schema, ignore: ["exported"] }, csv: ["age,died,exported", ...rows].join("\n") };
+}
+
+it("charges a cycle of correlated noise again, because its records may be used twice", SLOW, async () => {
+	const files = [0, 1, 2].map(() => writeExport("monday"));
+	const { all, replace, beforeRound, start } = await openNodes("federated_learning", files);
+	beforeRound(2, () => replace("again.csv", writeExport("tuesday").csv));
+
+	const job = await start({
+		...TRAINING,
+		data: { set: "ward", description: files[0]!.schema },
+		training: { rounds: 4, expectedBatch: 400 },
+		privacy: {
+			...TRAINING.privacy,
+			mechanism: "distributed_gaussian",
+			clippingNorm: 1,
+			correlation: "banded",
+			minimumSeparation: 4,
+		},
+	});
+	await all.answersOf(job);
+	const listPaidRounds = (place: number) =>
+		all.nodes[place]!.budgets.ledger.history(job)
+			.filter((charge) => charge.partition === "train" && !isFree(charge))
+			.map(({ round }) => round);
+	expect(listPaidRounds(2)).toEqual([0]);
+	expect(listPaidRounds(1)).toEqual([0, 2]);
+});
+
+it(
+	"stops a study whose rows changed only in an ignored column, which can move them to the test set",
+	SLOW,
+	async () => {
+		const files = [0, 1, 2].map(() => writeExport("monday"));
+		const { all, replace, beforeRound, start } = await openNodes("study", files);
+		beforeRound(2, () => replace("again.csv", writeExport("tuesday").csv));
+
+		const job = await start({ ...STUDY, data: { set: "ward", description: files[0]!.schema } });
+		await vi.waitFor(async () => {
+			expect((await all.nodes[1]!.jobs.show({ job })).reason).toContain("must read the same records");
+		}, WAIT);
 	},
 );
 
