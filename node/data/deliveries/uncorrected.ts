@@ -1,6 +1,7 @@
 /** Finds the other datasets that were registered from files which an operator has just corrected. */
 import { type DeliveryRange, isWithin } from "../delivery.ts";
 import type { RegisteredDataset } from "../registered.ts";
+import { nameLocationArgument } from "../sources/registeredFiles.ts";
 import { deliveriesIn, isExtensible } from "./joined.ts";
 
 /**
@@ -22,8 +23,8 @@ export function warnOfUncorrected(
 					replaced.some((old) => old.location.path === one.location.path && old.content === one.content),
 				)
 				.map(
-					({ first, last }) =>
-						`Dataset ${other.name} was registered from the same files, and was not corrected. To correct it too, run \`althing data extend ${other.name} FILE --replace ${first === last ? first : `${first}-${last}`}\`.`,
+					({ first, last, location }) =>
+						`Dataset ${other.name} was registered from the same files, and was not corrected. To correct it too, run \`althing data extend ${other.name} ${nameLocationArgument(location)} --replace ${first === last ? first : `${first}-${last}`}\`.`,
 				),
 		);
 }

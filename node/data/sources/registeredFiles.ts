@@ -63,6 +63,11 @@ export class LostFiles extends AlthingError {
 	}
 }
 
+/** Returns the placeholder for a replacement's path. One file of a folder would replace all of the folder's files. */
+export function nameLocationArgument({ kind }: Files): string {
+	return kind === "folder" ? "FOLDER" : "FILE";
+}
+
 export class RegisteredFiles {
 	readonly #stored: Collection<Confirmed>;
 	/** By registration, where the digest or the version differs from the registered location's. */
@@ -91,7 +96,7 @@ export class RegisteredFiles {
 
 		const { name } = dataset;
 		const replacing = isExtensible
-			? `. If you have no schema file, run \`althing data extend ${name} FILE --replace 1\` instead, and submit unfinished jobs again`
+			? `. If you have no schema file, run \`althing data extend ${name} ${nameLocationArgument(location)} --replace 1\` instead, and submit unfinished jobs again`
 			: "";
 		throw new LostFiles(
 			name,

@@ -108,12 +108,12 @@ export class LocalWork {
 	readonly keyQuota: KeyQuota;
 	/** Each job's records, held while it runs so that jobs on one dataset share them. */
 	readonly #records = new Map<string, Promise<LocalRecords>>();
-	/** For each job, the edition of its dataset that it reads. Its cohort reached the charter's minimum there. */
-	readonly #editions = new Map<string, string>();
+	/** For each job, the dataset as it last read it. Its cohort reached the charter's minimum there. */
+	readonly #inUse = new Map<string, RegisteredDataset>();
 
 	constructor(options: LocalWorkOptions) {
 		this.#options = options;
-		this.charges = new RoundCharges(options);
+		this.charges = new RoundCharges({ ...options, getDatasetInUse: (jobId) => this.#inUse.get(jobId) });
 		this.keyQuota = new KeyQuota(options);
 	}
 
@@ -421,24 +421,25 @@ export class LocalWork {
 	 * @throws AlthingError `policy.few_records`, `data.*`
 	 */
 	async #followEdition(job: ChargedJob, dataset: RegisteredDataset): Promise<void> {
-		const [known, edition] = [this.#editions.get(job.jobId), editionOf(dataset)];
-		if (known === edition) return;
+		const known = this.getEditionInUse(job.jobId);
+		if (known === editionOf(dataset)) return;
 		if (known !== undefined) await this.#dropRecords(job.jobId);
 
 		const own = { peer: this.self, submitted: job.submitter === this.self };
 		await requireCohortMinimum(job, own, dataset, this.#options.datasets);
-		this.#editions.set(job.jobId, edition);
+		this.#inUse.set(job.jobId, dataset);
 	}
 
 	/** Returns the edition of the dataset that the job last read. */
 	getEditionInUse(jobId: string): string | undefined {
-		return this.#editions.get(jobId);
+		const dataset = this.#inUse.get(jobId);
+		return dataset && editionOf(dataset);
 	}
 
 	/** Releases a job's records here, in every worker and in the thread that streams them. */
 	async #dropRecords(jobId: string): Promise<void> {
 		this.#records.delete(jobId);
-		this.#editions.delete(jobId);
+		this.#inUse.delete(jobId);
 		this.#options.pool.tell({ kind: "forget", jobId });
 		await this.#options.datasets.streams.forget(jobId);
 	}

@@ -44,6 +44,7 @@ import { MAX_SAMPLER_DISTANCE } from "../../../src/privacy/slack.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { chargedTo } from "../../data/deliveries/selection.ts";
+import { type RegisteredDataset, splitIdOf } from "../../data/registered.ts";
 import type { Standing } from "../admission/standing.ts";
 import { hasHardLimit } from "./hardLimit.ts";
 import type { LocalStates, SettledRound } from "./localStates.ts";
@@ -74,6 +75,8 @@ export interface Contribution {
 interface HeldContribution extends Omit<Contribution, "output"> {
 	readonly chargeId: string;
 	readonly draws: readonly Draw[];
+	/** The registration of the dataset whose records it contains. */
+	readonly source: RegisteredDataset | undefined;
 	/** The participations that this contribution's charge pays for. They are the same for every attempt. */
 	pays?: readonly string[];
 }
@@ -84,6 +87,8 @@ interface RoundChargesOptions {
 	readonly approvals?: Pick<Standing, "withinShare">;
 	readonly datasets?: Pick<Datasets, "get">;
 	readonly siteStates: LocalStates;
+	/** Returns the registration of the dataset that a job last read. */
+	readonly getDatasetInUse?: (jobId: string) => RegisteredDataset | undefined;
 }
 
 const PAY_TWICE =
@@ -123,7 +128,21 @@ export class RoundCharges {
 
 		const earlier = isNoiseAlone(job, draws) ? undefined : this.#chargedBefore(job, round);
 		const chargeId = earlier ?? `${job.jobId}/${round}/${toHex(randomBytes(8))}`;
-		this.#held.set(output, { chargeId, draws, level, participations, own });
+		const source = this.#options.getDatasetInUse?.(job.jobId);
+		this.#held.set(output, { chargeId, draws, level, participations, own, source });
+	}
+
+	/**
+	 * Refuses an unpaid contribution whose dataset has since been replaced by other records. The ledger would charge it
+	 * to the new train/test split, in which a record that it contains may be on the other side.
+	 * @throws AlthingError `data.changed`
+	 */
+	requireSameSplit({ jobId, spec }: ChargedJob, round: number, output: Noised<unknown>): void {
+		const { source, pays } = this.#held.get(output) ?? {};
+		if (source === undefined || pays !== undefined || traitsOf(spec).promise === undefined) return;
+		const now = this.#options.datasets?.get(spec.data.set, jobId) ?? source;
+		if (now.addedAt !== source.addedAt && splitIdOf(now) !== splitIdOf(source))
+			throw refuseReplacedDataset(spec.data.set, round);
 	}
 
 	/**
@@ -193,6 +212,7 @@ export class RoundCharges {
 		attempt: number,
 		output: Noised<Value>,
 	): Promise<Released<Value>> {
+		this.requireSameSplit(job, round, output);
 		const { receipt, setting } = await this.#charge(job, round, attempt, this.#held.get(output));
 		return receipt.release(output, setting);
 	}
@@ -457,6 +477,13 @@ export class RoundCharges {
 		this.#latest.delete(jobId);
 		for (const key of this.#charged.keys()) if (key.startsWith(`${jobId}/`)) this.#charged.delete(key);
 	}
+}
+
+export function refuseReplacedDataset(set: string, round: number): AlthingError {
+	return new AlthingError(
+		"data.changed",
+		`Nothing was released for round ${round + 1}, because dataset ${set} was replaced during that round. If the job is waiting for this node's contribution, resume the job.`,
+	);
 }
 
 /**

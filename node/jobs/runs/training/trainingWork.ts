@@ -22,7 +22,7 @@ import { historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.
 import type { Noised, Released } from "../../../../src/privacy/kernel/opaque.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
-import type { ChargedJob } from "../../tasks/roundCharges.ts";
+import { type ChargedJob, refuseReplacedDataset } from "../../tasks/roundCharges.ts";
 import { answerOf } from "../../tasks/trainingTasks.ts";
 import type { Recovered } from "../run.ts";
 import type { Settlement } from "../settlement.ts";
@@ -147,6 +147,8 @@ export class TrainingWork {
 		const { charges } = this.#site;
 		const correlated = this.#correlatedIn(job, round);
 		if (correlated === undefined) return await charges.release(job, round, attempt, output);
+		// A vector that is refused after the commit could never be replaced by another.
+		charges.requireSameSplit(job, round, output);
 		correlated.commit(round, output);
 
 		// Masking consumes the vector that it gets.
@@ -195,10 +197,7 @@ export class TrainingWork {
 		);
 		if (result.lastMomentum !== undefined) this.#momenta.replaceKept(jobId, result.lastMomentum);
 		if (correlated !== undefined && this.#site.getEditionInUse(jobId) !== edition)
-			throw new AlthingError(
-				"data.changed",
-				`Dataset ${job.spec.data.set} was replaced just as round ${round + 1} began, so nothing was released. If the job is waiting for this node, resume it.`,
-			);
+			throw refuseReplacedDataset(job.spec.data.set, round);
 		this.#site.charges.hold(job, round, result);
 		if (result.momentum !== undefined) this.#momenta.keepAfter(jobId, round, result.momentum);
 		if (result.unsent !== undefined) this.#unsent.keepAfter(jobId, round, result.unsent);

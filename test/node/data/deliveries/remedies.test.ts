@@ -55,6 +55,19 @@ describe("a dataset", { tags: ["slow"] }, () => {
 		await expect(site.datasets.requireUnchanged("second")).resolves.toBeUndefined();
 	});
 
+	it("in a folder keeps its other files when one is corrected", async () => {
+		for (const first of [7000, 8000]) await site.write(`exports/${first}.csv`, visits(numbers(first)));
+		await site.add("exports");
+		await site.write("exports/7000.csv", visits(numbers(7000).slice(1)));
+
+		const error = await provoke("data.changed", () => site.datasets.requireUnchanged("exports"));
+		error.find("althing data extend exports FOLDER --replace 1");
+		const replace = { first: 1, last: 1 };
+		expect(await site.extend("exports", { path: site.path("exports"), replace })).toMatchObject({
+			rows: 199,
+		});
+	});
+
 	it("with a person column takes records that were validated under a budget of persons", async () => {
 		const byPerson = { ...PLAIN, person: "id" };
 		await add("rows", 1000);

@@ -105,23 +105,57 @@ function writeExport(day: string): TableFile & { csv: string } {
 	return { schema: { ...schema, ignore: ["exported"] }, csv: ["age,died,exported", ...rows].join("\n") };
 }
 
+const CORRELATED = { correlation: "banded", minimumSeparation: 4 };
+
+function describePrivateJob(description: object, privacy: object) {
+	return {
+		...TRAINING,
+		data: { set: "ward", description },
+		training: { rounds: 4, expectedBatch: 400 },
+		privacy: { ...TRAINING.privacy, mechanism: "distributed_gaussian", clippingNorm: 1, ...privacy },
+	};
+}
+
+it.for([
+	["independent", { samplingRate: 0.5 }],
+	["correlated", CORRELATED],
+] as const)(
+	"charges no round on the earlier records to the new split: %s noise",
+	SLOW,
+	async ([, privacy]) => {
+		const files = [0, 1, 2].map(() => writeExport("monday"));
+		const { all, replace, start } = await openNodes("federated_learning", files);
+		const { run } = LocalWork.prototype;
+		let replaced: Promise<void> | undefined;
+		vi.spyOn(LocalWork.prototype, "run").mockImplementation(async function (this: LocalWork, ...given) {
+			const result = await run.apply(this, given);
+			const [, task] = given;
+			const isThird =
+				task.kind === "site" && task.name === "contribute" && (task.task as { round: number }).round === 2;
+			if (this.self === all.keys[1]!.peer && isThird) {
+				replaced ??= replace("again.csv", writeExport("tuesday").csv);
+				await replaced;
+			}
+			return result;
+		});
+
+		const job = await start(describePrivateJob(files[0]!.schema, privacy));
+		const { jobs, budgets } = all.nodes[1]!;
+		await vi.waitFor(async () => {
+			expect((await jobs.show({ job })).reason).toContain("was replaced during that round");
+		}, WAIT);
+		expect(budgets.ledger.chargesOf(job, 2)).toEqual([]);
+		await jobs.resume({ job });
+		await all.answersOf(job);
+	},
+);
+
 it("charges a cycle of correlated noise again, because its records may be used twice", SLOW, async () => {
 	const files = [0, 1, 2].map(() => writeExport("monday"));
 	const { all, replace, beforeRound, start } = await openNodes("federated_learning", files);
 	beforeRound(2, () => replace("again.csv", writeExport("tuesday").csv));
 
-	const job = await start({
-		...TRAINING,
-		data: { set: "ward", description: files[0]!.schema },
-		training: { rounds: 4, expectedBatch: 400 },
-		privacy: {
-			...TRAINING.privacy,
-			mechanism: "distributed_gaussian",
-			clippingNorm: 1,
-			correlation: "banded",
-			minimumSeparation: 4,
-		},
-	});
+	const job = await start(describePrivateJob(files[0]!.schema, CORRELATED));
 	await all.answersOf(job);
 	const listPaidRounds = (place: number) =>
 		all.nodes[place]!.budgets.ledger.history(job)
