@@ -740,4 +740,17 @@ export const LEAKS: readonly Advisory[] = [
 		requires: [["federated", "exact"]],
 		unchecked: "The node does not compare earlier jobs with their charter's minimum.",
 	},
+	{
+		id: "ALT-150",
+		severity: "low",
+		since: "0.2.0",
+		fixed: "0.5.0",
+		fixes: ["b6f7d740", "c7993c21"],
+		subject: "a private training job during which its dataset was removed and added again with changed rows",
+		fault:
+			"more than the budget shows about a record that moved between the training and test sets, because rounds on the earlier records were charged to the new split",
+		remedy: "If the audit log shows such a change, add up what the training and test sets have spent.",
+		requires: [["private"]],
+		unchecked: "The node did not record which registration of the dataset a round read.",
+	},
 ];
