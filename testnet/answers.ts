@@ -142,7 +142,7 @@ async function ended(
 		}
 		return undefined;
 	};
-	for (let round = 0; ; ) {
+	for (let round = 0; ;) {
 		const what = `the job to end at ${name}`;
 		const status = await until(
 			() => statusAfter(round),

@@ -174,7 +174,7 @@ function uniformFrom({ degree, primes }: CoefficientRing, seed: Uint8Array): Pol
 	const polynomial: Polynomial = new BigUint64Array(degree * primes.length);
 	for (const [k, prime] of primes.entries()) {
 		const bits = prime.toString(2).length;
-		for (let at = k * degree; at < (k + 1) * degree; ) {
+		for (let at = k * degree; at < (k + 1) * degree;) {
 			const missing = (k + 1) * degree - at;
 			const words = new BigUint64Array(new Uint8Array(stream.update(new Uint8Array(8 * missing))).buffer);
 			for (const word of words) {

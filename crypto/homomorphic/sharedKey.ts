@@ -291,7 +291,7 @@ function erase({ factor, errors }: SampleSecrets): void {
 /** Samples coefficients uniformly from -1, 0 and 1. */
 function ternaryOf({ degree }: CoefficientRing): Int32Array {
 	const values = new Int32Array(degree);
-	for (let at = 0; at < degree; )
+	for (let at = 0; at < degree;)
 		for (const byte of randomBytes(degree - at)) if (byte < 255) values[at++] = (byte % 3) - 1;
 	return values;
 }

@@ -41,7 +41,7 @@ export function treeOfHashes(hashes: Uint8Array): MerkleTree {
 	// level is one array, because a cohort's trees have hundreds of thousands of nodes.
 	const size = hashes.length / HASH_BYTES;
 	const levels = [hashes];
-	for (let level = hashes; level.length > HASH_BYTES; ) {
+	for (let level = hashes; level.length > HASH_BYTES;) {
 		level = levelAbove(level);
 		levels.push(level);
 	}

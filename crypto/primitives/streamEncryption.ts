@@ -48,7 +48,7 @@ async function* chunksOf(data: AsyncIterable<Uint8Array>, size: number): AsyncGe
 	let [number, used] = [0, 0];
 	let chunk = new Uint8Array(size);
 	for await (const piece of data) {
-		for (let at = 0; at < piece.length; ) {
+		for (let at = 0; at < piece.length;) {
 			// Emit a full chunk only when more data follows, because only then is it known not to be the last.
 			if (used === size) {
 				yield { chunk, number, isLast: false };

@@ -174,7 +174,7 @@ function insert(
 	let v2 = values[row + 2] as number;
 	let v3 = values[row + 3] as number;
 	const { bands: known, values: sums } = equations;
-	for (let place = start; ; ) {
+	for (let place = start; ;) {
 		while (b0 === 0) {
 			if ((b1 | b2 | b3) === 0) return false;
 			b0 = b1;

@@ -54,7 +54,7 @@ export async function readExactly(file: FileHandle, offset: number, length: numb
 
 /** Writes all the bytes at `offset`, continuing after short writes. */
 export async function writeFully(file: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
-	for (let written = 0; written < bytes.length; ) {
+	for (let written = 0; written < bytes.length;) {
 		const { bytesWritten } = await file.write(bytes, written, bytes.length - written, offset + written);
 		written += bytesWritten;
 	}

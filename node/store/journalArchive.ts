@@ -171,7 +171,7 @@ export class JournalArchive {
 
 	/** Yields the records between two positions, one block at a time. Throws `store.corrupt`. */
 	async *read(from: ArchivePosition, to: ArchivePosition): AsyncGenerator<Block, void> {
-		for (let position = from; position.offset < to.offset; ) {
+		for (let position = from; position.offset < to.offset;) {
 			const header = await this.#header(position);
 			const sealedAt = position.offset + BLOCK_HEADER_BYTES;
 			const sealed = await readExactly(this.#file, sealedAt, header.sealedBytes);
@@ -216,7 +216,7 @@ export class JournalArchive {
 			throw corrupt(this.path, offset, "the block failed authentication", { cause });
 		}
 		const records: ArchivedRecord[] = [];
-		for (let at = 0; at < plain.length; ) {
+		for (let at = 0; at < plain.length;) {
 			const kindAt = at + RECORD_HEADER_BYTES;
 			const bodyAt = kindAt + plain.readUInt8(at + 1);
 			const end = bodyAt + plain.readUInt32LE(at + 2);

@@ -133,7 +133,7 @@ async function zerosFrom(
 	endOffset: number,
 ): Promise<boolean> {
 	const tailFrom = offset + Math.max(0, sizeBytes - MISSING_TAIL_BYTES);
-	for (let at = tailFrom; at < endOffset; ) {
+	for (let at = tailFrom; at < endOffset;) {
 		const chunk = await readExactly(file, at, Math.min(65_536, endOffset - at));
 		if (chunk.some((byte) => byte !== 0)) return false;
 		at += chunk.length;

@@ -349,7 +349,7 @@ class JournaledStore implements Store {
 
 	/** Writes summaries as the archive grows, until the store is closed. */
 	async summariseAsItGrows(summarise: NonNullable<StoreOptions["summarise"]>): Promise<void> {
-		for (let last = (await this.journal.summary())?.position.sequence ?? 0; ; ) {
+		for (let last = (await this.journal.summary())?.position.sequence ?? 0; ;) {
 			const position = await this.#nextSummaryAt(last);
 			if (this.#isClosing) return;
 			last = position.sequence;
@@ -361,7 +361,7 @@ class JournaledStore implements Store {
 
 	/** Resolves with the archive's end once it is far beyond a sequence, or is beyond it and has stopped growing. */
 	async #nextSummaryAt(last: number): Promise<ArchivePosition> {
-		for (let position = await this.journal.archivedBeyond(last); ; ) {
+		for (let position = await this.journal.archivedBeyond(last); ;) {
 			if (position.sequence > last + SUMMARISED_RECORDS) return position;
 			const quiet = sleep(QUIET_MS, undefined, { ref: false });
 			const grown = await Promise.race([this.journal.archivedBeyond(position.sequence), quiet]);

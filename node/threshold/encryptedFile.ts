@@ -132,7 +132,7 @@ export async function* openFiles(
 	let file = 0;
 	let left = files[0]?.sizeBytes ?? 0;
 	for await (const chunk of openStream(key, chunks)) {
-		for (let at = 0; at < chunk.length; ) {
+		for (let at = 0; at < chunk.length;) {
 			while (left === 0 && file < files.length - 1) left = files[++file]?.sizeBytes ?? 0;
 			if (left === 0) throw unreadable("it contains more data than its header declares");
 			const bytes = chunk.subarray(at, at + left);

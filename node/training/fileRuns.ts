@@ -109,7 +109,7 @@ export class FileRuns {
 		const { stepwise, epsilon } = run.request;
 		const unseen: string[] = [];
 		try {
-			for (let task = first; ; ) {
+			for (let task = first; ;) {
 				const halt = await run.thread.run(task, { signal: context.signal, timeoutMs: NO_TIME_LIMIT_MS });
 				const { spent } = halt;
 				run.spent = spent;

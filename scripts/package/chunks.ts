@@ -88,7 +88,7 @@ const isPackage = (id: string) => !isBundled(id) && !isBuiltin(id) && !id.starts
  */
 export function planChunks(modules: ReadonlyMap<string, SourceModule>, roots: readonly string[]): string[][] {
 	const chunks = new Set(splitByLoaders(modules, roots).sort((a, b) => a.sizeBytes - b.sizeBytes));
-	for (let before = 0; before !== chunks.size; ) {
+	for (let before = 0; before !== chunks.size;) {
 		before = chunks.size;
 		for (const chunk of chunks) {
 			const partner = findPartner(chunk, chunks);

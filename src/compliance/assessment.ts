@@ -32,8 +32,7 @@ export interface Scope {
  * vouch for itself.
  */
 export type LogIntegrity =
-	| { readonly verified: true }
-	| { readonly verified: false; readonly problem: string };
+	{ readonly verified: true } | { readonly verified: false; readonly problem: string };
 
 export interface AssessmentRequest {
 	readonly laws: readonly Law[];

@@ -68,7 +68,7 @@ export class Typesetter {
 		const { style } = cells[0]!;
 		const lines = cells.map((cell) => this.lines(cell));
 		const count = Math.max(...lines.map(({ length }) => length));
-		for (let done = 0; done < count; ) {
+		for (let done = 0; done < count;) {
 			if (this.makeRoom(Math.min(UNBROKEN_PT, heightPt(style, count - done)))) onNewPage?.();
 			const fitting = Math.floor((AREA.bottomPt - this.yPt - heightPt(style, 0)) / (LEADING * style.sizePt));
 			const taken = Math.min(count - done, Math.max(1, fitting));

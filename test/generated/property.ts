@@ -1,6 +1,6 @@
 /** Declares the tests that run generated jobs. README.md states the property. */
 import { appendFileSync, mkdirSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Choices, GeneratedJob } from "./generator/jobs.ts";
 import { type Variants, WHOLE_TECHNIQUES } from "./generator/variants.ts";

@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { formatOption, quoteForShell, quotePath, UNPRINTABLE } from "../../src/shell.ts";
 import { AWKWARD_NAMES, splitInShell } from "./shellWords.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { filterRows, pageOf, sortRows } from "../../web/components/tableRows.ts";
 import * as format from "../../web/format.ts";

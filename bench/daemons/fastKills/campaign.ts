@@ -26,7 +26,7 @@ export async function runCampaign(
 ): Promise<EndedJob[]> {
 	const pick = () => daemons[Math.floor(random() * daemons.length)] as Daemon;
 	const ended: EndedJob[] = [];
-	for (let killed = 0; killed < kills; ) {
+	for (let killed = 0; killed < kills;) {
 		const { id: job } = await pick().client.call("job.submit", { spec: fleetJob(setting, ended.length) });
 		while (killed < kills) {
 			const victim = pick();

@@ -41,7 +41,7 @@ export async function startResnet(python: string) {
 
 	async function readValues(count: number): Promise<Float32Array> {
 		const bytes = new Uint8Array(4 * count);
-		for (let at = 0; at < bytes.length; ) {
+		for (let at = 0; at < bytes.length;) {
 			if (unread.length === 0) unread = await readChunk();
 			const copied = unread.copy(bytes, at);
 			unread = unread.subarray(copied);

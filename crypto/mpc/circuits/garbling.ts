@@ -116,7 +116,7 @@ abstract class Labelled {
 			}
 			for (const { row, gate } of step.gates) {
 				const [a, b, to] = [this.#placeOf(gate.a), this.#placeOf(gate.b), this.#placeOf(row)];
-				for (let lane = 0; lane < gate.lanes; ) {
+				for (let lane = 0; lane < gate.lanes;) {
 					const inPiece = (this.#done + this.#waits) % PIECE_ANDS;
 					if (inPiece === 0) yield;
 					const lanes = Math.min(gate.lanes - lane, batchAnds - this.#waits, PIECE_ANDS - inPiece);

@@ -36,7 +36,7 @@ const WINDOW_LANES = 2 ** 20;
 function stepsOf({ gates }: BooleanCircuit): ScheduledStep[] {
 	const layerOf = new Uint32Array(gates.length);
 	const steps: ScheduledStep[] = [];
-	for (let first = 0; first < gates.length; ) {
+	for (let first = 0; first < gates.length;) {
 		let [end, lanes] = [first, 0];
 		while (end < gates.length && lanes < WINDOW_LANES) lanes += (gates[end++] as Gate).lanes;
 		for (const step of stepsIn(gates, { first, end }, layerOf)) steps.push(step);

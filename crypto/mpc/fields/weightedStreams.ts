@@ -68,7 +68,7 @@ export class WeightedStreams {
 /** Splits the factors into digits, lowest first. Each digit has its factor's sign. */
 function digitsOf(factors: readonly bigint[]): number[][] {
 	const digits: number[][] = [];
-	for (let rest = factors; rest.some((factor) => factor !== 0n); ) {
+	for (let rest = factors; rest.some((factor) => factor !== 0n);) {
 		digits.push(rest.map((factor) => Number(factor % (1n << DIGIT_BITS))));
 		rest = rest.map((factor) => factor / (1n << DIGIT_BITS));
 	}

@@ -76,7 +76,7 @@ async function tail({ client, out }: Session, options: TailOptions): Promise<voi
 		);
 	const node = await client();
 	const filter = { types, job, dataset, actor, since, until, waitSeconds: follow ? WAIT_SECONDS : 0 };
-	for (let printed = 0; ; ) {
+	for (let printed = 0; ;) {
 		const limit = follow && from !== undefined ? PAGE_ENTRIES : Math.min(PAGE_ENTRIES, lines - printed);
 		const { entries, next, size } = await node.call("audit.entries", { ...filter, from, limit });
 		for (const entry of entries) out.line(entry, lineOf);

@@ -105,7 +105,7 @@ async function exportBundle({ client, out }: Session, options: ExportOptions): P
 	async function* pieces() {
 		yield header;
 		let show: ReturnType<typeof progressOf> | undefined;
-		for (let next = from; next < to; ) {
+		for (let next = from; next < to;) {
 			const page = await node.call("audit.leaves", { from: next, to });
 			yield page.lines;
 			next = page.next;

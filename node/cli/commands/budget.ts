@@ -110,7 +110,7 @@ async function listUnattributed(node: RpcClient, accounts: readonly BudgetAccoun
 
 async function withAllCharges(node: RpcClient, { olderCharges, ...budget }: Budget): Promise<Budget> {
 	const pages = [budget.charges];
-	for (let chargesBefore = olderCharges; chargesBefore !== undefined; ) {
+	for (let chargesBefore = olderCharges; chargesBefore !== undefined;) {
 		const [page] = (await node.call("budget.show", { dataset: budget.dataset, chargesBefore })).budgets;
 		pages.unshift(page?.charges ?? []);
 		chargesBefore = page?.olderCharges;

@@ -40,7 +40,7 @@ export async function waitFor<Value>(
 	look: () => Promise<Value | Awaited>,
 ): Promise<Value> {
 	const deadlineMs = performance.now() + (timeoutSeconds ?? 0) * 1000;
-	for (let noted = ""; ; ) {
+	for (let noted = ""; ;) {
 		const found = await look();
 		if (!(found instanceof Awaited)) return found;
 		if (timeoutSeconds === undefined) throw found.error;

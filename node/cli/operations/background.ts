@@ -26,8 +26,7 @@ export interface StartFlags {
 
 /** What a background node sends to the command that started it. */
 export type StartReport =
-	| { readonly status: NodeStatus }
-	| { readonly code: string; readonly message: string };
+	{ readonly status: NodeStatus } | { readonly code: string; readonly message: string };
 
 /**
  * With `--start`, makes sure that the node runs, and creates it first if its data directory is new.

@@ -46,7 +46,7 @@ async function startDeclaring(
 	file: string | undefined,
 	asked: TrainOptions,
 ): Promise<TrainingProgress> {
-	for (let options = asked; ; )
+	for (let options = asked; ;)
 		try {
 			return await runSteps(follower, await buildRequest(file, options, follower.out), options);
 		} catch (error) {

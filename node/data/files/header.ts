@@ -271,13 +271,7 @@ function hasMostlyNames(row: readonly string[], below: Rows, given: ReadonlySet<
 }
 
 type Sign =
-	| "given name"
-	| "given value"
-	| "above quantities"
-	| "above categories"
-	| "quantity"
-	| "value"
-	| "free text";
+	"given name" | "given value" | "above quantities" | "above categories" | "quantity" | "value" | "free text";
 
 /** Returns what a cell suggests about its row, compared with the cells below it. */
 function signOf(cell: string, column: readonly string[], given: ReadonlySet<string>): Sign | undefined {

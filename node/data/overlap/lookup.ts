@@ -116,7 +116,7 @@ class Matches {
 /** Returns the offset of the first row at or after `from` that passes all sieves, or that of the end. */
 function nextToPass(sieves: readonly Sieve[], tokens: Uint32Array, from: number, width: number): number {
 	let at = from;
-	for (let i = 0; i < sieves.length && at < tokens.length; ) {
+	for (let i = 0; i < sieves.length && at < tokens.length;) {
 		const { passes, column } = sieves[i++]!;
 		if (passes[tokens[at + column]! & SIEVE_MASK] === 1) continue;
 		at += width;

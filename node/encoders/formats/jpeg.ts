@@ -18,7 +18,7 @@ const isBare = (marker: number) => marker < 0xc0 || (marker >= 0xd0 && marker <=
 export function readHeader(file: Buffer): Header {
 	let frame: Buffer | undefined;
 	let exif: Buffer | undefined;
-	for (let at = 2; file.readUInt8(at + 1) !== MARKER.scan; ) {
+	for (let at = 2; file.readUInt8(at + 1) !== MARKER.scan;) {
 		const marker = file.readUInt8(at + 1);
 		if (file[at] !== MARKER.fill || isBare(marker)) throw new ImageError("damaged");
 		if (RARE_FRAMES.includes(marker)) throw new ImageError("variant");

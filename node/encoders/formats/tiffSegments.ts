@@ -35,7 +35,7 @@ export function requireWholeSegments(page: TiffIfd, file: Uint8Array): void {
 function requireLzw(segment: Uint8Array, maxBytes: number): void {
 	const lengths = new Array<number>(LZW.firstEntry).fill(1);
 	let [bytes, previous] = [0, 0];
-	for (let bit = 0; ; ) {
+	for (let bit = 0; ;) {
 		// Codes widen one entry early.
 		const bits = Math.min(LZW.maxBits, Math.max(LZW.minBits, 32 - Math.clz32(lengths.length + 1)));
 		if (bit + bits > 8 * segment.length) return;

@@ -19,7 +19,7 @@ const SIDE_MASK = 0x3fff;
 export function readHeader(file: Buffer): Header {
 	let size: { width: number; height: number } | undefined;
 	let exif: Buffer | undefined;
-	for (let at = 12; at < 8 + file.readUInt32LE(4); ) {
+	for (let at = 12; at < 8 + file.readUInt32LE(4);) {
 		const [type, length] = [file.toString("latin1", at, at + 4), file.readUInt32LE(at + 4)];
 		const chunk = file.subarray(at + 8, at + 8 + length);
 		if (type === "ANIM") throw new ImageError("pages");

@@ -72,7 +72,7 @@ export async function whyWithheld(
 	}
 
 	const seen = new Set<string>();
-	for (let child = job; ; ) {
+	for (let child = job; ;) {
 		const { start } = trainingSpec.parse(child.spec).model;
 		if (start === undefined || publicModels.includes(start)) return undefined;
 		seen.add(child.id);

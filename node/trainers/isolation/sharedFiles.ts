@@ -60,7 +60,7 @@ export async function findSharedFiles(config: BundlesConfig): Promise<SharedFile
 async function follow(path: string, links: Map<string, string>): Promise<string> {
 	const ahead = path.split("/");
 	let at = "/";
-	for (let followed = 0; ahead.length > 0; ) {
+	for (let followed = 0; ahead.length > 0;) {
 		const next = join(at, ahead.shift()!);
 		const target = followed < MAX_LINKS ? await readlink(next).catch(() => undefined) : undefined;
 		if (target === undefined) {

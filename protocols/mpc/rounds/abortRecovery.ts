@@ -28,9 +28,7 @@ export interface Gone {
 }
 
 export type Outcome =
-	| { readonly kind: "again" }
-	| { readonly kind: "without"; readonly gone: Gone }
-	| { readonly kind: "end" };
+	{ readonly kind: "again" } | { readonly kind: "without"; readonly gone: Gone } | { readonly kind: "end" };
 
 const END: Outcome = { kind: "end" };
 

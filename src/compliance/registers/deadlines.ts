@@ -82,7 +82,7 @@ function later(day: string, count: number, unit: TimeLimit["unit"]): string {
 		// If the month has no such day, the period ends on its last day (Regulation 1182/71, Article 3(2)(c)).
 		if (date.getUTCDate() !== dayOfMonth) date.setUTCDate(0);
 	} else
-		for (let left = count; left > 0; ) {
+		for (let left = count; left > 0;) {
 			date.setUTCDate(date.getUTCDate() + 1);
 			if (unit === "days" || ![0, 6].includes(date.getUTCDay())) left--;
 		}

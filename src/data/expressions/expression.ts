@@ -24,8 +24,7 @@ export type ValueType = { readonly kind: "number" | "date" } | YesNoType | Categ
 
 /** The type of a column. A feature column of a schema is one. A timestamp is a date, except in `hour`. */
 export type ColumnType =
-	| ValueType
-	| { readonly kind: "timestamp"; readonly parts?: readonly CycleName[] | undefined };
+	ValueType | { readonly kind: "timestamp"; readonly parts?: readonly CycleName[] | undefined };
 
 export type Operator =
 	| "add"

@@ -59,7 +59,7 @@ export function tokensOf(text: string): Token[] {
 	checkLength(text, "characters");
 	const tokens: Token[] = [];
 	let position = 1;
-	for (let offset = 0; offset < text.length; ) {
+	for (let offset = 0; offset < text.length;) {
 		const [written, token] = tokenAt(text, offset, position);
 		if (token !== undefined) tokens.push({ ...token, position });
 		offset += written.length;

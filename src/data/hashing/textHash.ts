@@ -27,7 +27,7 @@ export function hashBytes(view: DataView, start: number, end: number, into: Text
 	let a = mixed(end - start);
 	let b = 0x6a09e667;
 	let c = 0x3c6ef372;
-	for (let at = start; at < end; ) {
+	for (let at = start; at < end;) {
 		if (at + 4 > end) a = mixed(a ^ view.getUint8(at++));
 		else {
 			a = mixed(a ^ view.getInt32(at, true));

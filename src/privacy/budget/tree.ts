@@ -240,7 +240,7 @@ export class AccountTree implements TreeShape {
 	/** Returns the account and its ancestors, ending with the root. */
 	upwards(id: string): readonly Account[] {
 		const path: Account[] = [];
-		for (let next = this.get(id); next !== undefined; ) {
+		for (let next = this.get(id); next !== undefined;) {
 			path.push(next);
 			next = next.parent === undefined ? undefined : this.#accounts.get(next.parent);
 		}

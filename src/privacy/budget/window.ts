@@ -165,7 +165,7 @@ export class Window {
 
 	#groupsAbove(dataset: string): string[] {
 		const groups: string[] = [];
-		for (let account = dataset; account !== this.#top; ) {
+		for (let account = dataset; account !== this.#top;) {
 			const parent = this.#shape.parentOf(account);
 			if (parent === undefined) break;
 			groups.push(parent);

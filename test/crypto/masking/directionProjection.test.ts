@@ -1,5 +1,5 @@
 /** A projection on a rounded public direction: linear, right on average, near for what is fixed before the seed. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
 	DIRECTION_ROUNDING,

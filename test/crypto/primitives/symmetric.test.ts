@@ -1,5 +1,5 @@
 import { createCipheriv, createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { addMask, applyMasks } from "../../../crypto/masking/maskStream.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { integerOf } from "../../../crypto/encoding/littleEndian.ts";
 import { randomScalar } from "../../../crypto/primitives/ristretto255.ts";

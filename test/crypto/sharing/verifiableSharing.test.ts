@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, expect, test, vi } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { type Column, rowOf } from "../../../crypto/encoding/columns.ts";

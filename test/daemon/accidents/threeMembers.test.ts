@@ -96,7 +96,7 @@ describe.skipIf(reasonToSkip() !== undefined)("three members", { timeout: TEST_L
 		await federation.interruptSlices(job, member, coordinator);
 
 		let breaks = 0;
-		for (const endMs = Date.now() + JOB_LIMIT_MS; !member.hasCompleted(job) && Date.now() < endMs; ) {
+		for (const endMs = Date.now() + JOB_LIMIT_MS; !member.hasCompleted(job) && Date.now() < endMs;) {
 			breaks = member.countLostLinks(coordinator);
 			await federation.gateway.resetConnections(coordinator, member);
 			await pass(FLAP_MS);

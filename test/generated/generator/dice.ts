@@ -1,5 +1,5 @@
 /** Seeded draws for values that depend on earlier ones, such as a column's bounds on the column. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const SIDES = 2 ** 30;
 

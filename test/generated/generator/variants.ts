@@ -1,5 +1,5 @@
 /** Generators of one feature each. A job of a whole technique has any one feature too rarely for a small sample. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { z } from "zod";
 import * as techniques from "../../../src/catalog/allTechniques.ts";
 import type { Technique } from "../../../src/jobs/technique.ts";

@@ -1,6 +1,6 @@
 /** Two members over a network whose every delivery, loss and acknowledgement the test decides. */
 import { setImmediate as settled } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashOf } from "../../../crypto/primitives/hash.ts";

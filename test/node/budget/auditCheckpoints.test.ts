@@ -1,5 +1,5 @@
 /** An audit from a checkpoint against a full one, on random journals with every kind of difference. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { AuditCheckpoint } from "../../../node/budget/audits/checkpoint.ts";

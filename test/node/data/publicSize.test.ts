@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { minPublicSize, publicSizes, requireCapacity } from "../../../node/data/publicSize.ts";
 import type { RegisteredDataset } from "../../../node/data/registered.ts";

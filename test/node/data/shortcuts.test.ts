@@ -1,7 +1,7 @@
 /** Every shortcut to a cell's codes gives what the general path gives. */
 import { DuckDBInstance } from "@duckdb/node-api";
 import bindings from "@duckdb/node-bindings";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { canonicalText } from "../../../node/data/files/canonicalCell.ts";
 import { BLANKS, legacyRawCodeOf } from "../../../node/data/files/legacyRawCode.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { IMAGE_FAULTS } from "../../../node/encoders/imageFaults.ts";
 import { decodeImage, dicomFactsOf } from "../../../node/encoders/images.ts";

@@ -2,7 +2,7 @@ import { mkdtemp, rm, symlink, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
 import { IMAGE_FAULTS, MAX_IMAGE_MIB } from "../../../node/encoders/imageFaults.ts";
 import { decodeImage, readImage, shrinkImage } from "../../../node/encoders/images.ts";

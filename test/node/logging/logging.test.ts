@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import { createLogger, type LogLevel } from "../../../node/logging/logger.ts";

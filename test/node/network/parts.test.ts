@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { Redialer } from "../../../node/network/libp2p/discovery/redial.ts";

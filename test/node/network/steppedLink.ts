@@ -56,7 +56,7 @@ type Line = { readonly to: End; data: Uint8Array }[];
 
 function takeDue(line: Line): Line {
 	const due: Line = [];
-	for (let room = BYTES_PER_DELAY; room > 0 && line[0] !== undefined; ) {
+	for (let room = BYTES_PER_DELAY; room > 0 && line[0] !== undefined;) {
 		const { to, data } = line[0];
 		due.push({ to, data: data.subarray(0, room) });
 		if (data.length > room) line[0].data = data.subarray(room);

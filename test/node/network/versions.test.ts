@@ -1,5 +1,5 @@
 /** Negotiation between builds, and the treatment of what a newer one sends. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { MessageReader } from "../../../node/federation/messageReader.ts";

@@ -1,7 +1,7 @@
 /** The names under which callers are recorded. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, expect, it, onTestFinished } from "vitest";
 import { actorOf, type Caller, tokenHolderOf } from "../../../node/api/call.ts";
 import { parseActor, personName, signedInActor, unverifiedActor } from "../../../src/audit/actor.ts";

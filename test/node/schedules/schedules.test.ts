@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import { PERIODS } from "../../../node/api/jobs/schedulePeriods.ts";

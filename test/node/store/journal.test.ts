@@ -5,7 +5,7 @@ import { appendFile, mkdtemp, open, readFile, rm, stat, truncate, writeFile } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { type Journal, type JournalRecord, openJournal } from "../../../node/store/journal.ts";
 import { sampleSize } from "../../sampleSize.ts";

@@ -1,7 +1,7 @@
 import { copyFile, mkdtemp, open, readdir, readFile, rm, stat, unlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type Journal, openJournal, summariseJournal } from "../../../node/store/journal.ts";
 import type { ArchivePosition } from "../../../node/store/journalArchive.ts";

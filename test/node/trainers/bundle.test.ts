@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { applyPatch } from "diff";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { codeFolderText, readCodeFolder } from "../../../node/cli/jobs/codeFolder.ts";

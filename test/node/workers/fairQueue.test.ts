@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { FairQueue } from "../../../node/workers/fairQueue.ts";
 
@@ -118,7 +118,7 @@ test("a group that was expected to take long and did not has saved nothing up", 
 	push("other", 500);
 	push("slow", 60);
 	// Its first items take a second each, so that much is expected of the next one.
-	for (let slow = 0; slow < 5; ) {
+	for (let slow = 0; slow < 5;) {
 		const next = queue.shift();
 		next?.settle(next.group === "slow" ? 1000 : 50);
 		if (next?.group === "slow") slow += 1;

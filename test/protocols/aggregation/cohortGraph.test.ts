@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { cohortGraph, graphSeedOf } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
 import type { CohortParameters } from "../../../protocols/aggregation/cohort/cohortParameters.ts";

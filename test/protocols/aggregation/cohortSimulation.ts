@@ -29,8 +29,7 @@ import { runSharedTask } from "./sharedWork.ts";
 
 /** What travels, with a session's messages as themselves, so that tests can change them. */
 export type CohortMessage =
-	| (AggregationMessage & { readonly iteration: number })
-	| Exclude<SumMessage, { kind: "session" | "fast" }>;
+	(AggregationMessage & { readonly iteration: number }) | Exclude<SumMessage, { kind: "session" | "fast" }>;
 
 /** What one member is configured with. */
 export type MemberConfig = SessionRules &

@@ -1,5 +1,5 @@
 /** Sessions over a forced sparse graph: 14 members with 6 share holders, 4 masked mates each. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { rosterOf } from "../../../protocols/aggregation/cohort/cohort.ts";
 import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";

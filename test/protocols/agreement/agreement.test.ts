@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";

@@ -1,5 +1,5 @@
 /** The offer exchange on the simulated network: catching up, replays, strangers, floods and hostile lists. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { PAUSE_MS, REFRESH_MS } from "../../../protocols/offers/exchange.ts";

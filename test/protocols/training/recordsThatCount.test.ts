@@ -1,5 +1,5 @@
 /** A job that is taken up from what a summary keeps of its journal is bound by the same, and knows the same, as from all. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Restored, restore } from "../../../protocols/training/checkpoint.ts";
 import {

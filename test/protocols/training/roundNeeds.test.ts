@@ -1,5 +1,5 @@
 /** The function that says whom a round needs, against what the protocol does. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { minSafeSurvivors } from "../../../crypto/aggregation/limits.ts";
 import { countNeeded, findShortfall, lacksKeyHolders } from "../../../protocols/aggregation/index.ts";

@@ -1,6 +1,6 @@
 /** Draws the differentially private jobs that the audit can run from the job generator (test/generated). */
 import { hash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { AlthingError } from "../../../crypto/error.ts";
 import * as catalog from "../../../src/catalog/allTechniques.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";

@@ -40,7 +40,7 @@ export interface Membership {
 /** Resolves with the first answer that is neither undefined nor false. Not every awaited state has an event. */
 export async function until<T>(what: string, look: () => Promise<T | false | undefined>): Promise<T> {
 	let pauseMs = POLL_MS.first;
-	for (const deadline = performance.now() + DEADLINE_MS; performance.now() < deadline; ) {
+	for (const deadline = performance.now() + DEADLINE_MS; performance.now() < deadline;) {
 		const found = await look();
 		if (found !== undefined && found !== false) return found;
 		await setTimeout(pauseMs);

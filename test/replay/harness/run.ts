@@ -181,7 +181,7 @@ export class Run {
 		await this.ask("budget.report", {}, index);
 		const { admin } = this.nodes[index]!;
 		this.facts.add("alerts", await admin.call("alert.list", {}));
-		for (let from = 0; ; ) {
+		for (let from = 0; ;) {
 			const { entries } = await admin.call("audit.entries", { from, limit: 1000 });
 			// Position and salt follow from the order in which concurrent entries were written.
 			for (const { index: _index, salt: _salt, ...entry } of entries) {

@@ -29,7 +29,7 @@ export const explanation: Check = {
 			const isHeld = unhealthy.some(({ code }) => code === "explanation.false_pair");
 			violations.push(...(isHeld ? await awaitNone(witness, surveyHealth, LINK_HOLD_MS) : unhealthy));
 
-			for (let isPatient = false; open.length > 0; ) {
+			for (let isPatient = false; open.length > 0;) {
 				let hasActed = false;
 				for (const job of open) hasActed = (await operator.follow(job)) || hasActed;
 				if (!hasActed && isPatient) break;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type ForestRow, forestPlots } from "../../../src/charts/forestPlot.ts";
 import { survivalPlots } from "../../../src/charts/survivalPlot.ts";

@@ -1,5 +1,5 @@
 /** How the formats of columns are decided, and when a file is refused instead. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ANY_DATE, ANY_NUMBER, codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";

@@ -1,5 +1,5 @@
 /** Lazy vectors, and the steps that read them by block, give the same bits as plain loops. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { applyGradient } from "../../../src/learning/optimizer.ts";
 import { decode, decodedValues, fromRing } from "../../../src/privacy/fixedPoint.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { exp, log, log1p, log2, log10, pow } from "../../../src/statistics/elementary.ts";
 

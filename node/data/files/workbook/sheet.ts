@@ -20,6 +20,5 @@ export type Worksheet = z.infer<typeof worksheetSchema>;
 
 /** A worksheet, or the only table of an SPSS, Stata or SAS file, which has no name. */
 export type Sheet =
-	| (Worksheet & { statistics?: undefined })
-	| (StatisticsTable & { [Key in keyof Worksheet]?: undefined });
+	(Worksheet & { statistics?: undefined }) | (StatisticsTable & { [Key in keyof Worksheet]?: undefined });
 export const sheetSchema: z.ZodType<Sheet> = z.union([worksheetSchema, statisticsTableSchema]);

@@ -77,7 +77,7 @@ export class PermitPool {
 	}
 
 	#serve(): void {
-		for (let at = 0; at < this.#waiting.length; ) {
+		for (let at = 0; at < this.#waiting.length;) {
 			const { key, sizeBytes, grant } = this.#waiting[at] as Waiter;
 			// A key at its own limit must not block other keys.
 			if (this.hasShare(key)) {

@@ -30,7 +30,7 @@ export class AheadSender {
 		const transfer = toHex(offer.transfer);
 		const { signal } = patience;
 		const writeParts = async (from: number, end: number): Promise<void> => {
-			for (let at = from; at < end; ) {
+			for (let at = from; at < end;) {
 				patience.reach(at);
 				const next = Math.min(end, at + ((await link.window?.room(signal, patience.drained)) ?? PART_BYTES));
 				signal.throwIfAborted();

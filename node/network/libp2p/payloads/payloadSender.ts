@@ -162,7 +162,7 @@ export class PayloadSender {
 			patience.reach(have);
 			const window = this.#deps.window(peer);
 			await wire.write(encodeHeader(offer.length, offer.sha256, have > 0, window !== undefined), signal);
-			for (let at = have; at < offer.length; ) {
+			for (let at = have; at < offer.length;) {
 				const partBytes = (await window?.room(signal, patience.drained)) ?? PART_BYTES;
 				const next = Math.min(offer.length, at - (at % PART_STEP_BYTES) + partBytes);
 				requireUnreleased(peer, blob, offer.length);

@@ -7,8 +7,7 @@ import { type Charter, charterHashText } from "../../../../protocols/federation/
 
 /** The subject of a statement, which identifies it among the stored signatures. */
 export type StatementSubject =
-	| { readonly kind: "charter"; readonly version: number }
-	| { readonly kind: "model"; readonly jobId: string };
+	{ readonly kind: "charter"; readonly version: number } | { readonly kind: "model"; readonly jobId: string };
 
 /** The model that a job released with its last round. */
 export interface ReleasedModel {

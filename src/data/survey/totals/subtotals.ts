@@ -75,7 +75,7 @@ export class Subtotals {
 			const block = noSums(columns.length);
 			addRows(block, columns, start, end, before);
 
-			for (let from = start; from < end; ) {
+			for (let from = start; from < end;) {
 				const row = this.found.size < MAX_FOUND ? this.#nextToWeigh(columns, from, end, before, block) : end;
 				if (row - from === end - start) addSums(this.all, block, 0);
 				else addRows(this.all, columns, from, row, before);

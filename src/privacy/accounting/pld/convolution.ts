@@ -107,7 +107,7 @@ function multiplyPower(
 		powerRe = 1;
 		let baseRe = re;
 		let baseIm = im;
-		for (let exponent = count; ; ) {
+		for (let exponent = count; ;) {
 			if (exponent % 2 === 1) {
 				const t = powerRe * baseRe - powerIm * baseIm;
 				powerIm = powerRe * baseIm + powerIm * baseRe;

@@ -358,7 +358,7 @@ function consecutive(first: number, count: number): Float64Array {
 /** Returns distances from 0 to at least `reach`, with a step that doubles whenever the distance doubles. */
 function distances(reach: number, density: number): Float64Array {
 	const all = [0];
-	for (let at = 0, step = 1; at < reach; ) {
+	for (let at = 0, step = 1; at < reach;) {
 		while (at >= 2 * step * density) step *= 2;
 		at += step;
 		all.push(at);

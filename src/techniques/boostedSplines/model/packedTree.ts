@@ -69,7 +69,7 @@ export function packTree(nodes: ListedTree, outputs: number): Uint8Array {
 export function unpackTree(bytes: Uint8Array, outputs: number): ListedTree {
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 	const nodes: (ListedSplit | Leaf)[] = [];
-	for (let at = 0; at < bytes.length; ) {
+	for (let at = 0; at < bytes.length;) {
 		const input = view.getUint16(at, true);
 		if (input !== LEAF_MARKER) {
 			const left = view.getUint16(at + 2, true);

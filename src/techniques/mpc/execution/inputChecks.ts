@@ -39,7 +39,7 @@ function batchesOf(bits: readonly BigUint64Array[], { words }: Field): OwnedBits
 	const batches: OwnedBits[][] = [];
 	let room = 0;
 	for (const [owner, all] of bits.entries())
-		for (let at = 0; at < all.length; ) {
+		for (let at = 0; at < all.length;) {
 			if (room === 0) {
 				batches.push([]);
 				room = BITS_PER_CHECK * words;

@@ -37,7 +37,7 @@ export async function matchedIndices(
 	const beside = otherParts.parts();
 	for (const a of ownParts.parts()) {
 		const b = beside.next().value as typeof a;
-		for (let i = 0, j = 0; i < a.order.length && j < b.order.length; ) {
+		for (let i = 0, j = 0; i < a.order.length && j < b.order.length;) {
 			const [left, right] = [(a.order[i] as number) * (TAG_WORDS + 1), (b.order[j] as number) * TAG_WORDS];
 			const difference = compared(a.entries, left, b.entries, right, TAG_WORDS);
 			if (difference === 0) matched.add(a.entries[left + TAG_WORDS] as number);

@@ -69,7 +69,7 @@ export class SortedLines {
 		const written = existsSync(path) ? readFileSync(path) : Buffer.alloc(0);
 		const whole = Buffer.concat([written, (this.#buffers[part] as Buffer).subarray(0, this.#filled[part])]);
 		const lines: { readonly first: number; readonly second: number; readonly text: Buffer }[] = [];
-		for (let at = 0; at < whole.length; ) {
+		for (let at = 0; at < whole.length;) {
 			const end = at + HEADER_BYTES + whole.readUint32LE(at + 8);
 			const text = whole.subarray(at + HEADER_BYTES, end);
 			lines.push({ first: whole.readUint32LE(at), second: whole.readUint32LE(at + 4), text });

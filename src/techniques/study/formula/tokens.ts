@@ -49,7 +49,7 @@ export function tokensOf(text: string, key: Place["key"]): Token[] {
 		);
 	const tokens: Token[] = [];
 	let position = 1;
-	for (let offset = 0; offset < text.length; ) {
+	for (let offset = 0; offset < text.length;) {
 		const place = { key, position };
 		const [kind, written] = lexemeAt(text, offset);
 		if (kind !== "blank") checkVisible(written, place);

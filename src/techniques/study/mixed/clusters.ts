@@ -49,7 +49,7 @@ export function overClusters(
 		for (let unit = 0; unit + 1 < frame.unitStarts.length; unit++) {
 			const rows = { frame, eta, start: frame.unitStarts[unit]!, end: frame.unitStarts[unit + 1]! };
 			const passes = addCluster(totals);
-			for (let step = passes.next(); !step.done; ) step = passes.next(sumsOf(step.value, rows));
+			for (let step = passes.next(); !step.done;) step = passes.next(sumsOf(step.value, rows));
 		}
 		return totals;
 	};

@@ -44,7 +44,7 @@ async function* rowBlocks(
 	};
 	let rows = 0;
 	for await (const chunk of chunksUntil(source, signal))
-		for (let start = 0; start < chunk.rows; ) {
+		for (let start = 0; start < chunk.rows;) {
 			const end = Math.min(chunk.rows, start + BLOCK_ROWS - rows);
 			for (const { index, codes } of held)
 				codes.set((chunk.columns[index] ?? chunk.labels).subarray(start, end), rows);

@@ -201,7 +201,7 @@ export function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, v
 		const units = yield* scansOf(steps.next().value as ExactSum);
 		if (units[0] === 0) return failures;
 		try {
-			for (let step = steps.next(units); !step.done; ) step = steps.next(yield* scansOf(step.value));
+			for (let step = steps.next(units); !step.done;) step = steps.next(yield* scansOf(step.value));
 		} catch (error) {
 			if (!hasCode(error, "study.disclosive")) throw error;
 			failures[1 + subjects.indexOf(error.facts.subject as string)] = 1;

@@ -149,7 +149,7 @@ export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 	const startRoot = inverseOf(here.basis);
 	const shiftOf = (change: Float64Array) => norm(multiplyVector(startRoot, change)) / Math.sqrt(problem.mass);
 
-	for (let previous = Number.POSITIVE_INFINITY; ; ) {
+	for (let previous = Number.POSITIVE_INFINITY; ;) {
 		const isSlow = here.decrement >= 0.3 * previous;
 		const error = errorIfConverged(problem, beta, here, isSlow);
 		if (error !== undefined)

@@ -54,7 +54,7 @@ type LeverageFinding = Finding & { readonly values: readonly Value[]; readonly g
 export function* findLeverages(census: Census): Passes<LeverageFinding[]> {
 	const findings: LeverageFinding[][] = [];
 	// A long history widens every matrix, which then takes more passes and not more memory.
-	for (const rest = matricesOf(census); rest.length > 0; ) {
+	for (const rest = matricesOf(census); rest.length > 0;) {
 		let count = 0;
 		for (let room = MAX_MATRIX_BYTES; count < rest.length && rest[count]!.sizeBytes <= room; count++)
 			room -= rest[count]!.sizeBytes;

@@ -76,7 +76,7 @@ function* isRuledOut(census: Census): Passes<boolean> {
 	]);
 
 	const complete = patterns.filter(({ places }) => places[selections.length] === 0);
-	for (let groups = 0; groups <= census.few; ) {
+	for (let groups = 0; groups <= census.few;) {
 		const elimination = new Elimination(selections.length);
 		const group: Pattern[] = [];
 		for (const pattern of complete) {

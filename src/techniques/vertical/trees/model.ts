@@ -23,8 +23,7 @@ export interface Condition {
 }
 
 export type PartTree<End = Leaf> =
-	| End
-	| (Condition & { readonly left: PartTree<End>; readonly right: PartTree<End> });
+	End | (Condition & { readonly left: PartTree<End>; readonly right: PartTree<End> });
 
 /** One organization's trees. */
 export interface ModelPart {

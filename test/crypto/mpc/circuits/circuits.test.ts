@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Bits, BooleanCircuitBuilder, type Row } from "../../../../crypto/mpc/circuits/circuit.ts";
 import { Evaluation, Garbling, pieceLengths } from "../../../../crypto/mpc/circuits/garbling.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DealtSharing } from "../../../../crypto/mpc/fields/dealtSharing.ts";
 import { FIELDS, type Field } from "../../../../crypto/mpc/fields/field.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
 import { reconstruct, wrongValues } from "../../../../crypto/mpc/fields/reconstruction.ts";

@@ -1,5 +1,5 @@
 import { ristretto255 } from "@noble/curves/ed25519.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { fromHex, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { UNFUSED_CURVE25519_KERNEL } from "../../../../crypto/kernels/curve25519Bytes.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodedInteger } from "../../../../crypto/encoding/littleEndian.ts";
 import { inverse, ScalarVector } from "../../../../crypto/primitives/curve/scalarVector.ts";

@@ -1,6 +1,6 @@
 /** What `althing train` asks about before it publishes anything of a file. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { askingOnTerminal, isInteractive } from "../../../../node/cli/common/prompt.ts";
 import { answerTo } from "../../../../node/cli/train/fileSteps.ts";

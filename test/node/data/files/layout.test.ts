@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { lookInto } from "../../../../node/data/describing/fileLook.ts";
 import { BlanksToTabs, withTabs } from "../../../../node/data/files/blankSeparated.ts";

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { StreamedLocation, UnreadFile } from "../../../../node/data/sources/location.ts";
 import { openLocation } from "../../../../node/data/sources/openLocation.ts";

@@ -1,5 +1,5 @@
 /** Sketches recognize edited copies of a table, and do not join tables that share rows by chance. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { BottomK } from "../../../../node/data/overlap/bottomK.ts";
 import { overlapping } from "../../../../node/data/overlap/overlap.ts";

@@ -1,6 +1,6 @@
 /** A folder that is registered in shards gives what one reader finds. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { schemaFrom } from "../../../../node/data/declarations.ts";

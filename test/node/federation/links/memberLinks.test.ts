@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { type LinkReport, REPORT_LIFETIME_MS } from "../../../../node/federation/links/linkReports.ts";

@@ -1,6 +1,6 @@
 /** No job that a member admits has weaker sums than its charter allows, whatever the submitter writes. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { judgeJob } from "../../../../node/jobs/admission/acceptance.ts";

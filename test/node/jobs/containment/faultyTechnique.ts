@@ -6,14 +6,7 @@ import { tally as sample } from "../../../samples/tally/technique.ts";
 import { exactContribution } from "../../../src/privacy/kernel/unpaid.ts";
 
 export type Place =
-	| "resolved"
-	| "unfit"
-	| "initialState"
-	| "contribute"
-	| "aggregate"
-	| "apply"
-	| "answer"
-	| "present";
+	"resolved" | "unfit" | "initialState" | "contribute" | "aggregate" | "apply" | "answer" | "present";
 
 /** The error to throw at each place; with `peer`, only at that member. */
 export const faults = new Map<Place, { readonly error: unknown; readonly peer?: string }>();

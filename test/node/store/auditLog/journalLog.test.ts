@@ -27,7 +27,7 @@ const leaves = async (from?: number, to?: number) =>
 
 /** Up to a size, with other records in between; every 700th is of another type, and jobs change every 500. */
 async function fill(size: number): Promise<void> {
-	for (let next = Math.max(1, store.audit.size); next < size; ) {
+	for (let next = Math.max(1, store.audit.size); next < size;) {
 		const writes: Promise<unknown>[] = [store.journal.append("vote" as RecordKind, new Uint8Array(9))];
 		for (const end = Math.min(size, next + 300); next < end; next++) {
 			const type = next % 700 === 0 ? "node.stopped" : "data.removed";

@@ -1,5 +1,5 @@
 /** Vectors that are worked on piece by piece come to what they would as a whole. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { roundedDirection } from "../../../../crypto/masking/directionProjection.ts";
 import { applyMasks } from "../../../../crypto/masking/maskStream.ts";

@@ -1,6 +1,6 @@
 /** The block loops and kernels behind a piece agree with the definitions, computed value by value in BigInt. */
 import { createCipheriv } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { runPiece } from "../../../../protocols/aggregation/index.ts";
 import { sampleSize } from "../../../sampleSize.ts";

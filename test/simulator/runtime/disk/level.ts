@@ -146,7 +146,7 @@ export class Level {
 	}
 
 	#apply(body: Buffer): void {
-		for (let at = 0; at < body.length; ) {
+		for (let at = 0; at < body.length;) {
 			const keyEnd = at + HEADER_BYTES + body.readUInt32LE(at);
 			const valueBytes = body.readUInt32LE(at + 4);
 			const key = body.toString("latin1", at + HEADER_BYTES, keyEnd);

@@ -91,7 +91,7 @@ function writeFile(
 			: new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
 	const descriptor = typeof target === "number" ? target : fs.openSync(target, flag, mode);
 	try {
-		for (let written = 0; written < bytes.length; ) written += fs.writeSync(descriptor, bytes, written);
+		for (let written = 0; written < bytes.length;) written += fs.writeSync(descriptor, bytes, written);
 		if (flush) fs.fsyncSync(descriptor);
 	} finally {
 		if (descriptor !== target) fs.closeSync(descriptor);

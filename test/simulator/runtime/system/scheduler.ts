@@ -89,7 +89,7 @@ export class Scheduler {
 	}
 
 	#runEvent(): void {
-		for (const before = this.events; this.events === before; ) {
+		for (const before = this.events; this.events === before;) {
 			const event = this.#queue.pop();
 			if (event === undefined) return;
 			this.#nowMs = Math.max(this.#nowMs, event.atMs);

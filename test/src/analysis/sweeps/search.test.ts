@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { curveOf } from "../../../../src/analysis/sweeps/curve.ts";
 import { frontierOf, kneeOf, type Point, paretoOf } from "../../../../src/analysis/sweeps/pareto.ts";

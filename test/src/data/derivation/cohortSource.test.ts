@@ -1,5 +1,5 @@
 /** A cohort's rows and codes, and their place in the registered dataset's split. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { collectParts } from "../../../../src/data/collect.ts";
 import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";

@@ -1,5 +1,5 @@
 /** Random expressions. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { WARDS } from "./table.ts";
 
 /** One expression in this language and in DuckDB's. */

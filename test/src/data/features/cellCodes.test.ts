@@ -1,5 +1,5 @@
 /** What a cell means: numbers, dates, categories and missing values. Expected days are Python's `date.toordinal`. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { categoryIndex } from "../../../../src/data/features/categories.ts";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";

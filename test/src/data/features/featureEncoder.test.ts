@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import type { Dataset } from "../../../../src/data/dataset.ts";

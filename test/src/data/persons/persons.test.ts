@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { collectParts, collectRecords } from "../../../../src/data/collect.ts";
 import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { poissonSample } from "../../../../src/data/batches/poissonSampling.ts";
 import { type Dataset, gather } from "../../../../src/data/dataset.ts";

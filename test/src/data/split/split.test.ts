@@ -1,5 +1,5 @@
 /** The split by content and occurrence number, and the property on which parallel composition rests. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type PassRequest, passOver } from "../../../../src/data/batches/streamedPass.ts";
 import { collectParts } from "../../../../src/data/collect.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { sumCurve } from "../../../../src/jobs/kernel/testSums.ts";
 import { takeSum } from "../../../../src/privacy/kernel/custody.ts";

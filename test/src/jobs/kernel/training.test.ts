@@ -1,6 +1,6 @@
 /** What the kernel refuses of a training technique, and that it refuses no correct plan. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { settingOf } from "../../../../node/jobs/tasks/roundCosts.ts";
 import { sumSample } from "../../../../src/jobs/kernel/sampleSums.ts";

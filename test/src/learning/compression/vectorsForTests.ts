@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 export const seed = fc.uint8Array({ minLength: 32, maxLength: 32 });
 

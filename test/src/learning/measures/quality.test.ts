@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, expect, it } from "vitest";
 import { measure } from "../../../../src/analysis/measures.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";

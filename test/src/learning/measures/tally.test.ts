@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Tally } from "../../../../src/learning/measures/tally.ts";
 import { type TestMetrics, testMetricsOf } from "../../../../src/learning/measures/testMetrics.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { withoutReplacementRdp } from "../../../../scripts/vectors/accounting/withoutReplacement.ts";
 import { LIBRARY_ORDERS } from "../../../../scripts/vectors/libraryOrders.ts";

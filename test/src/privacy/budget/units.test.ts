@@ -1,5 +1,5 @@
 /** Accounts and charges whose unit of privacy is the person. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { composed, gaussian, type PrivacyEvent } from "../../../../src/privacy/accounting/events.ts";
 import { RdpFilter } from "../../../../src/privacy/accounting/filter.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { gaussian } from "../../../../src/privacy/accounting/events.ts";
 import { RDP_ORDERS, rdpOf } from "../../../../src/privacy/accounting/rdp.ts";

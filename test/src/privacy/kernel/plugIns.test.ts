@@ -1,5 +1,5 @@
 /** A plug-in's sum equals that of the generic path, which calls a function for each unit. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { blankRows } from "../../../../src/data/blankRecords.ts";
 import { sumOverUnits, type Unit } from "../../../../src/jobs/kernel/sumOverUnits.ts";

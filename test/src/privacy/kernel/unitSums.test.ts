@@ -1,5 +1,5 @@
 /** The dense and the sparse form of a sum over units, against the plain definition in the kernel's README. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { SparseVector } from "../../../../src/privacy/kernel/sparseUnits.ts";
 import { canClip, clippedSum, type UnitVectors } from "../../../../src/privacy/kernel/unitSums.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { isLess } from "../../../../src/techniques/mpc/arithmetic/comparison.ts";

@@ -1,5 +1,5 @@
 /** What parties have to share, and what is told of squares alone. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
 import { CircuitBuilder } from "../../../../src/techniques/mpc/circuitBuilder.ts";

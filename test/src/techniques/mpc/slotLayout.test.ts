@@ -1,5 +1,5 @@
 /** Products of matrices laid out in vectors, with numbers in the clear in place of ciphertexts. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { layoutOf, type ProductGroup } from "../../../../src/techniques/mpc/execution/pairs/slotLayout.ts";
 

@@ -1,5 +1,5 @@
 /** Multi-pass matching: its passes, its one-to-one links, and the error rates that docs/explanation/psi.md states. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { linkedLists, measureLinkage, SKIPS_FEBRL } from "../../../../bench/linkage/febrl.ts";
 import { COMMON_NAMES, similarRates } from "../../../../bench/linkage/similarRates.ts";

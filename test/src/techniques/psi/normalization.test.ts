@@ -1,5 +1,5 @@
 /** Key normalization, which docs/how-to/psi.md#check-your-keys describes. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { MISSING_WORDS } from "../../../../src/data/features/cellCodes.ts";
 import { keysSchema, normalizedKey, readKey } from "../../../../src/data/keys/keyForms.ts";

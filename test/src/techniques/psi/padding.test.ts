@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, expect, it } from "vitest";
 import { namesIn, tableBytes } from "../../../../crypto/psi/keyValueStore.ts";
 import { comparedKeysSchema } from "../../../../src/data/keys/keyForms.ts";

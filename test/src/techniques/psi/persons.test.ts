@@ -1,5 +1,5 @@
 /** One record for each person, in lists of keys and in alignments. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { collectRecords } from "../../../../src/data/collect.ts";
 import type { RecordSource } from "../../../../src/data/columns.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { planQuery } from "../../../../src/techniques/queries/plan.ts";
 import { levelStart, treeLength } from "../../../../src/techniques/queries/quantileTree.ts";

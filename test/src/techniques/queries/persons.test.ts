@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { disclosureOf, traitsOf } from "../../../../src/catalog/techniques.ts";

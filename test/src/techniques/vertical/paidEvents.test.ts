@@ -1,5 +1,5 @@
 /** After a restart at any round, the ledger's charges name the events that an uninterrupted node knows to be paid. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
 import { PARTITIONS } from "../../../../src/privacy/budget/records.ts";

@@ -46,7 +46,7 @@ export function sumLane(
 		const starts = sortRows(rows, place(tree), sorted);
 		for (const { node, histograms } of nodes) {
 			const own = sorted.subarray(starts[node]!, starts[node + 1]!);
-			for (let first = 0; first < histograms.length; ) {
+			for (let first = 0; first < histograms.length;) {
 				const isGrouped = channels === 1 && histograms.length - first > 1;
 				const group = histograms.slice(first, first + (isGrouped ? INPUTS_AT_ONCE : 1));
 				const [bins, others] = group.map(({ input }) =>

@@ -51,7 +51,7 @@ interface Turn {
 export function turnsOf({ vectors, replies }: Pass): Turn[] {
 	const last = replies.map(({ terms }) => Math.max(...terms.keys()));
 	const turns: Turn[] = [];
-	for (let heard = 0, said = 0; heard < vectors.length || said < replies.length; ) {
+	for (let heard = 0, said = 0; heard < vectors.length || said < replies.length;) {
 		const ready = last.findIndex((vector, reply) => reply >= said && vector >= heard);
 		const next = Math.min(said + REPLIES_AT_ONCE, ready < 0 ? replies.length : ready);
 		const sent = Math.min(vectors.length, heard + VECTORS_AT_ONCE);

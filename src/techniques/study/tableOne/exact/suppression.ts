@@ -60,7 +60,7 @@ export function hiddenCells(
 			.filter((cell) => !cell.isHidden && cell.units > 0)
 			.sort((a, b) => a.units - b.units)
 			.some((cell) => hideWithRectangle(cell, groups));
-	for (let hasChanged = true; hasChanged; ) {
+	for (let hasChanged = true; hasChanged;) {
 		const lines = [...groups, ...levels.filter((line) => !line.at(-1)!.isHidden)];
 		hasChanged = lines.filter(hasSmallRest).some(hideOneOf);
 	}

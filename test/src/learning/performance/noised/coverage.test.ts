@@ -1,5 +1,5 @@
 /** A quick version of the benchmark `noised-validation`, and the bound on a row's vector. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { createDraws, drawRows, NOISED_POPULATIONS } from "../../../../../bench/metrics/noisedPopulations.ts";
 import {

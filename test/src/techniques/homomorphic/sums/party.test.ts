@@ -115,7 +115,7 @@ async function computed(
 	const session = randomBytes(32);
 	let turns: Turn[] = [];
 	for (const party of parties) turns.push(await party.begin(0, session));
-	for (let count = 0; turns[0]?.kind !== "computed"; ) {
+	for (let count = 0; turns[0]?.kind !== "computed";) {
 		if (turns[0]?.kind === "inputs") {
 			turns = await Promise.all(parties.map((party, place) => party.share(inputs[place]!)));
 			continue;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { overRoots, quotient } from "../../../../../src/techniques/mpc/arithmetic/division.ts";
 import { Numbers } from "../../../../../src/techniques/mpc/arithmetic/numbers.ts";

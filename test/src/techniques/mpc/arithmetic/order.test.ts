@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { atRanks, marked, ranks } from "../../../../../src/techniques/mpc/arithmetic/order.ts";
 import { prefixProducts, prefixSums } from "../../../../../src/techniques/mpc/arithmetic/prefixes.ts";

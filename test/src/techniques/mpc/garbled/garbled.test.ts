@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
 import { add, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";

@@ -1,6 +1,6 @@
 /** Rates and two-by-two tables, against R's numbers from test/vectors/study/cells.R. */
 import { gunzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { sumOf } from "../../../../../src/statistics/sumOf.ts";
 import { chooseHiddenGroups } from "../../../../../src/techniques/study/cells/counts.ts";

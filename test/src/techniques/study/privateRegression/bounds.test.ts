@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { NoisedSum } from "../../../../../src/techniques/study/contract/analysis.ts";
 import type { AnalysisKind, AnalysisSpec } from "../../../../../src/techniques/study/contract/kind.ts";
@@ -111,7 +111,7 @@ it("writes a unit's vector from its own rows alone", () => {
 			rowsPerPerson: 2,
 			sitesPerPerson: 1,
 		}).steps(1);
-		for (let step = steps.next(); !step.done; ) {
+		for (let step = steps.next(); !step.done;) {
 			const vectors = vectorsOf(step.value, all.tables[0]!);
 			expect(vectorsOf(step.value, others.tables[0]!).join()).toBe(vectors.slice(1).join());
 			step = steps.next(

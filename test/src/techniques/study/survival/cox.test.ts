@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { RowWeights } from "../../../../../src/techniques/study/contract/analysis.ts";
 import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { kaplanMeierKind } from "../../../../../src/techniques/study/kaplanMeier/kind.ts";
 import type { KaplanMeierSpec } from "../../../../../src/techniques/study/survival/survivalKeys.ts";

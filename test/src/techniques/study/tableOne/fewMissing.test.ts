@@ -1,5 +1,5 @@
 /** A reader tries every table that could lie behind a published row. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { LevelSummary, NumberSummary } from "../../../../../src/techniques/study/contract/answer.ts";
 import { tableOneKind } from "../../../../../src/techniques/study/tableOne/kind.ts";

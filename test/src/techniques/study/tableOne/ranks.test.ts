@@ -1,5 +1,5 @@
 /** Table 1's rank tests and Fisher's test, against R (test/vectors/study/ranks.R), and what their sums reveal. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { capabilitiesOf, disclosureOf } from "../../../../../src/catalog/techniques.ts";
 import { chiSquaredTail } from "../../../../../src/statistics/distributions.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { hiddenCells } from "../../../../../src/techniques/study/tableOne/exact/suppression.ts";
 import { tableOneKind } from "../../../../../src/techniques/study/tableOne/kind.ts";

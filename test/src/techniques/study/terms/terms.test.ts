@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Fit } from "../../../../../src/techniques/study/contract/answer.ts";
 import { designOf } from "../../../../../src/techniques/study/formula/design.ts";

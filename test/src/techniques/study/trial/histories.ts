@@ -1,5 +1,5 @@
 /** Random tables and studies, some ordinary and some aimed at a few records. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Study, Table } from "./trying.ts";
 
 /** `rank` numbers the rows, `a`, `b` and `c` have gaps, and each person has two rows. */

@@ -1,5 +1,5 @@
 /** What trials keep changes their cost, and never their outcome. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
 import { TrialMemory } from "../../../../../src/techniques/study/trial/memory.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { bucketOfText, unlistedCode } from "../../../../../src/data/features/buckets.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scorerOf } from "../../../../../src/techniques/training/additive/scorer.ts";
 import { MAX_CURVES, PHASES } from "../../../../../src/techniques/training/job/additiveChoice.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { trainNetwork } from "../../../../../src/analysis/simulation/networks.ts";
 import type { Dataset } from "../../../../../src/data/dataset.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { evaluationView } from "../../../../../node/models/evaluationView.ts";
 import type { Participation } from "../../../../../src/jobs/participation.ts";

@@ -1,5 +1,5 @@
 /** Jobs without noise report their metrics at any scale, and only those that were measured. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { addWide } from "../../../../../crypto/masking/wideRing.ts";
 import { evaluationView } from "../../../../../node/models/evaluationView.ts";

@@ -1,5 +1,5 @@
 /** A loop's conversions by block give the same bits as plain loops. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import {
 	applyLoopRound,

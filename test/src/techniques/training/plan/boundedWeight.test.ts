@@ -1,5 +1,5 @@
 /** Weights by records under a norm bound: the weighted mean while nothing is cut, and what a claim can do. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { gather } from "../../../../../src/data/dataset.ts";
 import { valuesOf, whole } from "../../../../../src/privacy/values.ts";

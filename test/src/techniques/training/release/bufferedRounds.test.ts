@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { fromRing, toRing } from "../../../../../src/privacy/fixedPoint.ts";
 import { Noise } from "../../../../../src/privacy/kernel/noise.ts";

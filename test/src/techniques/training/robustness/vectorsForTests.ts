@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** `count` vectors of one length, of moderate values on a grid, as decoded ones are. */
 export function vectorsOf(count: number, length = 5): fc.Arbitrary<Float64Array[]> {
