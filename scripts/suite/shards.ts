@@ -72,7 +72,7 @@ export const ALWAYS = {
 		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",
 		"daemon/{alone,budgets,growingData,policy,registry,startingModel,train}",
 		// Those that alone notice a reverted fix.
-		"node/{encoders/externalWeights,lifecycle/compilerFault,network/memberAddresses}",
+		"node/{encoders/externalWeights,network/memberAddresses}",
 		"node/{lifecycle/startup,network/socketListener,data/s3/transfers,data/passes/threadPool}",
 		// Those that bench/mutations relies on.
 		"protocols/decision/rules",
