@@ -11,9 +11,8 @@ const YOUNG_GENERATION = "--max-semi-space-size=4";
 const HEAP_GROWTH = "--heap-growing-percent=50";
 /** About what a thread's code takes. A heap that grows to it by halves is collected several times while the code loads. */
 const THREAD_HEAP = "--initial-old-space-size=24";
-/** By default, V8 13 collects the whole heap for every 64 MiB of typed arrays, which was 40 % of a large round's CPU time. */
-const LARGE_BUFFERS =
-	Number.parseInt(process.versions.node, 10) <= 24 ? ["--external-memory-accounted-in-global-limit"] : [];
+/** By default, V8 collects the whole heap for every 64 MiB of typed arrays, which was 40 % of a large round's CPU time. */
+const LARGE_BUFFERS = "--external-memory-accounted-in-global-limit";
 /** By default, each thread gets an arena of its own, which keeps what the thread has freed. */
 const ARENAS = { MALLOC_ARENA_MAX: "2" };
 /** By default, a new vector is mapped 4 KiB at a time, which was a tenth of a large round's CPU time. It needs glibc 2.35. */
@@ -32,7 +31,7 @@ export function missingMemoryOptions(args, { execArgv, env } = process) {
 	const given = [...execArgv, env.NODE_OPTIONS].join(" ").replaceAll("_", "-");
 	const variables = process.platform === "linux" ? Object.entries({ ...ARENAS, ...HUGE_PAGES }) : [];
 	return {
-		flags: [YOUNG_GENERATION, HEAP_GROWTH, ...LARGE_BUFFERS].filter(
+		flags: [YOUNG_GENERATION, HEAP_GROWTH, LARGE_BUFFERS].filter(
 			(flag) => !given.includes(flag.split("=")[0].slice(1)),
 		),
 		variables: Object.fromEntries(variables.filter(([name]) => env[name] === undefined)),

@@ -1,7 +1,8 @@
-/** The oldest Node.js that runs the package. */
-export const MIN_NODE = [24, 7];
+/** The oldest Node.js that runs the package. Earlier releases of Node.js 26 have a compiler fault (advisory ALT-001). */
+export const MIN_NODE = [26, 15, 1];
 
 export function isNewEnough() {
-	const [major, minor] = process.versions.node.split(".").map(Number);
-	return major > MIN_NODE[0] || (major === MIN_NODE[0] && minor >= MIN_NODE[1]);
+	const parts = process.versions.node.split(".").map((part) => Number.parseInt(part, 10));
+	const differs = MIN_NODE.findIndex((least, place) => parts[place] !== least);
+	return differs === -1 || parts[differs] > MIN_NODE[differs];
 }

@@ -54,12 +54,6 @@ function installedNode() {
 	}
 }
 
-/** Runs before the program is loaded, because code that V8 has already compiled would keep the fault. */
-async function avoidCompilerFault() {
-	const module = await import(isCheckout ? "../node/lifecycle/compilerFault.ts" : "../dist/compilerFault.js");
-	module.avoidCompilerFault();
-}
-
 /**
  * Runs the CLI. In a checkout, it runs from the sources.
  * @param script URL of the file that was invoked
@@ -70,7 +64,6 @@ export async function startCommand(script, args) {
 	await requireNewNode(script);
 	applyMemoryOptions(args);
 	sizeThreadPool(args);
-	await avoidCompilerFault();
 	useCompileCache(dirname(import.meta.dirname));
 	const { main } = await import(isCheckout ? "../node/cli/main.ts" : "../dist/althing.js");
 	return main(args, launchTestnet);
@@ -80,7 +73,6 @@ export async function startCommand(script, args) {
 export async function startTestnet(script, args) {
 	requireSupportedSystem();
 	await requireNewNode(script);
-	await avoidCompilerFault();
 	return launchTestnet(args);
 }
 

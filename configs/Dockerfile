@@ -3,10 +3,10 @@
 #   docker build -f configs/Dockerfile --build-arg COMMIT="$(git rev-parse HEAD)" -t althing .
 
 # Replaces the bases of both stages. It needs glibc 2.28, libstdc++, a shell, tar, gzip and useradd. Unless TARBALL is a
-# .tar.gz, it also needs Node.js 24.7 or newer and npm.
+# .tar.gz, it also needs Node.js 26.15.1 or newer and npm.
 ARG BASE_IMAGE=""
 
-FROM ${BASE_IMAGE:-docker.io/library/node:24-bookworm-slim} AS build
+FROM ${BASE_IMAGE:-docker.io/library/node:26-bookworm-slim} AS build
 WORKDIR /build
 COPY . .
 # A file in the build context to install instead of building the sources: the .tar.gz from `npm run package`, or the

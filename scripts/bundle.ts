@@ -50,7 +50,6 @@ const resolveAll = (paths: readonly string[]) => paths.map((path) => join(root, 
 
 const ENTRIES = {
 	althing: "node/cli/main.ts",
-	compilerFault: "node/lifecycle/compilerFault.ts",
 	index: "node/index.ts",
 	testnet: "testnet/launch.ts",
 	...nameScripts(SCRIPTS),

@@ -10,7 +10,6 @@ import buildPackage, { BUILT } from "./builtPackage.ts";
 /** V8 keeps a cache for each set of its flags, so this sets them as bin/start.mjs does. */
 const LOAD_DAEMON = `
 	(await import("./bin/memoryOptions.mjs")).applyMemoryOptions([]);
-	(await import("./dist/compilerFault.js")).avoidCompilerFault();
 	(await import("./bin/compileCache.mjs")).useCompileCache(process.cwd());
 	await import("./dist/althing.js");
 	await import("./dist/index.js");`;

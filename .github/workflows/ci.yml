@@ -18,7 +18,7 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       # .ci/install needs root on Debian 12.
-      image: node:24-bookworm
+      image: node:26-bookworm
       # Tests make namespaces and run Podman, whose storage in /tmp cannot be on the container's overlay.
       options: --privileged --init --shm-size 2g --volume /tmp
     steps:

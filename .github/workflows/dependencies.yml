@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm install --no-save --ignore-scripts
       - run: npm run build
       - uses: anchore/scan-action/download-grype@v7.4.0

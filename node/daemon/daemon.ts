@@ -19,7 +19,6 @@ import { loadConfig } from "../config/loadConfig.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import { widenedPolicy } from "../config/widening.ts";
 import { openKeystore } from "../keystore/keystore.ts";
-import { avoidCompilerFault } from "../lifecycle/compilerFault.ts";
 import { prepareDataDirectory } from "../lifecycle/dataDirectory.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
 import { acquireInstanceLock, type InstanceLock } from "../lifecycle/instanceLock.ts";
@@ -70,8 +69,6 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	/** The node's status right after start-up. */
 	status: NodeStatus;
 }> {
-	// bin/start.mjs applies this workaround too, but a program that embeds a node does not start through it.
-	avoidCompilerFault();
 	// This turns off ONNX Runtime's telemetry. It is set on the main thread, because native code does not see a
 	// worker's environment.
 	process.env.ORT_DISABLE_TELEMETRY = "1";

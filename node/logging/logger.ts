@@ -71,7 +71,7 @@ export function createLogger(options: { level: LogLevel; stream?: DestinationStr
 	// pino does not run formatters on a child's bindings. Children inherit this method.
 	const child = log.child;
 	log.child = function redactingChild(this: Logger, bindings, childOptions) {
-		return child.call(this, redact(bindings), childOptions);
+		return Reflect.apply(child, this, [redact(bindings), childOptions]);
 	} as Logger["child"];
 	return log;
 }

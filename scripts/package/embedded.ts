@@ -52,7 +52,7 @@ function inlined(name: string, license: string, host: string): Library {
 }
 
 const nodeJs: Host = {
-	reviewed: ["24"],
+	reviewed: ["26"],
 	libraries: (folder, version) => [
 		{
 			origin: "generic",
@@ -67,12 +67,12 @@ const nodeJs: Host = {
 
 const HOSTS: Readonly<Record<string, Host>> = {
 	"@duckdb/node-bindings": {
-		reviewed: ["1.5.6-r"],
+		reviewed: ["2.0.1-r"],
 		libraries: (folder) => [
 			{
 				origin: "github/duckdb",
 				name: "duckdb",
-				version: "1.5.6",
+				version: "2.0.1",
 				product: "duckdb:duckdb",
 				license: "MIT",
 				texts: [readText(join(folder, "LICENSE")), storedText("duckdb-third-party"), nodeAddonApi()],
@@ -80,7 +80,7 @@ const HOSTS: Readonly<Record<string, Host>> = {
 		],
 	},
 	"@jsquash/jpeg": {
-		reviewed: ["1.6.0"],
+		reviewed: ["2.2.0"],
 		libraries: (folder) => [
 			{
 				origin: "github/mozilla",
@@ -119,7 +119,7 @@ const HOSTS: Readonly<Record<string, Host>> = {
 		],
 	},
 	"@uwdata/flechette": {
-		reviewed: ["2.7.0"],
+		reviewed: ["2.8.1"],
 		libraries: () => [copied("@uwdata/wk-geojson", "BSD-3-Clause", "0.0.1")],
 	},
 	"classic-level": {
@@ -195,7 +195,7 @@ const HOSTS: Readonly<Record<string, Host>> = {
 		],
 	},
 	docx: {
-		reviewed: ["9.16.2"],
+		reviewed: ["9.28.0"],
 		libraries: (folder) => [
 			...["fflate", "nanoid"].map((name) => inlined(name, "MIT", folder)),
 			copied("events", "MIT"),
@@ -216,7 +216,7 @@ const HOSTS: Readonly<Record<string, Host>> = {
 		],
 	},
 	multiformats: {
-		reviewed: ["13.4.2", "14.0.5"],
+		reviewed: ["13.4.2", "14.0.8"],
 		libraries: () => [
 			copied("base-x", "MIT"),
 			{ origin: "npm", name: "varint", license: "MIT", texts: [standardText("MIT", "Chris Dickinson")] },
@@ -239,9 +239,9 @@ const HOSTS: Readonly<Record<string, Host>> = {
 			emscripten(),
 		],
 	},
-	nodemailer: { reviewed: ["10.6.7"], libraries: () => [copied("punycode", "MIT", "2.3.1")] },
+	nodemailer: { reviewed: ["11.4.4"], libraries: () => [copied("punycode", "MIT", "2.3.1")] },
 	"onnxruntime-node": {
-		reviewed: ["1.30.0"],
+		reviewed: ["1.31.1"],
 		libraries: (_, version) => [
 			{
 				origin: "github/microsoft",

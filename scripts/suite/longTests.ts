@@ -34,7 +34,7 @@ export const LONG_TESTS = [
 	"node/jobs/runs/{queriedKeys,restartedRound,sharedTrainingRun,trainingRun}",
 	"node/jobs/state/roundHistory",
 	"node/federation/joining",
-	"node/lifecycle/{compilerFault,memoryOptions,startup}",
+	"node/lifecycle/{memoryOptions,startup}",
 	"node/monitoring/{dataChecks,doctor}",
 	"node/network/{memberAddresses,payloadReceiver}",
 	"node/rpc/{events,names,registry}",

@@ -9,7 +9,6 @@ import { CONFIG_FILE, checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
 import type { NodeConfig } from "../../config/schema.ts";
 import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
-import { hasCompilerFault } from "../../lifecycle/compilerFault.ts";
 import { hasRunBefore } from "../../lifecycle/dataDirectory.ts";
 import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { loadOwnersConfig } from "../../lifecycle/ownersConfig.ts";
@@ -36,9 +35,8 @@ export async function examine(
 	session: Session,
 ): Promise<DoctorReport & { advisories?: AdvisoryView[]; reach?: ReachReport }> {
 	const { dataDirectory } = session;
-	const workaround = hasCompilerFault() ? ", with a faulty optimization switched off" : "";
 	const checks: Check[] = [
-		{ name: "runtime", state: "ok", detail: `Node.js ${process.versions.node}${workaround}` },
+		{ name: "runtime", state: "ok", detail: `Node.js ${process.versions.node}` },
 		await secretPath("data directory", dataDirectory),
 		await secretPath("keys", join(dataDirectory, KEYSTORE_FILE)),
 		await configuration(dataDirectory),

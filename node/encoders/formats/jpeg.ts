@@ -55,10 +55,10 @@ async function decode(file: Buffer): Promise<Picture> {
 		isDamaged = true;
 	};
 
-	// The declarations of jSquash omit the documented form with a module.
-	const startInstance = init as (...moduleAndOptions: unknown[]) => Promise<void>;
+	// jSquash passes `printErr` on to Emscripten, although its declarations omit that option.
+	const options = { module: MOZJPEG, printErr };
 	// No other call can replace the instance between these two.
-	const started = startInstance(MOZJPEG, { printErr });
+	const started = init(options);
 	const [picture] = await Promise.all([decodeJpeg(new Uint8Array(file).buffer), started]);
 	if (isDamaged) throw new ImageError("damaged");
 	return picture;

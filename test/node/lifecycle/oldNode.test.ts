@@ -1,21 +1,28 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
+import manifest from "../../../package.json" with { type: "json" };
 import { BUILT } from "../../../scripts/builtPackage.ts";
 
 /** Returns what a program prints that imports the package, as if on a version of Node.js. */
-function importOn(version: string, node = process.execPath): string {
+function importOn(version: string): string {
 	const script = `Object.defineProperty(process.versions, "node", { value: "${version}" });
 		import("althing").then(({ startDaemon }) => typeof startDaemon, ({ message }) => message).then(console.log)`;
-	return spawnSync(node, ["-e", script], { cwd: BUILT, encoding: "utf8" }).stdout;
+	return spawnSync(process.execPath, ["-e", script], { cwd: BUILT, encoding: "utf8" }).stdout;
 }
 
-test("the package loads on Node.js 24.7", () => {
-	expect(importOn("24.7.0")).toBe("function\n");
-});
+const REQUIRED = manifest.engines.node.replace(">=", "");
 
-test("an older Node.js is told which version it needs", () => {
-	// npm runs on the system's Node.js, which may really lack the newer functions.
-	expect(importOn("24.6.0", process.env.npm_node_execpath)).toContain(
-		"needs Node.js 24.7 or newer, but this is 24.6.0",
-	);
-});
+test.each([...new Set([REQUIRED, "26.100.0", "27.0.0", ...Object.values(manifest.optionalDependencies)])])(
+	"the package loads on Node.js %s",
+	(version) => {
+		expect(importOn(version)).toBe("function\n");
+	},
+);
+
+// The last three have the compiler fault of advisory ALT-001.
+test.each(["24.24.0", "25.9.0", "26.0.0", "26.15.0"])(
+	"Node.js %s is told which version it needs",
+	(version) => {
+		expect(importOn(version)).toContain(`needs Node.js ${REQUIRED} or newer, but this is ${version}`);
+	},
+);

@@ -244,7 +244,10 @@ function trained(
 /** Computes a rounded matrix product. Sums over large batches may be too wide for the cheap rounding. */
 function gradientOf(
 	left: Numbers,
-	...[right, shape, fraction, magnitude]: Required<Parameters<Numbers["matrixTimes"]>>
+	right: Numbers,
+	shape: Parameters<Numbers["matrixTimes"]>[1],
+	fraction: number,
+	magnitude: number,
 ): Numbers {
 	const exact = left.matrixTimes(right, shape, left.fraction + right.fraction, magnitude);
 	return signedBits(exact.range) <= SIGNED_BITS ? exact.withFraction(fraction) : exact.shortened(fraction);
