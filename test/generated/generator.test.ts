@@ -49,14 +49,15 @@ test("uses every entry of the vocabulary", () => {
 	expect([...VOCABULARY, ...USUAL].filter((entry) => !used.has(entry))).toEqual([]);
 });
 
-test("repeats a seed's jobs", () => {
+test("repeats a seed's jobs", async () => {
 	const jobsFrom = (seed: number) => fc.sample(jobsOf(queries), { seed, numRuns: 2 });
-	expect(jobsFrom(1)).toEqual(jobsFrom(1));
-	expect(jobsFrom(1)).not.toEqual(jobsFrom(2));
+	expect(await jobsFrom(1)).toEqual(await jobsFrom(1));
+	expect(await jobsFrom(1)).not.toEqual(await jobsFrom(2));
 });
 
 test("most jobs pass validation", { tags: "slow" }, async () => {
-	const jobs = ALL_TECHNIQUES.flatMap((technique) => fc.sample(jobsOf(technique), 3));
+	const samples = ALL_TECHNIQUES.map((technique) => fc.sample(jobsOf(technique), { numRuns: 3 }));
+	const jobs = (await Promise.all(samples)).flat();
 	const verdicts = await Promise.allSettled(jobs.map(async (job) => admit(job.file, expectedDatasets(job))));
 	expect(verdicts.filter(({ status }) => status === "fulfilled").length).toBeGreaterThan(0.75 * jobs.length);
 });

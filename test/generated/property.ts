@@ -39,7 +39,7 @@ export function testGeneratedJobs(sample: Sample, run: (job: GeneratedJob) => Pr
 
 		while (ends.length < jobs + (ends.includes(wanted) ? 0 : SPARE_JOBS)) {
 			const seed = fc.readConfigureGlobal().seed! + ends.length;
-			const job = fc.sample(arbitrary, { seed: seed + sample.offset, numRuns: 1 })[0]!;
+			const job = (await fc.sample(arbitrary, { seed: seed + sample.offset, numRuns: 1 }))[0]!;
 			const outcome = await run(job).catch((cause) => {
 				throw new Error(`PROPERTY_SEED=${seed} GENERATED_JOBS=1 repeats ${JSON.stringify(job)}`, { cause });
 			});

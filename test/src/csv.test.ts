@@ -8,10 +8,10 @@ it("quotes texts as RFC 4180 does and writes numbers as they are", () => {
 	);
 });
 
-it("neutralizes formulas, wherever a spreadsheet splits the line", () => {
+it("neutralizes formulas, wherever a spreadsheet splits the line", async () => {
 	expect(csvLine(["=1+1", " @x", "Clinic;=1+1;x", "a\t-1"])).toBe(`'=1+1,' @x,"Clinic;'=1+1;x","a\t'-1"`);
 	const text = fc.string({ unit: fc.constantFrom(..."=+-@;\t\r\n a"), maxLength: 8 });
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(text, { maxLength: 3 }), (texts) => {
 			for (const cell of csvLine(texts).split(/[,;\t\r\n]/)) expect(cell).not.toMatch(/^"?\s*[=+\-@]/);
 		}),

@@ -4,9 +4,9 @@ import { expect, it } from "vitest";
 import { formatOption, quoteForShell, quotePath, UNPRINTABLE } from "../../src/shell.ts";
 import { AWKWARD_NAMES, splitInShell } from "./shellWords.ts";
 
-it("quotes any text as one word", () => {
+it("quotes any text as one word", async () => {
 	const unit = fc.constantFrom(..."'\"\\$`!%-=~#*;() \n\t\r\u001b\u0085\u202ea1é😀");
-	const texts = ["", ...AWKWARD_NAMES, ...fc.sample(fc.string({ unit }), { seed: 1, numRuns: 300 })];
+	const texts = ["", ...AWKWARD_NAMES, ...(await fc.sample(fc.string({ unit }), { seed: 1, numRuns: 300 }))];
 	expect(splitInShell(texts.map(quoteForShell).join(" "))).toEqual(texts);
 });
 

@@ -6,9 +6,9 @@ import { href, parseRoute } from "../../web/route.ts";
 import { coalesce } from "../../web/rpc/coalesce.ts";
 
 describe("addresses", () => {
-	it("carry any text", { tags: "slow" }, () => {
+	it("carry any text", { tags: "slow" }, async () => {
 		const text = fc.oneof(fc.string({ minLength: 1 }), fc.string({ minLength: 1, unit: "binary" }));
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.array(text), text, (segments, tab) => {
 				const { page, path, query } = parseRoute(href(["jobs", ...segments], { tab }));
 				expect([page, path, query.get("tab")]).toEqual(["jobs", segments, tab]);

@@ -63,34 +63,41 @@ const awkwardName = fc.oneof(
 		.filter(Boolean),
 );
 
-it("any choice of columns makes a study that reads exactly those", () => {
+it("any choice of columns makes a study that reads exactly those", async () => {
 	const names = fc.uniqueArray(awkwardName, { minLength: 10, maxLength: 10 });
 	const kinds = new Set<unknown>();
-	fc.assert(
-		fc.property(names, fc.infiniteStream(fc.noBias(fc.nat())), fc.boolean(), (names, draws, isOwn) => {
-			const schema = schemaOf(names);
-			const own = surroundingsOf(schema);
-			const around = isOwn ? own : { ...own, dataset: { ...own.dataset, header: undefined } };
-			const draw = <T>(from: readonly T[]) => from[draws.next().value % from.length]!;
+	await fc.assert(
+		fc.property(
+			names,
+			fc.iterator(fc.noBias(fc.nat()), { minLength: Infinity }),
+			fc.boolean(),
+			(names, draws, isOwn) => {
+				const schema = schemaOf(names);
+				const own = surroundingsOf(schema);
+				const around = isOwn ? own : { ...own, dataset: { ...own.dataset, header: undefined } };
+				const draw = <T>(from: readonly T[]) => from[draws.next().value! % from.length]!;
 
-			let typed: Typed = { ...EXACT, "analyses.0.horizon": "365" };
-			const chosen = new Set<string>();
-			for (;;) {
-				const { fields } = formOf(around, typed).groups.find(({ analysis }) => analysis === 0)!;
-				const open = fields.find(({ key, options }) => options && !(key in typed));
-				if (open === undefined) break;
-				const options = [...open.options!.keys()].filter(Boolean);
-				const several = open.key.endsWith(".order") ? options : [...new Set([draw(options), draw(options)])];
-				const value = typeof open.value === "string" ? draw(options) : several;
-				typed = withTyped(typed, open.key, value);
-				if (/\.(censored|order)$/.test(open.key)) continue;
-				for (const name of [value].flat()) if (names.includes(name)) chosen.add(name);
-			}
+				let typed: Typed = { ...EXACT, "analyses.0.horizon": "365" };
+				const chosen = new Set<string>();
+				for (;;) {
+					const { fields } = formOf(around, typed).groups.find(({ analysis }) => analysis === 0)!;
+					const open = fields.find(({ key, options }) => options && !(key in typed));
+					if (open === undefined) break;
+					const options = [...open.options!.keys()].filter(Boolean);
+					const several = open.key.endsWith(".order")
+						? options
+						: [...new Set([draw(options), draw(options)])];
+					const value = typeof open.value === "string" ? draw(options) : several;
+					typed = withTyped(typed, open.key, value);
+					if (/\.(censored|order)$/.test(open.key)) continue;
+					for (const name of [value].flat()) if (names.includes(name)) chosen.add(name);
+				}
 
-			const study = studyOf(resolvedFile(formOf(around, typed).file, schema) as ResolvedStudyJob);
-			expect(new Set(study.columns.map(({ name }) => name))).toEqual(chosen);
-			kinds.add(typed["analyses.0.kind"]);
-		}),
+				const study = studyOf(resolvedFile(formOf(around, typed).file, schema) as ResolvedStudyJob);
+				expect(new Set(study.columns.map(({ name }) => name))).toEqual(chosen);
+				kinds.add(typed["analyses.0.kind"]);
+			},
+		),
 		{ seed: 55, numRuns: 120 },
 	);
 	expect(kinds.size).toBe(15);

@@ -26,8 +26,8 @@ const value: fc.Arbitrary<Encodable> = fc.letrec<{ node: Encodable }>((tie) => (
 	),
 })).node;
 
-test("decoding gives back what was encoded, and the encoding of it is the same bytes", () => {
-	fc.assert(
+test("decoding gives back what was encoded, and the encoding of it is the same bytes", async () => {
+	await fc.assert(
 		fc.property(value, (original) => {
 			const bytes = encodeCanonical(original);
 			const decoded = decodeCanonical(bytes);
@@ -38,7 +38,7 @@ test("decoding gives back what was encoded, and the encoding of it is the same b
 });
 
 // Spec: ENC-1
-test("another implementation writes the same bytes", () => {
+test("another implementation writes the same bytes", async () => {
 	const options = { ...rfc8949EncodeOptions, ignoreUndefinedProperties: true };
 	const edges: Encodable[] = [
 		23,
@@ -58,7 +58,7 @@ test("another implementation writes the same bytes", () => {
 		"": undefined,
 		"\ud800": "\udc00".repeat(60),
 	};
-	fc.assert(
+	await fc.assert(
 		fc.property(value, (original) => {
 			expect(toHex(encodeCanonical(original))).toBe(toHex(encode(original, options)));
 		}),
@@ -107,7 +107,7 @@ test("vectors of RFC 8949 appendix A", () => {
 });
 
 // Spec: ENC-1
-test("numbers of every width are read as they are written, and in no other width", () => {
+test("numbers of every width are read as they are written, and in no other width", async () => {
 	const widths = [0xf9, 0xfa, 0xfb, 0x18, 0x19, 0x1a, 0x1b, 0x3b];
 	const sizes = [2, 4, 8, 1, 2, 4, 8, 8];
 	const number = fc.nat(widths.length - 1).chain((i) => {
@@ -117,7 +117,7 @@ test("numbers of every width are read as they are written, and in no other width
 		const round = fc.tuple(digits, fc.nat(size)).map(([bytes, from]) => bytes.fill(0, from));
 		return fc.oneof(digits, round).map((bytes) => Uint8Array.of(widths[i] as number, ...bytes));
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(number, (bytes) => {
 			const value = decode(bytes, { allowNaN: true, allowInfinity: true }) as number | bigint;
 			const isWritten =
@@ -154,8 +154,8 @@ test.each([
 	);
 });
 
-test("whatever bytes arrive, decoding returns their only value or a clear error", () => {
-	fc.assert(
+test("whatever bytes arrive, decoding returns their only value or a clear error", async () => {
+	await fc.assert(
 		fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
 			let decoded: unknown;
 			try {

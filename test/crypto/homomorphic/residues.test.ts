@@ -20,13 +20,13 @@ function noiseOf(value: bigint): Polynomial {
 	return polynomial;
 }
 
-it("decodes a sum of up to 128 encodings to the residues of the total, with at most 64 of noise", () => {
+it("decodes a sum of up to 128 encodings to the residues of the total, with at most 64 of noise", async () => {
 	const summands = fc.array(fc.bigInt(-(2n ** 111n), 2n ** 111n), {
 		minLength: 1,
 		maxLength: 128,
 		size: "max",
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(summands, (values) => {
 			const sum = noiseOf(0n);
 			for (const value of values) ring.add(sum, encodeResidues(ring, BigUint64Array.from(residuesOf(value))));

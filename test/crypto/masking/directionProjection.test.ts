@@ -35,10 +35,10 @@ describe("a rounded direction", () => {
 		expect(() => roundedDirection(new Uint8Array(31), direction)).toThrow(/32 bytes/);
 	});
 
-	test("projects sums to sums, in rings of any size", () => {
+	test("projects sums to sums, in rings of any size", async () => {
 		const values = fc.uint32Array({ minLength: 5, maxLength: 5 });
 		const direction = fc.float64Array({ minLength: 5, maxLength: 5, min: -32, max: 32, noNaN: true });
-		fc.assert(
+		await fc.assert(
 			fc.property(values, values, direction, fc.integer({ min: 8, max: 32 }), (a, b, length, bits) => {
 				const row = roundedDirection(seedOf(1), length);
 				const sum = a.map((value, i) => (value + b[i]!) >>> 0);

@@ -18,13 +18,13 @@ const squares = (seed: number, values: Int32Array) =>
 		.reduce((sum, value) => sum + value, 0);
 
 describe("sign projections", () => {
-	test("are linear mod 2^m", () => {
+	test("are linear mod 2^m", async () => {
 		const vectors = fc
 			.integer({ min: 0, max: 50 })
 			.chain((length) =>
 				fc.tuple(...[0, 1].map(() => fc.uint32Array({ minLength: length, maxLength: length }))),
 			);
-		fc.assert(
+		await fc.assert(
 			fc.property(vectors, modulusBits, fc.nat(255), ([a, b], bits, byte) => {
 				const sum = Uint32Array.from(a!, (value, i) => value + b![i]!);
 				const seed = seedOf(byte);

@@ -57,9 +57,9 @@ test("roots of the trees of the RFC 6962 reference tests", () => {
 	expect(toHex(merkleRoot(data))).toBe("5dc9da79a70659a9ad559cb701ded9a2ab9d823aad2f4960cfe370eff4604328");
 });
 
-test("every leaf is proven, and only as itself, in its place, in its tree", () => {
+test("every leaf is proven, and only as itself, in its place, in its tree", async () => {
 	const tree = fc.array(fc.uint8Array({ maxLength: 8 }), { minLength: 1, maxLength: 40 });
-	fc.assert(
+	await fc.assert(
 		fc.property(tree, fc.nat(), (leaves, pick) => {
 			const index = pick % leaves.length;
 			const leaf = leaves[index] as Uint8Array;

@@ -26,8 +26,8 @@ function verifies(
 }
 
 describe("a proof of several leaves", () => {
-	test("holds for every subset of trees of every shape, and for nothing else", () => {
-		fc.assert(
+	test("holds for every subset of trees of every shape, and for nothing else", async () => {
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 1, max: 40 }),
 				fc.array(fc.nat(1000), { maxLength: 12 }),

@@ -96,8 +96,8 @@ test("AES-256-GCM: McGrew and Viega, test cases 13, 14 and 16", () => {
 	);
 });
 
-test("sealed data opens only whole, under its key, nonce and associated data", () => {
-	fc.assert(
+test("sealed data opens only whole, under its key, nonce and associated data", async () => {
+	await fc.assert(
 		fc.property(key, fc.uint8Array(), fc.uint8Array(), fc.nat(), (secret, plaintext, data, position) => {
 			const nonce = randomBytes(12);
 			const sealed = seal(secret, nonce, plaintext, data);
@@ -148,8 +148,8 @@ test("the mask stream is AES-256(counter) from zero, as little-endian words", ()
 	expect(accumulator[0]).toBe(0x78c095dc);
 });
 
-test("masks cancel, and commute with reduction to a smaller modulus", () => {
-	fc.assert(
+test("masks cancel, and commute with reduction to a smaller modulus", async () => {
+	await fc.assert(
 		fc.property(words, key, modulus, (values, secret, bits) => {
 			const masked = Uint32Array.from(values);
 			addMask(masked, secret);
@@ -163,8 +163,8 @@ test("masks cancel, and commute with reduction to a smaller modulus", () => {
 });
 
 // Spec: KEY-4
-test("masks of several keys cancel in every modulus; up to 16 bits a word holds two coordinates", () => {
-	fc.assert(
+test("masks of several keys cancel in every modulus; up to 16 bits a word holds two coordinates", async () => {
+	await fc.assert(
 		fc.property(
 			words,
 			fc.array(key, { maxLength: 3 }),
@@ -232,8 +232,8 @@ test("many masks on a vector of several chunks are what their streams say, in bo
 });
 
 // Spec: ENC-5
-test("packing round-trips the low bits and refuses other lengths", () => {
-	fc.assert(
+test("packing round-trips the low bits and refuses other lengths", async () => {
+	await fc.assert(
 		fc.property(words, modulus, (values, bits) => {
 			const packed = packRing(values, bits);
 			expect(packed.length).toBe(Math.ceil((values.length * bits) / 8));
@@ -263,8 +263,8 @@ test("a vector has one encoding: bits behind the last value are refused", () => 
 	expect(() => unpackRing(packed, 13, 3)).toThrow(expect.objectContaining({ code: "crypto.bad_length" }));
 });
 
-test("projections equal their definition, coordinate by coordinate", () => {
-	fc.assert(
+test("projections equal their definition, coordinate by coordinate", async () => {
+	await fc.assert(
 		fc.property(words, key, modulus, (values, seed, bits) => {
 			const stream = new Uint32Array(Math.ceil(values.length / 8) * 32);
 			addMask(stream, seed);

@@ -72,8 +72,8 @@ describe("the proof of equal logarithms", () => {
 		expect(() => proveEqualLogarithms({ transcript: transcript(), secret: scalarOf(0), bases })).toThrow();
 	});
 
-	it("refuses a proof with any byte changed", () => {
-		fc.assert(
+	it("refuses a proof with any byte changed", async () => {
+		await fc.assert(
 			fc.property(fc.nat(proof.length - 1), fc.integer({ min: 1, max: 255 }), (at, by) => {
 				expect(verify({ proof: proof.with(at, (proof[at] as number) ^ by) })).toBe(false);
 			}),

@@ -14,8 +14,8 @@ function committed(values: readonly bigint[]) {
 }
 
 describe("range proofs", () => {
-	it("convince for every value in the range, one proof for all", () => {
-		fc.assert(
+	it("convince for every value in the range, one proof for all", async () => {
+		await fc.assert(
 			fc.property(fc.array(fc.bigInt(0n, 2n ** 20n - 1n), { minLength: 1, maxLength: 3 }), (values) => {
 				const { openings, commitments } = committed([...values, 0n, 2n ** 20n - 1n]);
 				const proof = proveRange({ transcript: transcript(), bits: 20, openings, commitments });
@@ -52,10 +52,10 @@ describe("range proofs", () => {
 		expect(verify({ transcript: new Transcript("test").absorb("other", "sender") })).toBe(false);
 	});
 
-	it("are refused with any byte changed", () => {
+	it("are refused with any byte changed", async () => {
 		expect(verify({ proof: proof.slice(32) })).toBe(false);
 		expect(verify({ proof: new Uint8Array(proof.length) })).toBe(false);
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.nat(proof.length - 1), fc.integer({ min: 1, max: 255 }), (at, by) => {
 				expect(verify({ proof: proof.with(at, (proof[at] as number) ^ by) })).toBe(false);
 			}),

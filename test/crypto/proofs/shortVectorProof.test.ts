@@ -48,8 +48,8 @@ function verified(statement: ShortVectorStatement, proof: Uint8Array): boolean {
 const AT_LIMIT = [60, -80, ...new Array(14).fill(0)];
 
 describe("the proof that a masked vector is short", () => {
-	it("exists up to the limit, and not above", { tags: "slow" }, () => {
-		fc.assert(
+	it("exists up to the limit, and not above", { tags: "slow" }, async () => {
+		await fc.assert(
 			fc.property(
 				fc.array(fc.integer({ min: -25, max: 25 }), { minLength: 16, maxLength: 16 }),
 				fc.constantFrom(8, 20, 32),
@@ -94,8 +94,8 @@ describe("the proof that a masked vector is short", () => {
 		expect(verified(within, proveShortVector(within, shifted))).toBe(false);
 	});
 
-	it("is refused with any byte changed", { tags: "slow" }, () => {
-		fc.assert(
+	it("is refused with any byte changed", { tags: "slow" }, async () => {
+		await fc.assert(
 			fc.property(fc.nat(proof.length - 1), fc.integer({ min: 1, max: 255 }), (at, by) => {
 				expect(verified(statement, proof.with(at, (proof[at] as number) ^ by))).toBe(false);
 			}),

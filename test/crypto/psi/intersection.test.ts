@@ -60,7 +60,7 @@ it("multiplies as a key agreement does, and refuses what is no point", () => {
 		expect(() => multiplyPoints(blind, bad)).toThrow(expect.objectContaining({ code: "psi.bad_point" }));
 });
 
-it("finds the tags that two lists have in common, in one order for both", () => {
+it("finds the tags that two lists have in common, in one order for both", async () => {
 	const tag = (value: number) => {
 		const point = new Uint8Array(POINT_BYTES).fill(value % 3);
 		new DataView(point.buffer).setUint32(8, value);
@@ -69,7 +69,7 @@ it("finds the tags that two lists have in common, in one order for both", () => 
 	const listOf = (values: readonly number[]) =>
 		tagsOf(Uint8Array.from(values.flatMap((value) => [...tag(value)])), POINT_BYTES);
 	const set = fc.uniqueArray(fc.integer({ min: 0, max: 40 }), { maxLength: 30 });
-	fc.assert(
+	await fc.assert(
 		fc.property(set, set, (own, others) => {
 			const common = Array.from(commonTags(listOf(own), listOf(others)), (i) => own[i]);
 			expect([...common].sort()).toEqual(own.filter((one) => others.includes(one)).sort());

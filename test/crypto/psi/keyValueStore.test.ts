@@ -7,8 +7,8 @@ import { encodeTable, tableBytes, valuesIn } from "../../../crypto/psi/keyValueS
 import { multiplyPoints, pointsOfHashes } from "../../../crypto/psi/x25519Points.ts";
 
 describe("a table of values", () => {
-	it("gives each name its value, and another name something random", () => {
-		fc.assert(
+	it("gives each name its value, and another name something random", async () => {
+		await fc.assert(
 			fc.property(fc.integer({ min: 0, max: 400 }), (count) => {
 				const [names, values] = [randomBytes(16 * count), randomBytes(16 * count)];
 				const table = encodeTable(names, values);

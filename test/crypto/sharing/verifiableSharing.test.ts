@@ -44,8 +44,8 @@ vi.mock("../../../crypto/sharing/gf256.ts", async (original) => {
 });
 beforeEach(() => void trace.splice(0));
 
-test("polynomials are worth what Horner's rule says, sixteen at a time", () => {
-	fc.assert(
+test("polynomials are worth what Horner's rule says, sixteen at a time", async () => {
+	await fc.assert(
 		fc.property(
 			fc.integer({ min: 1, max: 255 }),
 			fc.constantFrom(4, 20, 32),
@@ -147,9 +147,9 @@ test("interpolation weights at zero of all 255 points", () => {
 });
 
 // Spec: AGG-3
-test("every honest share is accepted and any threshold of them reconstructs both secrets", () => {
-	fc.assert(
-		fc.property(sizes, fc.infiniteStream(fc.nat()), ([holders, threshold], draws) => {
+test("every honest share is accepted and any threshold of them reconstructs both secrets", async () => {
+	await fc.assert(
+		fc.property(sizes, fc.iterator(fc.nat(), { minLength: Infinity }), ([holders, threshold], draws) => {
 			const { secret, sharing } = deal(holders, threshold);
 			for (let i = 0; i < holders; i++) expect(check(sharing, threshold, i)).toBe(true);
 			const chosen = [...sharesOf(sharing)]
@@ -246,8 +246,8 @@ const committedShare = (
 ) => committedShares([{ root, holders, index, sealed, path }])[0];
 const isSound = (claim: UnsealedShare) => checkUnsealed([claim])[0];
 
-test("the path of a sealed share tells which share its dealer committed to", () => {
-	fc.assert(
+test("the path of a sealed share tells which share its dealer committed to", async () => {
+	await fc.assert(
 		fc.property(sizes, fc.nat(), ([holders, threshold], pick) => {
 			const { sharing } = deal(holders, threshold);
 			const index = 1 + (pick % holders);

@@ -65,8 +65,8 @@ function keyOf(dealings: readonly Dealt[], threshold: number, holders: number, w
 describe("a polynomial's value", () => {
 	const scalar = fc.bigInt({ min: 0n, max: ORDER - 1n });
 
-	it("is what big integers say, for every index", () => {
-		fc.assert(
+	it("is what big integers say, for every index", async () => {
+		await fc.assert(
 			fc.property(
 				fc.array(scalar, { minLength: 1, maxLength: 20 }),
 				fc.integer({ min: 1, max: 256 }),

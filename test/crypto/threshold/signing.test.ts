@@ -87,7 +87,7 @@ describe("threshold signatures", () => {
 		const [own, ...others] = shares.slice(1) as [KeyShare, ...KeyShare[]];
 		const secrets = others.map(({ index, values }) => ({
 			identifier: identifiers[index - 1] as string,
-			signingShare: values.signing,
+			signingShare: Uint8Array.from(values.signing),
 		}));
 		const theirs = secrets.map((secret) => frost.commit(secret));
 		const ownNonces = new SigningNonces(own);
@@ -101,14 +101,17 @@ describe("threshold signatures", () => {
 		];
 		const list = commitments.map(({ index, hiding, binding }) => ({
 			identifier: identifiers[index - 1] as string,
-			hiding,
-			binding,
+			hiding: Uint8Array.from(hiding),
+			binding: Uint8Array.from(binding),
 		}));
 		const packed = {
 			signers: { min: 3, max: 4 },
-			commitments: [...keyset.commitments.signing],
+			commitments: keyset.commitments.signing.map((point) => Uint8Array.from(point)),
 			verifyingShares: Object.fromEntries(
-				identifiers.map((identifier, i) => [identifier, publicShare(keyset, "signing", i + 1)]),
+				identifiers.map((identifier, i) => [
+					identifier,
+					Uint8Array.from(publicShare(keyset, "signing", i + 1)),
+				]),
 			),
 		};
 		const session: SigningSession = { keyset, commitments, message: MESSAGE };

@@ -7,7 +7,7 @@ import { completeStudy, proposeStudy } from "./study.ts";
 
 const button = (page: Page, name: string) => page.getByRole("button", { name });
 const link = (page: Page, name: string) => page.getByRole("link", { name });
-// biome-ignore lint/performance/useDomNodeTextContent: folded text must not count
+/** Folded text must not count. */
 const shownText = (page: Page) => page.locator("main").innerText();
 const openParts = (page: Page) => page.locator(".fold [aria-expanded=true]").allInnerTexts();
 

@@ -41,5 +41,5 @@ export class Dice {
 }
 
 export const anyDice: fc.Arbitrary<Dice> = fc
-	.noBias(fc.infiniteStream(fc.nat(SIDES - 1)))
+	.noBias(fc.iterator(fc.nat(SIDES - 1), { minLength: Infinity }))
 	.map((throws) => new Dice(throws));

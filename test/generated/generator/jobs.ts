@@ -2,7 +2,7 @@
  * Generates jobs with matching tables. Random keys would nearly always contradict each other, so a job grows one key
  * at a time. After a refusal, the keys that its message names are drawn again, as a user would correct them.
  */
-import type fc from "fast-check";
+import type * as fc from "fast-check";
 import { AlthingError } from "../../../crypto/error.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
 import { datasetSchemaShape } from "../../../src/data/schema.ts";

@@ -278,7 +278,7 @@ describe("comparing what was sent with what was received", () => {
 		tags: "slow",
 	}, async () => {
 		const steps = fc.array(fc.tuple(fc.nat(19), fc.nat(5)), { minLength: 120, maxLength: 120 });
-		const property = fc.asyncProperty(fc.noBias(steps), async (drawn) => {
+		const property = fc.property(fc.noBias(steps), async (drawn) => {
 			const pair = await Pair.acquainted();
 			for (const [kind, n] of drawn) {
 				const who = n % 2 === 0 ? "a" : "b";

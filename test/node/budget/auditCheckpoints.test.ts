@@ -138,7 +138,9 @@ const happening = fc.oneof(
 	),
 );
 
-it("finds exactly the differences of a full audit, wherever the checkpoints fall", { tags: "slow" }, () => {
+it("finds exactly the differences of a full audit, wherever the checkpoints fall", {
+	tags: "slow",
+}, async () => {
 	const codes = new Set<string>();
 	const journals = fc
 		.array(happening, { maxLength: 40, size: "max" })
@@ -146,7 +148,7 @@ it("finds exactly the differences of a full audit, wherever the checkpoints fall
 	const steps = fc.array(fc.nat(9), { minLength: 8, maxLength: 8 });
 	const sorted = (found: readonly object[]) => found.map((it) => JSON.stringify(it)).sort();
 
-	fc.assert(
+	await fc.assert(
 		fc.property(journals, steps, (journal, strides) => {
 			let [end, checkpoint] = [0, pass(journal, undefined, 0).checkpoint];
 			for (const stride of [...strides, journal.length]) {

@@ -44,19 +44,19 @@ it("has one code for all spellings of a value, and another for each other value"
 	expect(new Set(VALUES.map(([text]) => canonicalText(text!))).size).toBe(VALUES.length);
 });
 
-it("gives a number the code of its text", () => {
+it("gives a number the code of its text", async () => {
 	const numbers = fc.oneof(fc.double({ noNaN: true }), fc.integer());
-	fc.assert(
+	await fc.assert(
 		fc.property(numbers, (value) => canonicalText(String(value)) === canonicalNumber(value)),
 		{ seed: 28, numRuns: 1000 },
 	);
 });
 
-it("widens a float32 to the decimal that a CSV export has", () => {
+it("widens a float32 to the decimal that a CSV export has", async () => {
 	// As numpy prints them.
 	for (const value of [0.1, -0.7, 250.1, 1e-10, 3.4028235e38, 1048576.2, 1700000100, 0.33333334, 16777216])
 		expect(shortestDecimal(Math.fround(value))).toBe(value);
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.float(), (cell) => Object.is(Math.fround(shortestDecimal(cell)), cell)),
 		{ seed: 28, numRuns: 2000 },
 	);

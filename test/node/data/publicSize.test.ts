@@ -15,8 +15,8 @@ describe("a data set's size as others may learn of it", () => {
 		[1_000_001, 1_100_000],
 	])("%i records are told as %i", (records, told) => expect(roundedCount(records)).toBe(told));
 
-	it("is never below the real one, and off by no more than a tenth and ten", () => {
-		fc.assert(
+	it("is never below the real one, and off by no more than a tenth and ten", async () => {
+		await fc.assert(
 			fc.property(fc.integer({ min: 0, max: 10 ** 9 }), (records) => {
 				const told = roundedCount(records);
 				expect(told).toBeGreaterThanOrEqual(records);
@@ -25,9 +25,9 @@ describe("a data set's size as others may learn of it", () => {
 		);
 	});
 
-	it("has a lower end that the real size reaches, and that follows from the public size alone", () => {
+	it("has a lower end that the real size reaches, and that follows from the public size alone", async () => {
 		const count = fc.integer({ min: 0, max: 10 ** 7 });
-		fc.assert(
+		await fc.assert(
 			fc.property(count, count, (trainingRows, heldOutRows) => {
 				const sizes = { trainingRows, heldOutRows };
 				expect(minPublicSize(sizes)).toBeLessThanOrEqual(trainingRows + heldOutRows);
@@ -56,7 +56,7 @@ describe("a data set's size as others may learn of it", () => {
 			);
 	});
 
-	it("suggests a capacity that fits however the next attempt splits the records", () => {
+	it("suggests a capacity that fits however the next attempt splits the records", async () => {
 		const share = fc.double({ min: 0, max: 1, noNaN: true });
 		const split = (units: number, trainingShare: number, hasPersons: boolean) => {
 			const training = Math.round(units * trainingShare);
@@ -74,7 +74,7 @@ describe("a data set's size as others may learn of it", () => {
 			throw new Error("A capacity of 1 was accepted.");
 		};
 		expect(suggestCapacity({ trainingRows: 483, heldOutRows: 117 })).toBe(750);
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 2, max: 10 ** 7 }),
 				share,

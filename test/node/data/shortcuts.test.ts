@@ -29,7 +29,7 @@ const ODD_PIECES = [
 ];
 const cells = fc.oneof(joined(ID_PIECES, 6), joined([...ID_PIECES, ...ODD_PIECES], 5), fc.uuid());
 
-it("reads ids from their bytes as from their text", () => {
+it("reads ids from their bytes as from their text", async () => {
 	const codes = new Float64Array(2);
 	const wrong: string[] = [];
 	let read = 0;
@@ -45,7 +45,7 @@ it("reads ids from their bytes as from their text", () => {
 		"9".repeat(15),
 		"9".repeat(17),
 	];
-	for (const cell of [...edges, ...fc.sample(cells, { seed: 51, numRuns: 30_000 })]) {
+	for (const cell of [...edges, ...(await fc.sample(cells, { seed: 51, numRuns: 30_000 }))]) {
 		const bytes = Buffer.from(`1${cell}1`);
 		if (!readId({ bytes, view: viewOf(bytes), start: 1, end: bytes.length - 1 }, codes)) continue;
 		read++;
@@ -64,7 +64,7 @@ it.each([
 		pattern: /^\d{1,3}(?::\d{0,3}){1,4}(?: pm|z|\.5)?$/,
 	},
 	{ kind: "decimals", read: readDecimal, raws: [rawCode], pattern: /^-?\d{0,9}\.\d{0,9}(?:e1|\.20|%)?$/ },
-])("reads $kind from their bytes as from their text", ({ read, raws, pattern }) => {
+])("reads $kind from their bytes as from their text", async ({ read, raws, pattern }) => {
 	const codes = new Float64Array(2);
 	const edges = [
 		"9:30",
@@ -76,7 +76,7 @@ it.each([
 		"0.99999999999999",
 		"9007199254740.993",
 	];
-	const texts = [...edges, ...fc.sample(fc.stringMatching(pattern), { seed: 51, numRuns: 10_000 })];
+	const texts = [...edges, ...(await fc.sample(fc.stringMatching(pattern), { seed: 51, numRuns: 10_000 }))];
 	const pairs = texts.flatMap((cell) => {
 		const bytes = Buffer.from(`1${cell}1`);
 		if (!read({ bytes, view: viewOf(bytes), start: 1, end: bytes.length - 1 }, codes)) return [];
@@ -87,19 +87,19 @@ it.each([
 	expect(pairs.length).toBeGreaterThan(2000);
 });
 
-it("reads timestamps as the frozen codes do", () => {
+it("reads timestamps as the frozen codes do", async () => {
 	const timestamps = fc.stringMatching(
 		/^(?:0099|1900|1970|2000|2023|2024)-[01]\d-[0-3][0189][ T][0-2]\d:[0-6]\d(?::\d\d(?:[.,]\d{1,10})?)?(?:Z| PM|[+-]\d\d(?::\d\d)?)?$/,
 	);
-	const texts = fc.sample(timestamps, { seed: 51, numRuns: 4000 });
+	const texts = await fc.sample(timestamps, { seed: 51, numRuns: 4000 });
 	expect(texts.map(withTimestamps(rawCode, RAW))).toEqual(texts.map(rawCode));
 	expect(texts.map(withTimestamps(canonicalText, CANONICAL))).toEqual(texts.map(canonicalText));
 });
 
-it("scans a text alike whether or not it skips regular rows", () => {
+it("scans a text alike whether or not it skips regular rows", async () => {
 	const regular = ["a,b\n", "a,b\r\n", '"a,""b""",c\n', 'a,"a cell of more than 16 bytes"\r\n', '"",""\n'];
 	const others = [",", ",", "a", "!", " ", "\t", '"', '""', "\n", "\n", "\r", "\r\n", "a longer cell é,"];
-	fc.assert(
+	await fc.assert(
 		fc.property(
 			fc.array(joined([...regular, ...others], 30), { size: "max", maxLength: 4 }),
 			fc.constantFrom("x,y\n1,2\n", "\ufeffx,y\r\n1,2\r\n", "x,y\n1,\n", "x,y\r1,2\r"),
@@ -140,7 +140,7 @@ const STORED_SQL = {
 };
 
 it("decodes a column as stored datasets were, within the schema and outside it", async () => {
-	const texts = fc.sample(cells, { seed: 52, numRuns: 3000 });
+	const texts = await fc.sample(cells, { seed: 52, numRuns: 3000 });
 	const padded = [...BLANKS, "\x1f"].flatMap((blank) => [
 		`a long plain text${blank}`,
 		`${blank}a long plain text`,

@@ -61,7 +61,7 @@ describe("hashed words", () => {
 	});
 
 	it("never have a norm above 1, and are zeros without a word", async () => {
-		const texts = fc.sample(fc.lorem({ maxCount: 40 }), { numRuns: 200, seed: 1 });
+		const texts = await fc.sample(fc.lorem({ maxCount: 40 }), { numRuns: 200, seed: 1 });
 		const [none, ...others] = await embedded({ kind: "text", width: 512 }, ["?!", ...texts]);
 		expect(Math.hypot(...none!)).toBe(0);
 		const norms = others.map((embedding) => Math.hypot(...embedding));

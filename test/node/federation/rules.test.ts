@@ -81,7 +81,7 @@ describe("a rules file", () => {
 		);
 	});
 
-	it("changes nothing if it is the unedited export", () => {
+	it("changes nothing if it is the unedited export", async () => {
 		const some = <T>(fields: { [Key in keyof T]: fc.Arbitrary<T[Key]> }) =>
 			fc.record(fields, { requiredKeys: [] });
 		const anyRules = some({
@@ -101,7 +101,7 @@ describe("a rules file", () => {
 			expect(basedOnVersion).toBe(head.version);
 			expect(amendedRules(head.rules, file)).toStrictEqual(head.rules);
 		};
-		fc.assert(fc.property(anyRules, isUnchanged), { seed: 1, numRuns: 60 });
+		await fc.assert(fc.property(anyRules, isUnchanged), { seed: 1, numRuns: 60 });
 	});
 
 	it.each([

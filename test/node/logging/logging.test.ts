@@ -113,8 +113,8 @@ describe("redaction", () => {
 		expect(text()).toContain('"big":"5"');
 	});
 
-	test("no string under a secret name survives, whatever surrounds it", () => {
-		fc.assert(
+	test("no string under a secret name survives, whatever surrounds it", async () => {
+		await fc.assert(
 			fc.property(fc.object({ maxDepth: 4 }), fc.constantFrom(...names), (fields, name) => {
 				const redacted = redact({ ...fields, nested: { list: [{ [name]: "hunter2-marker" }] } });
 				expect(JSON.stringify(redacted)).not.toContain("hunter2-marker");

@@ -848,7 +848,7 @@ describe("predictions", () => {
 		models = new Models({ ...noTrees, store, own, predict: async () => scaled });
 		await finish(0, { spec: values });
 		await fc.assert(
-			fc.asyncProperty(fc.integer({ min: 100, max: 300 }), async (label) => {
+			fc.property(fc.integer({ min: 100, max: 300 }), async (label) => {
 				scaled = Float32Array.from(price(label));
 				const answer = await models.predict({ job: jobId, rows: [[1]] });
 				expect(answer.outputs[0]?.[0]).toBeCloseTo(label, 3);

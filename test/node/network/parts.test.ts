@@ -10,14 +10,14 @@ import { releaseSpent } from "../../../node/network/libp2p/wire/spent.ts";
 
 describe("frames", () => {
 	// Spec: ENC-7
-	it("come out as they went in, however the stream is cut", () => {
+	it("come out as they went in, however the stream is cut", async () => {
 		const frame = fc.record({
 			id: fc.integer({ min: 0, max: 0xffffffff }),
 			name: fc.constantFrom("", "job/7", "a".repeat(200)),
 			transfer: fc.uint8Array({ minLength: 16, maxLength: 16 }).map(toHex),
 			body: fc.uint8Array({ maxLength: 300 }),
 		});
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				fc.array(frame, { minLength: 1, maxLength: 8 }),
 				fc.integer({ min: 1, max: 97 }),
@@ -39,8 +39,8 @@ describe("frames", () => {
 	});
 
 	// Spec: ENC-7
-	it("are decoded or refused as malformed, whatever the bytes", () => {
-		fc.assert(
+	it("are decoded or refused as malformed, whatever the bytes", async () => {
+		await fc.assert(
 			fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
 				try {
 					expect(decodeFrame(bytes).body.length).toBeLessThanOrEqual(bytes.length);
@@ -112,7 +112,7 @@ describe("token bucket", () => {
 describe("permits", () => {
 	it("never exceed the total nor a key's share, and all come back", async () => {
 		await fc.assert(
-			fc.asyncProperty(fc.array(fc.constantFrom("p", "q", "r"), { maxLength: 30 }), async (keys) => {
+			fc.property(fc.array(fc.constantFrom("p", "q", "r"), { maxLength: 30 }), async (keys) => {
 				const pool = new PermitPool(3, 2);
 				const held = new Map<string, number>();
 				await Promise.all(

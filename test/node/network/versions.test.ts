@@ -31,11 +31,11 @@ function hearing(hellos: Record<string, SpokenVersion>) {
 }
 
 // Spec: VER-1
-it("two ranges agree on the newest version in both", () => {
+it("two ranges agree on the newest version in both", async () => {
 	const range = fc
 		.tuple(fc.nat(6), fc.nat(3))
 		.map(([oldest, more]) => ({ protocolVersion: oldest, newestProtocolVersion: oldest + more }));
-	fc.assert(
+	await fc.assert(
 		fc.property(range, range, (one, other) => {
 			const shared = [...Array(10).keys()].filter((version) =>
 				[one, other].every(

@@ -64,7 +64,7 @@ it("refuses a name that is too long or not printable", async () => {
 		expect(await recorded(owner, header)).toBe("rpc.invalid_user");
 });
 
-it("lets no name change an actor's kind or identity", () => {
+it("lets no name change an actor's kind or identity", async () => {
 	const parts = fc.constantFrom(
 		"ann",
 		" ",
@@ -80,7 +80,7 @@ it("lets no name change an actor's kind or identity", () => {
 		.array(parts)
 		.map((chosen) => personName(`a${chosen.join("")}`))
 		.filter((name) => name !== undefined);
-	fc.assert(
+	await fc.assert(
 		fc.property(names, (name) => {
 			expect(parseActor(unverifiedActor(name))).toEqual({
 				kind: "unverified",

@@ -147,9 +147,9 @@ it("limits names and their number, and submits nothing before the start or after
 	expect(world.submit).not.toHaveBeenCalled();
 });
 
-it("puts each time in one period, and no more periods in a year than it budgets for", () => {
+it("puts each time in one period, and no more periods in a year than it budgets for", async () => {
 	const time = fc.integer({ min: 0, max: 4e12 });
-	fc.assert(
+	await fc.assert(
 		fc.property(time, time, fc.constantFrom(...PERIODS), fc.nat(9), (startMs, timeMs, every, year) => {
 			const index = periodAt(timeMs, every, startMs);
 			expect(beginningOf(index, every, startMs)).toBeLessThanOrEqual(timeMs);

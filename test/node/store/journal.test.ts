@@ -115,7 +115,7 @@ test("concurrent appends get consecutive sequences in call order and survive", a
 
 test("any sequence of records comes back as written", async () => {
 	await fc.assert(
-		fc.asyncProperty(
+		fc.property(
 			fc.array(
 				fc.tuple(
 					fc.string({ minLength: 1, maxLength: 20, unit: "grapheme" }),

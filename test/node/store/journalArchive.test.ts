@@ -103,7 +103,7 @@ test("older records move to the archive and stay in their order, also for whoeve
 
 test("a start learns the same from a summary as from all records", async () => {
 	await fc.assert(
-		fc.asyncProperty(
+		fc.property(
 			fc.array(
 				fc.record({
 					kind: fc.constantFrom("vote", "sum", "indexed", "state", "__proto__"),

@@ -142,7 +142,7 @@ describe("a review", () => {
 
 	it("shows a difference that turns the approved text into the new one", async () => {
 		const text = fc.array(fc.constantFrom("a\n", "b\n", "\n", "+c\n", "--- d\n", "e"), { minLength: 1 });
-		const property = fc.asyncProperty(text, text, async (old, next) => {
+		const property = fc.property(text, text, async (old, next) => {
 			const [before, after] = [old.join(""), next.join("")];
 			const [file] = await reviewedFiles(
 				bundleWith({ "train.py": after }),

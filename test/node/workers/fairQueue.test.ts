@@ -23,8 +23,8 @@ const GROUPS = ["a", "b", "c", "d"];
 const costs = fc.integer({ min: 1, max: 500 });
 const loads = fc.array(fc.record({ group: fc.constantFrom(...GROUPS), costMs: costs }), { maxLength: 60 });
 
-test("everything is served once, in order within each group", () => {
-	fc.assert(
+test("everything is served once, in order within each group", async () => {
+	await fc.assert(
 		fc.property(loads, (load) => {
 			const queue = new FairQueue<Item>();
 			load.forEach((item, index) => {
@@ -42,8 +42,8 @@ test("everything is served once, in order within each group", () => {
 	);
 });
 
-test("two groups that wait all the while differ in time served by at most their longest items", () => {
-	fc.assert(
+test("two groups that wait all the while differ in time served by at most their longest items", async () => {
+	await fc.assert(
 		fc.property(
 			fc.array(costs, { minLength: 5, maxLength: 40 }),
 			fc.array(costs, { minLength: 5 }),
@@ -82,8 +82,8 @@ test("one group that floods with heavy items delays a light one by one item at m
 	expect(served.slice(0, lastLight + 1).filter((group) => group === "flood").length).toBeLessThanOrEqual(1);
 });
 
-test("a newcomer is served after at most one item of each other group, whatever they have used", () => {
-	fc.assert(
+test("a newcomer is served after at most one item of each other group, whatever they have used", async () => {
+	await fc.assert(
 		fc.property(
 			fc.array(fc.array(costs, { minLength: 1, maxLength: 30 }), { minLength: 1, maxLength: 12 }),
 			fc.nat({ max: 40 }),

@@ -31,8 +31,8 @@ describe("a ring", () => {
 		expect(graph.positionOf("stranger")).toBe(-1);
 	});
 
-	test("finds the two disjoint windows with the fewest survivors, wherever they lie", () => {
-		fc.assert(
+	test("finds the two disjoint windows with the fewest survivors, wherever they lie", async () => {
+		await fc.assert(
 			fc.property(fc.subarray(members), fc.constantFrom(4, 6, 10), (survivors, mates) => {
 				const width = mates / 2;
 				const strict = cohortGraph([...members], { ...SPARSE, mates, windowSurvivors: 2 * width }, seed);
@@ -67,10 +67,10 @@ describe("a ring", () => {
 		return reached.size === honest.size;
 	}
 
-	test("without a thin spot stays connected whoever drops out, unless two windows hold w corrupt members", () => {
+	test("without a thin spot stays connected whoever drops out, unless two windows hold w corrupt members", async () => {
 		let parted = 0;
 		let accepted = 0;
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				fc.uniqueArray(fc.constantFrom(...members), { maxLength: 5 }),
 				fc.uniqueArray(fc.constantFrom(...members), { maxLength: 8 }),
@@ -131,8 +131,8 @@ test("the seed is stretched, and differs from beacon to beacon", () => {
 });
 
 describe("a set of members", () => {
-	test("comes back as it was", () => {
-		fc.assert(
+	test("comes back as it was", async () => {
+		await fc.assert(
 			fc.property(fc.subarray(members), fc.integer({ min: 0, max: 20 }), (subset, size) => {
 				const cohort = members.slice(0, size);
 				const inside = subset.filter((member) => cohort.includes(member));

@@ -53,8 +53,8 @@ describe("members whose links are known to be gone", () => {
 
 test("the sum is exact for random dropouts in every phase, the coordinator's too, with lost messages", {
 	tags: "slow",
-}, () => {
-	fc.assert(
+}, async () => {
+	await fc.assert(
 		fc.property(
 			fc.integer({ min: 1, max: 1e6 }),
 			fc.uniqueArray(fc.tuple(fc.integer({ min: 0, max: 6 }), fc.constantFrom(...LAST_WORDS)), {

@@ -75,9 +75,9 @@ describe("a sparse cohort", () => {
 	);
 });
 
-test("sums are exact for random dropouts in every phase, with lost messages", { tags: "slow" }, () => {
+test("sums are exact for random dropouts in every phase, with lost messages", { tags: "slow" }, async () => {
 	let released = 0;
-	fc.assert(
+	await fc.assert(
 		fc.property(
 			fc.integer({ min: 1, max: 1e6 }),
 			fc.uniqueArray(fc.tuple(fc.integer({ min: 0, max: MEMBERS - 1 }), fc.constantFrom(...LAST_WORDS)), {

@@ -376,8 +376,8 @@ describe("forgeries", () => {
 	});
 
 	// Spec: ENC-2
-	test("bytes that are no message raise one error, whatever they are", () => {
-		fc.assert(
+	test("bytes that are no message raise one error, whatever they are", async () => {
+		await fc.assert(
 			fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
 				try {
 					decodeAgreementMessage(bytes);

@@ -19,9 +19,9 @@ function context(changes: Partial<RankingContext> = {}): RankingContext {
 
 describe("the ranking of coordinators", () => {
 	// Spec: RND-3
-	test("is the same for everybody, whatever order the members and survivors are listed in", () => {
+	test("is the same for everybody, whatever order the members and survivors are listed in", async () => {
 		const expected = rankMembers(context(), members, members.slice(2));
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				fc.shuffledSubarray(members, { minLength: 7 }),
 				fc.shuffledSubarray(members.slice(2), { minLength: 5 }),
@@ -47,8 +47,8 @@ describe("the ranking of coordinators", () => {
 	});
 
 	// Spec: RND-3
-	test("puts the last certified survivors first, and leaves nobody out", () => {
-		fc.assert(
+	test("puts the last certified survivors first, and leaves nobody out", async () => {
+		await fc.assert(
 			fc.property(fc.subarray(members), fc.nat(1000), (survivors, epoch) => {
 				const ranked = rankMembers(context({ epoch }), members, survivors);
 				expect(new Set(ranked.slice(0, survivors.length))).toEqual(new Set(survivors));

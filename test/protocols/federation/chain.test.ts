@@ -277,14 +277,14 @@ test("corruption bound, quorum and survivors follow from the rules", () => {
 });
 
 // Spec: SIG-3
-test("tickets survive the way through mail and refuse every change", () => {
+test("tickets survive the way through mail and refuse every change", async () => {
 	const ticket = ticketFor("North Clinic");
 	const text = formatTicket(ticket);
 	expect(text).toMatch(/^althing1:[A-Za-z0-9_-]+$/);
 	expect(parseTicket(` ${text.slice(0, 60)}\r\n  ${text.slice(60)}\n`)).toEqual(ticket);
 	expect(verifyTicket({ ...ticket, organization: "South Clinic" })).toBe(false);
 	const bad = expect.objectContaining({ code: "federation.bad_ticket" });
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.nat(text.length - 1), fc.constantFrom(..."ABCxyz019-_"), (at, letter) => {
 			fc.pre(text[at] !== letter);
 			expect(() => parseTicket(text.slice(0, at) + letter + text.slice(at + 1))).toThrow(bad);
@@ -304,7 +304,7 @@ test("tickets survive the way through mail and refuse every change", () => {
 });
 
 // Spec: ENC-2
-test("messages that are not of this protocol are refused at the door", () => {
+test("messages that are not of this protocol are refused at the door", async () => {
 	const bad = expect.objectContaining({ code: "federation.malformed" });
 	for (const message of [
 		null,
@@ -317,7 +317,7 @@ test("messages that are not of this protocol are refused at the door", () => {
 		expect(() => decodeFederationMessage(encodeCanonical(message))).toThrow(bad);
 	}
 	expect(() => decodeFederationMessage(new Uint8Array(2 ** 20 + 1))).toThrow(bad);
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.uint8Array(), (bytes) => {
 			expect(() => decodeFederationMessage(bytes)).toThrow(bad);
 		}),

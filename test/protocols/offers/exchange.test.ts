@@ -32,13 +32,13 @@ function started() {
 }
 
 describe("the exchange", () => {
-	it("ends with every member's latest list, after any changes, restarts and outages", () => {
+	it("ends with every member's latest list, after any changes, restarts and outages", async () => {
 		const event = fc.record({
 			kind: fc.constantFrom("publish", "withdraw", "restart", "isolate"),
 			peer: fc.constantFrom(...PEERS),
 			pauseMs: fc.nat(1500),
 		});
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.nat(), fc.array(event, { maxLength: 10 }), (seed, events) => {
 				const net = new OfferSimulation({ seed });
 				const latest = new Map(PEERS.map((peer) => [peer, new Map() as ReturnType<typeof offersWith>]));
@@ -179,7 +179,7 @@ describe("a list", () => {
 		expect(() => decodeOffers(new Uint8Array(MAX_LIST_BYTES + 1))).toThrow("256 KiB");
 	});
 
-	it("is refused with a repeated or unsafe name, an unknown key, or any other shape", () => {
+	it("is refused with a repeated or unsafe name, an unknown key, or any other shape", async () => {
 		const lists = [
 			[...single(schema), ...single(schema)],
 			[{ name: "\u001b[2J", schema }],
@@ -187,7 +187,7 @@ describe("a list", () => {
 			single({ ...schema, derivation: { from: schema, columns: [] } }),
 		];
 		for (const list of lists) expect(() => decoded(list)).toThrow("is not valid");
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				fc.constantFrom("label", "features", "name"),
 				fc.dictionary(fc.string(), fc.jsonValue()),

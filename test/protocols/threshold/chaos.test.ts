@@ -14,8 +14,8 @@ const event = fc.record({
 test("whatever happens, members end with one key and their shares of it", {
 	tags: "slow",
 	timeout: 60_000,
-}, () => {
-	fc.assert(
+}, async () => {
+	await fc.assert(
 		fc.property(fc.integer(), fc.array(event, { minLength: 1, maxLength: 8 }), (seed, events) => {
 			const federation = new KeySimulation({ members: 8, joined: 5, seed, lossProbability: 0.05 });
 			federation.hasApproved = () => true;

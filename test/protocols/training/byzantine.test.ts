@@ -307,8 +307,8 @@ describe("forgeries", () => {
 
 describe("malformed messages", () => {
 	// Spec: ENC-2
-	test("are refused at the boundary with one error, whatever the bytes", () => {
-		fc.assert(
+	test("are refused at the boundary with one error, whatever the bytes", async () => {
+		await fc.assert(
 			fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
 				try {
 					decodeTrainingMessage(bytes);

@@ -53,11 +53,11 @@ function certifiedBy(records: Records) {
 
 test("bind a node and tell it as much as all records do, whenever it stops and summaries are written", {
 	tags: "slow",
-}, () => {
+}, async () => {
 	const job = disturbed();
 	const place = fc.double({ min: 0, max: 1, noNaN: true });
 	const places = fc.tuple(place, place, place).map((all) => all.toSorted((a, b) => a - b));
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.nat(4), places, fc.boolean(), (node, [first, second, stop], hasStates) => {
 			const journal = job.simulation.durable(job.peer(node));
 			const upTo = (share = 1) => Math.round(share * journal.length);

@@ -22,7 +22,7 @@ const scenarios = fc
 	);
 
 // Spec: RND-13
-test("a job advances exactly if it lacks nobody", () => {
+test("a job advances exactly if it lacks nobody", async () => {
 	const outcomes = new Set<boolean>();
 	const property = fc.property(scenarios, ({ absent, idle, minimumRoster, fixedSet, ...settings }) => {
 		const job = new JobSimulation({
@@ -41,7 +41,7 @@ test("a job advances exactly if it lacks nobody", () => {
 		expect(job.results().map(({ outcome }) => outcome)).toEqual(canFinish ? ["released", "released"] : []);
 		outcomes.add(canFinish);
 	});
-	fc.assert(property, { seed: 1, numRuns: 30 });
+	await fc.assert(property, { seed: 1, numRuns: 30 });
 	expect(outcomes.size).toBe(2);
 });
 
@@ -68,7 +68,7 @@ test("an excluded participant votes, but fills no sum", () => {
 });
 
 // Spec: RND-13
-test("a round lacks key holders exactly if the protocol waits for them", () => {
+test("a round lacks key holders exactly if the protocol waits for them", async () => {
 	const members = [..."abcdefg"];
 	const cases = fc.record({
 		holders: fc.subarray([...members, "outsider"], { minLength: 4 }),
@@ -89,7 +89,7 @@ test("a round lacks key holders exactly if the protocol waits for them", () => {
 		expect(shortfall?.lacked).toEqual(waits ? absent.filter((peer) => holders.includes(peer)) : undefined);
 		outcomes.add(waits);
 	});
-	fc.assert(property, { seed: 1, numRuns: 200 });
+	await fc.assert(property, { seed: 1, numRuns: 200 });
 	expect(outcomes.size).toBe(2);
 });
 
@@ -146,7 +146,7 @@ describe("with sums of two among three", () => {
 	});
 
 	// Spec: REC-2
-	test("two finish although each restarts while the third stays away", () => {
+	test("two finish although each restarts while the third stays away", async () => {
 		const restarts = fc.array(fc.record({ place: fc.nat(1), atMs: fc.nat(5000), downMs: fc.nat(2000) }), {
 			maxLength: 3,
 		});
@@ -165,6 +165,6 @@ describe("with sums of two among three", () => {
 			job.run(200_000, () => job.running.length === 2 && [0, 1].every((place) => job.job(place).done));
 			expect(job.check()).toHaveLength(4);
 		});
-		fc.assert(property, { seed: 2, numRuns: 10, examples: [[146, 1941, lostSum]] });
+		await fc.assert(property, { seed: 2, numRuns: 10, examples: [[146, 1941, lostSum]] });
 	});
 });

@@ -58,7 +58,7 @@ const perPerson = {
 };
 
 const [emptyCohort] = casesOf(
-	writtenJob({
+	await writtenJob({
 		technique: "differential_privacy",
 		model: { kind: "logistic_regression" },
 		training: { algorithm: "fedavg", rounds: 2 },

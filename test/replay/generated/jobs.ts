@@ -43,15 +43,15 @@ export function techniqueAt(seed: number): string {
 	return TECHNIQUES[seed % TECHNIQUES.length]![0];
 }
 
-export function drawPrivateJob(seed: number): Draw {
+export async function drawPrivateJob(seed: number): Promise<Draw> {
 	const [, technique] = TECHNIQUES[seed % TECHNIQUES.length]!;
-	const dice = sampleOne(anyDice, `${seed}`);
+	const dice = await sampleOne(anyDice, `${seed}`);
 	const rejections: Rejection[] = [];
 
 	while (rejections.length < MAX_CANDIDATES) {
 		const tables = [{ ...drawTable(dice), units: UNITS, isStreamed: dice.chance(STREAMED_SHARE) }];
 		const members = dice.pick([2, 3, 3, 3, 3, 4]);
-		const job = sampleOne(jobsOf(technique, { tables, members }), `${seed}/${rejections.length}`);
+		const job = await sampleOne(jobsOf(technique, { tables, members }), `${seed}/${rejections.length}`);
 		const traits = judge(job);
 		if (typeof traits !== "string")
 			return { job: { ...job, traits, dice, isAlone: technique.alone === true }, rejections };
@@ -61,16 +61,17 @@ export function drawPrivateJob(seed: number): Draw {
 }
 
 /** Returns a job that was written by hand for one organization and a table of the generator. */
-export function writtenJob(file: Mapping): PrivateJob {
+export async function writtenJob(file: Mapping): Promise<PrivateJob> {
 	const table: Table = { units: UNITS, label: "binary", hasPersons: false, cells: "clean" };
 	const job = { file: { ...file, data: { set: nameOf(table) } }, table, members: 1, stretched: [] };
 	const traits = traitsOf(admit(job.file, expectedDatasets(job)).spec);
-	return { ...job, traits, isAlone: true, dice: sampleOne(anyDice, "written") };
+	return { ...job, traits, isAlone: true, dice: await sampleOne(anyDice, "written") };
 }
 
 /** Close seeds of fast-check start with similar values, so the seed is a hash. */
-function sampleOne<Value>(arbitrary: fc.Arbitrary<Value>, name: string): Value {
-	return fc.sample(arbitrary, { seed: hash("sha256", name, "buffer").readInt32LE(), numRuns: 1 })[0]!;
+async function sampleOne<Value>(arbitrary: fc.Arbitrary<Value>, name: string): Promise<Value> {
+	const seed = hash("sha256", name, "buffer").readInt32LE();
+	return (await fc.sample(arbitrary, { seed, numRuns: 1 }))[0]!;
 }
 
 function judge(job: GeneratedJob): JobTraits | Rejection {

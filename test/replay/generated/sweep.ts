@@ -20,7 +20,7 @@ export async function auditSeed(
 	seed: number,
 	isChosen: (name: string) => boolean,
 ): Promise<JobReport> {
-	const { job, rejections } = drawPrivateJob(seed);
+	const { job, rejections } = await drawPrivateJob(seed);
 	const cases: JobReport["cases"][number][] = [];
 	for (const audited of job === undefined ? [] : casesOf(job)) {
 		const choose = (pairs: readonly Pair[]) =>

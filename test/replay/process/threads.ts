@@ -52,7 +52,7 @@ function portOfWorker(name: "inside" | "data") {
 	return {
 		on: (event: "message", listener: (message: unknown) => void) =>
 			port()?.on(event, AsyncLocalStorage.bind(listener)),
-		postMessage: (message: unknown, transfer?: Transferable[]) => port()?.postMessage(message, transfer),
+		postMessage: (message: unknown, transfer: Transferable[] = []) => port()?.postMessage(message, transfer),
 	};
 }
 

@@ -18,9 +18,9 @@ const row = (estimate: number, halfWidth: number): ForestRow => ({
 	interval: [estimate - halfWidth, estimate + halfWidth],
 });
 
-test("a text comes back from the tree as it was, and never as an element", () => {
+test("a text comes back from the tree as it was, and never as an element", async () => {
 	const hostile = fc.string({ unit: fc.constantFrom(..."<>/&#;\"' a=60"), minLength: 1 });
-	fc.assert(
+	await fc.assert(
 		fc.property(hostile, (label) => {
 			const [only] = nodesOf(svgDocument("", 1, 1, [text(0, 0, label)]), "text");
 			expect(only!.children).toEqual([label]);
@@ -43,10 +43,10 @@ test("a forest plot puts a ratio of 2 at the tick for 2, and an arrow on each en
 	expect(nodesOf(svg, "polygon")).toHaveLength(2);
 });
 
-test("a forest plot has finite coordinates and every row, whatever the estimates", () => {
+test("a forest plot has finite coordinates and every row, whatever the estimates", async () => {
 	const size = fc.double({ min: -1e9, max: 1e9, noNaN: true }).map((value) => Number(value.toFixed(12)));
 	const rows = fc.array(fc.tuple(size, size), { minLength: 1, maxLength: 45, size: "max" });
-	fc.assert(
+	await fc.assert(
 		fc.property(rows, fc.boolean(), (pairs, isRatio) => {
 			const all = forestPlots({
 				effect: "",

@@ -134,7 +134,7 @@ describe("the decimal mark", () => {
 	});
 });
 
-it("learns as much from a number's stand-in as from the number", () => {
+it("learns as much from a number's stand-in as from the number", async () => {
 	const shownBy = (cell: string) => {
 		const evidence = new NumberEvidence({ ...NUMBER, missingValues: ["none of these"] });
 		evidence.add(cell, 1);
@@ -142,7 +142,7 @@ it("learns as much from a number's stand-in as from the number", () => {
 		return { against, ambiguous, isPlain, values, texts };
 	};
 	let replaced = 0;
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.stringMatching(/^-?[01]{0,5}(?:9{15})?[.,]?[05]{0,4}[e ]?$/), (cell) => {
 			const standIn = standInFor(Buffer.from(`1${cell}1`), 1, 1 + cell.length);
 			if (standIn === undefined) return;

@@ -17,9 +17,9 @@ import { personHashes, personHashesOfBytes } from "../../../src/data/persons/per
 import { hashesOfKeys, hashKeyBytes } from "../../../src/data/survey/repeatedKeys.ts";
 import { RepeatScreen } from "../../../src/data/survey/repeatScreen.ts";
 
-it("hashes words as SipHash does", () => {
+it("hashes words as SipHash does", async () => {
 	const keys = fc.uint8Array({ minLength: 32, maxLength: 32 });
-	fc.assert(
+	await fc.assert(
 		fc.property(keys, fc.uint32Array({ minLength: 1, maxLength: 200, size: "max" }), (key, words) => {
 			const reference = new SipHash(hashFields("test", key).subarray(0, 16));
 			expect(new WordsHash("test", key).ofWords(words, 1, words.length - 1)).toBe(
@@ -55,11 +55,11 @@ it.each([
 	expect(hashes).toEqual(hashes.map((_, row) => hash.ofRow(columns, row, first[row]!, 7)));
 });
 
-it("gives a known number only to the same cell", () => {
+it("gives a known number only to the same cell", async () => {
 	const dictionary = new CellDictionary(1000);
 	const known = new Map<number, string>();
 	const long = [4096, 4097].flatMap((length) => ["a", "a", "b"].map((last) => last.padStart(length, "a")));
-	const cells = fc.sample(fc.string({ unit: fc.constantFrom("a", "\0"), maxLength: 18, size: "max" }), {
+	const cells = await fc.sample(fc.string({ unit: fc.constantFrom("a", "\0"), maxLength: 18, size: "max" }), {
 		seed: 51,
 		numRuns: 20_000,
 	});
@@ -72,10 +72,10 @@ it("gives a known number only to the same cell", () => {
 	expect(repeated.length).toBeGreaterThan(4000);
 });
 
-it("numbers short cells by their words, and tells them from long ones", () => {
+it("numbers short cells by their words, and tells them from long ones", async () => {
 	const dictionary = new CellDictionary(10_000);
 	const known = new Map<number, string>();
-	const cells = fc.sample(fc.string({ unit: fc.constantFrom("a", "\0"), maxLength: 14, size: "max" }), {
+	const cells = await fc.sample(fc.string({ unit: fc.constantFrom("a", "\0"), maxLength: 14, size: "max" }), {
 		seed: 51,
 		numRuns: 20_000,
 	});
@@ -101,9 +101,9 @@ it("counts hashes in bulk as one by one, also while its table grows", () => {
 	expect([...new OccurrenceCounter().addAll(firsts, seconds)]).toEqual(expected);
 });
 
-it("counts hashes that share a half as a Map does", () => {
+it("counts hashes that share a half as a Map does", async () => {
 	const half = fc.tuple(fc.nat(40), fc.nat(2)).map(([low, high]) => low + high * 2 ** 32);
-	fc.assert(
+	await fc.assert(
 		fc.property(fc.array(fc.tuple(half, half), { maxLength: 3000, size: "max" }), (pairs) => {
 			const counter = new OccurrenceCounter();
 			const counts = new Map<string, number>();
@@ -119,8 +119,8 @@ it("counts hashes that share a half as a Map does", () => {
 	);
 });
 
-it("keeps the smallest distinct hashes", () => {
-	fc.assert(
+it("keeps the smallest distinct hashes", async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.nat(99), { maxLength: 60, size: "max" }), (hashes) => {
 			const sample = new SmallestHashes(4, 100);
 			for (const hash of hashes) sample.add(hash);
@@ -142,7 +142,7 @@ it("spreads serial ids evenly, without a collision in either half", () => {
 });
 
 const pieces = fc.constantFrom(..."0 00 1 17 - _ e E P na NA inf .0 e\u0301".split(" "), " ");
-const ids = fc.sample(
+const ids = await fc.sample(
 	fc.oneof(
 		fc.array(pieces, { maxLength: 4 }).map((parts) => parts.join("")),
 		fc.uuid().chain((id) => fc.constantFrom(id, id.toUpperCase())),
@@ -201,7 +201,7 @@ it("finds a repeated id within a shard or across two, and none among missing val
 	expect([suspectsIn([...serial, 7]), suspectsIn(serial, [7])]).toEqual([1, 1]);
 });
 
-describe("format evidence", () => {
+describe("format evidence", async () => {
 	const date = { kind: "date", name: "", bounds: ["1900-01-01", "2030-01-01"] as [string, string] } as const;
 	const evidenceOf = (cells: readonly string[], maxRemembered = 0) =>
 		[new NumberEvidence(), new DateEvidence(date, {})].map((evidence) => {
@@ -209,13 +209,13 @@ describe("format evidence", () => {
 			for (const [row, cell] of cells.entries()) evidence.add(cell, row + 1);
 			return JSON.stringify(evidence.part());
 		});
-	const dates = fc.sample(fc.stringMatching(/^[013]?[13][./][01]?[23][./](?:19)?[28]0$/), {
+	const dates = await fc.sample(fc.stringMatching(/^[013]?[13][./][01]?[23][./](?:19)?[28]0$/), {
 		seed: 51,
 		numRuns: 400,
 	});
 	const cells = [
 		...dates,
-		...fc.sample(fc.stringMatching(/^-?[01]{1,2}[.,]?5{0,3}$/), { seed: 51, numRuns: 400 }),
+		...(await fc.sample(fc.stringMatching(/^-?[01]{1,2}[.,]?5{0,3}$/), { seed: 51, numRuns: 400 })),
 	];
 
 	it("is the same with remembered cells", () => expect(evidenceOf(cells, 100)).toEqual(evidenceOf(cells)));

@@ -53,8 +53,8 @@ describe("accumulated steps", () => {
 		expect(accumulatedSteps(0, { learningRate: 0.1 })).toBe(0);
 	});
 
-	test("are how far a constant gradient of one leads, in learning rates", () => {
-		fc.assert(
+	test("are how far a constant gradient of one leads, in learning rates", async () => {
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 1, max: 30 }),
 				fc.double({ min: 0, max: 0.95, noNaN: true }),

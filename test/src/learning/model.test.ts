@@ -86,7 +86,7 @@ describe("descriptions", () => {
 });
 
 describe("layout", () => {
-	test("slots tile the flat vector in order, for any model", () => {
+	test("slots tile the flat vector in order, for any model", async () => {
 		const layer = fc.oneof(
 			fc.record({
 				kind: fc.constant("dense" as const),
@@ -98,7 +98,7 @@ describe("layout", () => {
 				function: fc.constantFrom("relu" as const, "tanh" as const),
 			}),
 		);
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.integer({ min: 1, max: 9 }), fc.array(layer, { maxLength: 5 }), (inputs, hidden) => {
 				const model = parseModel({
 					inputs,

@@ -46,10 +46,10 @@ describe("shapes", () => {
 		expect(parameterCount(recurrentNetwork([9, 4], "simple", 8, 5))).toBe(4 * 8 + 8 * 8 + 8 + 8 * 5 + 5);
 	});
 
-	test("windows of any convolution lie inside the padded image and reach its end", () => {
+	test("windows of any convolution lie inside the padded image and reach its end", async () => {
 		const size = fc.integer({ min: 1, max: 12 });
 		const window = fc.integer({ min: 1, max: 5 });
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				size,
 				size,
@@ -57,8 +57,7 @@ describe("shapes", () => {
 				window,
 				window,
 				fc.constantFrom("same" as const, "valid" as const),
-				(...values) => {
-					const [height, width, windowHeight, windowWidth, stride, padding] = values;
+				(height, width, windowHeight, windowWidth, stride, padding) => {
 					fc.pre(padding === "same" || (windowHeight <= height && windowWidth <= width));
 					const layer = {
 						kind: "conv2d" as const,

@@ -18,14 +18,14 @@ const edges = [0, -0, 0.5, -0.5, 1.5, -1.5, 2.5, -2.5, 0.49999999999999994, -0.4
 	.concat([Number.MIN_VALUE, -Number.MIN_VALUE, 2 ** 31, -(2 ** 31), 2 ** 31 - 0.5, 2 ** 52 + 0.5]);
 
 describe("encoding in one pass", () => {
-	it("gives the same bits as the encoding in steps, for any finite values", () => {
+	it("gives the same bits as the encoding in steps, for any finite values", async () => {
 		const value = fc.oneof(
 			fc.double({ noNaN: true, noDefaultInfinity: true }),
 			fc.double({ min: -8, max: 8, noNaN: true }),
 			fc.integer({ min: -(2 ** 20), max: 2 ** 20 }).map((halves) => halves / 2),
 			fc.constantFrom(...edges),
 		);
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				fc.array(value, { minLength: 1, maxLength: 70 }),
 				fc.constantFrom(16 as const, 24 as const, 32 as const),

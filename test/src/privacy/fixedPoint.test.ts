@@ -32,8 +32,8 @@ const anyRequest = fc.record({
 });
 
 describe("planEncoding", () => {
-	it("leaves room for the worst case of every plan it makes, and takes the least modulus that fits", () => {
-		fc.assert(
+	it("leaves room for the worst case of every plan it makes, and takes the least modulus that fits", async () => {
+		await fc.assert(
 			fc.property(anyRequest, (asked) => {
 				const plan = planEncoding(asked);
 				const sigma = plan.sensitivity * asked.largestNoiseMultiplier;
@@ -59,8 +59,8 @@ describe("planEncoding", () => {
 		);
 	});
 
-	it("survives the ring with every site at its bound, in either direction", () => {
-		fc.assert(
+	it("survives the ring with every site at its bound, in either direction", async () => {
+		await fc.assert(
 			fc.property(anyRequest, fc.boolean(), (asked, up) => {
 				const plan = planEncoding(asked);
 				const extreme = new Float64Array(asked.length).fill((up ? 1 : -1) * 1e9);
@@ -76,8 +76,8 @@ describe("planEncoding", () => {
 		);
 	});
 
-	it("bounds how far one record moves the encoded vector", () => {
-		fc.assert(
+	it("bounds how far one record moves the encoded vector", async () => {
+		await fc.assert(
 			fc.property(
 				anyRequest,
 				fc.array(fc.double({ min: -1, max: 1, noNaN: true }), { minLength: 80, maxLength: 80 }),
@@ -175,7 +175,7 @@ describe("noise shares", () => {
 		maximumContributors: 5,
 	};
 
-	it("carry the target with the fewest honest survivors, and the headroom covers all of them", () => {
+	it("carry the target with the fewest honest survivors, and the headroom covers all of them", async () => {
 		const plan = planNoiseShares(shares);
 		expect(plan.minimumHonestSurvivors).toBe(3);
 		expect(plan.sigmaLocal ** 2 * 3).toBeGreaterThanOrEqual(plan.sigmaTarget ** 2);
@@ -183,7 +183,7 @@ describe("noise shares", () => {
 		expect(
 			effectiveNoiseMultiplier({ sigma: plan.sigmaTarget, sensitivity: shares.sensitivity }),
 		).toBeCloseTo(shares.noiseMultiplier, 9);
-		fc.assert(
+		await fc.assert(
 			fc.property(anyRequest, (asked) => {
 				const counts = { ...shares, length: asked.length, maximumContributors: 5 };
 				const largest = largestNoiseMultiplier(counts);

@@ -116,9 +116,9 @@ describe("integer noise charged as a Gaussian", () => {
 		expect(largest).toBeGreaterThan(theta / 4);
 	});
 
-	it("turns a multiplier into sigma and back, never to more than was asked for", () => {
+	it("turns a multiplier into sigma and back, never to more than was asked for", async () => {
 		const positive = (max: number) => fc.double({ min: 1e-3, max, noNaN: true });
-		fc.assert(
+		await fc.assert(
 			fc.property(positive(100), positive(1e7), (noiseMultiplier, sensitivity) => {
 				fc.pre(noiseMultiplier * sensitivity > 1e-2);
 				const sigma = sigmaFor({ noiseMultiplier, sensitivity });

@@ -10,8 +10,8 @@ function rounded(values: Float64Array, scale: number, seed: number): Float64Arra
 	return copy;
 }
 
-test("every value becomes one of the two integers beside it", () => {
-	fc.assert(
+test("every value becomes one of the two integers beside it", async () => {
+	await fc.assert(
 		fc.property(fc.double({ min: -1e6, max: 1e6, noNaN: true }), fc.nat(1000), (value, seed) => {
 			const [integer] = rounded(Float64Array.of(value), 1, seed) as unknown as [number];
 			expect(Number.isInteger(integer)).toBe(true);
@@ -49,8 +49,8 @@ test("neighbours rounded with the same words stay within the reach, and come nea
 	}
 });
 
-test("the reach is never below the distance itself, nor above that of any rounding", () => {
-	fc.assert(
+test("the reach is never below the distance itself, nor above that of any rounding", async () => {
+	await fc.assert(
 		fc.property(fc.double({ min: 0.01, max: 1e6, noNaN: true }), fc.integer({ min: 1, max: 1e7 }), (c, d) => {
 			expect(roundedReach(c, d)).toBeGreaterThanOrEqual(c);
 			expect(roundedReach(c, d)).toBeLessThanOrEqual(c + Math.sqrt(d));

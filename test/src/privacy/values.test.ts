@@ -25,9 +25,9 @@ function expectSame(actual: ArrayBufferView, expected: ArrayBufferView): void {
 	expect(Buffer.compare(new Uint8Array(actual.buffer), new Uint8Array(expected.buffer))).toBe(0);
 }
 
-it("scales the leading values, and divides", () => {
+it("scales the leading values, and divides", async () => {
 	const divisor = number.filter((value) => value !== 0);
-	fc.assert(
+	await fc.assert(
 		fc.property(vector, divisor, fc.nat(9), fc.nat(9), (values, by, kept, skipped) => {
 			const [end, from] = [values.length - kept, skipped % values.length];
 			const leading = part(scaled(valuesOf(values), by, end), from, values.length - from);
@@ -41,8 +41,8 @@ it("scales the leading values, and divides", () => {
 	);
 });
 
-it("sums squares in order", () => {
-	fc.assert(
+it("sums squares in order", async () => {
+	await fc.assert(
 		fc.property(vector, (values) => {
 			expect(normOf(valuesOf(values))).toBe(Math.sqrt(values.reduce((sum, value) => sum + value * value, 0)));
 		}),
@@ -50,8 +50,8 @@ it("sums squares in order", () => {
 	);
 });
 
-it("reads any range of joined vectors", () => {
-	fc.assert(
+it("reads any range of joined vectors", async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.array(number)), fc.nat(), fc.nat(), (lists, start, length) => {
 			const all = [...lists.flat(), 7];
 			const from = start % all.length;
@@ -62,8 +62,8 @@ it("reads any range of joined vectors", () => {
 	);
 });
 
-it("decodes a ring", () => {
-	fc.assert(
+it("decodes a ring", async () => {
+	await fc.assert(
 		fc.property(fc.uint32Array({ minLength: 2 }), fc.integer({ min: 8, max: 32 }), (ring, modulusBits) => {
 			const plan = { modulusBits, scale: 2 ** -3 };
 			const lazy = part(decodedValues(ring, plan), 1, ring.length - 1);
@@ -73,9 +73,9 @@ it("decodes a ring", () => {
 	);
 });
 
-it("steps parameters in double precision", () => {
+it("steps parameters in double precision", async () => {
 	const rate = fc.double({ min: 1e-6, max: 10, noNaN: true });
-	fc.assert(
+	await fc.assert(
 		fc.property(vector, rate, fc.boolean(), (gradient, learningRate, inPlace) => {
 			const start = Float32Array.from(gradient).reverse();
 			const expected = start.map((value, i) => value - learningRate * gradient[i]!);

@@ -19,10 +19,10 @@ it("shows as many digits as an interval needs", () => {
 	expect(intervalText([7, 7])).toBe("7");
 });
 
-it("rounds every interval outwards, by little, and keeps the value inside", () => {
+it("rounds every interval outwards, by little, and keeps the value inside", async () => {
 	const sized = fc.tuple(fc.double({ min: -10, max: 10, noNaN: true }), fc.integer({ min: -120, max: 40 }));
 	const number = sized.map(([digits, exponent]) => digits * 10 ** exponent);
-	fc.assert(
+	await fc.assert(
 		fc.property(number, fc.integer({ min: -17, max: 3 }), (low, exponent) => {
 			const high = low + Math.abs(low) * 1.7 * 10 ** exponent;
 			fc.pre(low < high);

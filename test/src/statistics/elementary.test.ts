@@ -16,16 +16,23 @@ function expectNear(value: number, reference: number, tolerance: number): void {
 		);
 }
 
-test.each(Object.entries({ exp, log, log1p, log2, log10 }))("%s agrees with the engine's", (name, own) => {
-	const agrees = (x: number) => expectNear(own(x), Math[name as "exp"](x), 3 * Number.EPSILON);
-	fc.assert(fc.property(numbers, agrees), { seed: 1, numRuns: 2000, examples: EDGES.map((x) => [x]) });
-});
+test.each(Object.entries({ exp, log, log1p, log2, log10 }))(
+	"%s agrees with the engine's",
+	async (name, own) => {
+		const agrees = (x: number) => expectNear(own(x), Math[name as "exp"](x), 3 * Number.EPSILON);
+		await fc.assert(fc.property(numbers, agrees), {
+			seed: 1,
+			numRuns: 2000,
+			examples: EDGES.map((x) => [x]),
+		});
+	},
+);
 
-test("pow agrees with the engine's", () => {
+test("pow agrees with the engine's", async () => {
 	const exponents = fc.oneof(numbers, fc.integer({ min: -70, max: 70 }), fc.constant(0.5));
 	const agrees = (base: number, exponent: number) => expectNear(pow(base, exponent), base ** exponent, 1e-12);
 	const examples = EDGES.flatMap((base) => EDGES.map((exponent): [number, number] => [base, exponent]));
-	fc.assert(fc.property(numbers, exponents, agrees), { seed: 2, numRuns: 3000, examples });
+	await fc.assert(fc.property(numbers, exponents, agrees), { seed: 2, numRuns: 3000, examples });
 });
 
 test("logarithms and powers are exact where a grid or a comparison depends on it", () => {

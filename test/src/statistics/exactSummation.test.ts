@@ -8,14 +8,14 @@ function sumOf(terms: readonly number[]): number {
 	return roundedSums(layers)[0]!;
 }
 
-test("an exact sum is the rounded sum of big integers, in any order", () => {
+test("an exact sum is the rounded sum of big integers, in any order", async () => {
 	const digits = fc.oneof(fc.maxSafeInteger(), fc.constantFrom(-1, 1));
 	const term = fc.tuple(digits, fc.nat(200)).map(([value, shift]) => BigInt(value) << BigInt(shift));
 	const property = fc.property(fc.array(term, { maxLength: 30 }), (terms) => {
 		const expected = Number(terms.reduce((sum, one) => sum + one, 0n));
 		expect([sumOf(terms.map(Number)), sumOf(terms.map(Number).reverse())]).toEqual([expected, expected]);
 	});
-	fc.assert(property, { seed: 1, numRuns: 1000 });
+	await fc.assert(property, { seed: 1, numRuns: 1000 });
 });
 
 test("a tiny term breaks a tie", () => {

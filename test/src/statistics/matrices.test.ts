@@ -58,7 +58,7 @@ describe("the eigendecomposition", () => {
 		expect(distance(values, expected)).toBeLessThan(1e-14 * expected[0]!);
 	});
 
-	it("rebuilds any matrix from orthonormal vectors, at any mix of scales", () => {
+	it("rebuilds any matrix from orthonormal vectors, at any mix of scales", async () => {
 		const entries = [
 			fc.constantFrom(0, 0, 1),
 			fc.integer({ min: -9, max: 9 }),
@@ -83,7 +83,7 @@ describe("the eigendecomposition", () => {
 			expect(distance(multiply(vectors, transpose(vectors)), identity(values.length))).toBeLessThan(1e-13);
 			expect(values.every((value, rank) => rank === 0 || value <= values[rank - 1]!)).toBe(true);
 		});
-		fc.assert(property, { seed: 31, numRuns: 300 });
+		await fc.assert(property, { seed: 31, numRuns: 300 });
 	});
 
 	it.each([Number.NaN, Number.POSITIVE_INFINITY])("returns NaN for an entry of %d", (entry) => {

@@ -162,7 +162,7 @@ program:
 		});
 	});
 
-	it("answers any damaged job with a job or a typed error", { tags: "slow" }, () => {
+	it("answers any damaged job with a job or a typed error", { tags: "slow" }, async () => {
 		const pieces = fc.constantFrom(
 			..."\t\n\r :-[]{},#&*!|>'\"?%“\u00a0",
 			"<<: ",
@@ -171,7 +171,7 @@ program:
 			"*a",
 			"&a ",
 		);
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.array(fc.tuple(fc.nat(JOB.length), pieces), { maxLength: 4 }), (edits) => {
 				try {
 					job(edits.reduce((text, [at, piece]) => text.slice(0, at) + piece + text.slice(at), JOB));

@@ -60,9 +60,9 @@ describe("standard circuits, written down as Bristol Fashion, read again and gar
 });
 
 describe("a garbled circuit", () => {
-	it("gives what the circuit gives, for any gates and lanes", () => {
+	it("gives what the circuit gives, for any gates and lanes", async () => {
 		const choices = fc.array(fc.nat(), { minLength: 30, maxLength: 60 });
-		fc.assert(
+		await fc.assert(
 			fc.property(choices, fc.integer({ min: 2, max: 9 }), (gates, lanes) => {
 				const circuit = new BooleanCircuitBuilder();
 				const rows: Row[] = [circuit.input(lanes), circuit.input(lanes), circuit.input(lanes)];
@@ -88,9 +88,9 @@ describe("a garbled circuit", () => {
 		);
 	});
 
-	it("adds, compares and selects whole numbers", () => {
+	it("adds, compares and selects whole numbers", async () => {
 		const number = fc.integer({ min: 0, max: 2 ** 16 - 1 });
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.array(fc.tuple(number, number), { minLength: 1, maxLength: 20 }), (pairs) => {
 				const circuit = new BooleanCircuitBuilder();
 				const [a, b] = [0, 1].map(() => Array.from({ length: 16 }, () => circuit.input(pairs.length))) as [

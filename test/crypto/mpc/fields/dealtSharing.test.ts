@@ -54,8 +54,8 @@ const opened = (of: Field, shares: readonly BigUint64Array[], degree: number) =>
 	);
 
 describe("dealt sharing", () => {
-	test("gives all parties shares of random elements, as many as they asked for", () => {
-		fc.assert(
+	test("gives all parties shares of random elements, as many as they asked for", async () => {
+		await fc.assert(
 			fc.property(
 				fc.constantFrom(FIELDS.p61, FIELDS.p127),
 				fc.integer({ min: 1, max: 20 }),

@@ -23,8 +23,8 @@ const wordsOf = (of: Field, values: BigUint64Array) =>
 	);
 
 describe("the fields of computing on shares", () => {
-	test("add, subtract and multiply as integers do", () => {
-		fc.assert(
+	test("add, subtract and multiply as integers do", async () => {
+		await fc.assert(
 			fc.property(pairs, ([of, values]) => {
 				const [a, b] = [0, 1].map((side) => of.fromIntegers(values.map((pair) => pair[side]!))) as [
 					BigUint64Array,
@@ -46,7 +46,7 @@ describe("the fields of computing on shares", () => {
 		);
 	});
 
-	test("multiply matrices of any shape", () => {
+	test("multiply matrices of any shape", async () => {
 		const size = fc.integer({ min: 1, max: 7 });
 		const shapes = field.chain((of) =>
 			fc
@@ -59,7 +59,7 @@ describe("the fields of computing on shares", () => {
 					),
 				),
 		);
-		fc.assert(
+		await fc.assert(
 			fc.property(shapes, ([{ of, rows, inner, columns }, a, b]) => {
 				const product = of.matmul(of.fromIntegers(a), of.fromIntegers(b), rows, inner, columns);
 				const expected = Array.from({ length: rows * columns }, (_, at) => {
@@ -99,8 +99,8 @@ describe("the fields of computing on shares", () => {
 		}
 	});
 
-	test("share what degree + 1 parties open, and no fewer", () => {
-		fc.assert(
+	test("share what degree + 1 parties open, and no fewer", async () => {
+		await fc.assert(
 			fc.property(field, fc.integer({ min: 1, max: 12 }), fc.nat(11), fc.gen(), (of, parties, some, gen) => {
 				const degree = some % parties;
 				const secrets = of.random(gen(fc.integer, { min: 1, max: 20 }));
@@ -133,8 +133,8 @@ describe("the fields of computing on shares", () => {
 		expect(() => FIELDS.p61.weightsAt(0, [1, 2, 1])).toThrow(/must be distinct/);
 	});
 
-	test("give a polynomial's value anywhere", () => {
-		fc.assert(
+	test("give a polynomial's value anywhere", async () => {
+		await fc.assert(
 			fc.property(
 				field,
 				fc.uniqueArray(fc.integer({ min: -5, max: 50 }), { minLength: 1 }),
@@ -198,8 +198,8 @@ describe("the fields of computing on shares", () => {
 		expect([...FIELDS.p127.toFloat64(large, 1)]).toEqual([2 ** 100, -(2 ** 100)]);
 	});
 
-	test("take elements for integers: their bits, and what is left of them when they are shifted", () => {
-		fc.assert(
+	test("take elements for integers: their bits, and what is left of them when they are shifted", async () => {
+		await fc.assert(
 			fc.property(pairs, fc.nat(126), fc.nat(126), ([of, values], one, other) => {
 				const bits = of.words === 1 ? 61 : 127;
 				const first = Math.min(one, other) % bits;

@@ -47,8 +47,8 @@ function opened(of: Field, shares: readonly BigUint64Array[], degree: number): B
 }
 
 describe("the keys of sets of parties", () => {
-	test("are the same for all members, and nobody else", () => {
-		fc.assert(
+	test("are the same for all members, and nobody else", async () => {
+		await fc.assert(
 			fc.property(shape, ([parties, threshold]) => {
 				const agreed = keysOf(parties, threshold);
 				const keyOf = new Map<string, string>();
@@ -93,8 +93,8 @@ describe("the keys of sets of parties", () => {
 });
 
 describe("pseudorandom sharing", () => {
-	test("gives shares of random elements that nobody asked twice for", () => {
-		fc.assert(
+	test("gives shares of random elements that nobody asked twice for", async () => {
+		await fc.assert(
 			fc.property(field, shape, fc.integer({ min: 1, max: 600 }), (of, [parties, threshold], length) => {
 				const all = sharings(of, parties, threshold);
 				const draw = () =>
@@ -110,8 +110,8 @@ describe("pseudorandom sharing", () => {
 		);
 	});
 
-	test("gives shares of elements that one party knows, and no other", () => {
-		fc.assert(
+	test("gives shares of elements that one party knows, and no other", async () => {
+		await fc.assert(
 			fc.property(field, shape, fc.nat(7), (of, [parties, threshold], some) => {
 				const owner = some % parties;
 				const all = sharings(of, parties, threshold);
@@ -131,8 +131,8 @@ describe("pseudorandom sharing", () => {
 		);
 	});
 
-	test("gives integers that one party knows, with room for what they hide", () => {
-		fc.assert(
+	test("gives integers that one party knows, with room for what they hide", async () => {
+		await fc.assert(
 			fc.property(shape, fc.nat(), ([parties, threshold], some) => {
 				const of = FIELDS.p127;
 				const owner = some % parties;
@@ -151,8 +151,8 @@ describe("pseudorandom sharing", () => {
 		);
 	});
 
-	test("gives integers within their bounds", () => {
-		fc.assert(
+	test("gives integers within their bounds", async () => {
+		await fc.assert(
 			fc.property(shape, fc.integer({ min: 1, max: 70 }), ([parties, threshold], bits) => {
 				const of = FIELDS.p127;
 				const shares = sharings(of, parties, threshold).map((sharing) => sharing.integers(50, bits));
@@ -167,8 +167,8 @@ describe("pseudorandom sharing", () => {
 		expect(() => sharings(FIELDS.p61, 3, 1)[0]!.integers(1, 30)).toThrow(/too small to mask 30-bit integers/);
 	});
 
-	test("divides signed integers by powers of two, right on average", () => {
-		fc.assert(
+	test("divides signed integers by powers of two, right on average", async () => {
+		await fc.assert(
 			fc.property(shape, fc.integer({ min: 1, max: 40 }), fc.gen(), ([parties, threshold], shift, gen) => {
 				const of = FIELDS.p127;
 				const value = gen(fc.bigInt, -(2n ** 63n), 2n ** 63n - 1n);
@@ -203,8 +203,8 @@ describe("pseudorandom sharing", () => {
 		expect(() => sharings(FIELDS.p61, 3, 1)[0]!.truncation(1, 64, 16)).toThrow(/too small to divide/);
 	});
 
-	test("opens products by summands, one of each of the first parties", () => {
-		fc.assert(
+	test("opens products by summands, one of each of the first parties", async () => {
+		await fc.assert(
 			fc.property(field, shape, fc.integer({ min: 1, max: 600 }), (of, [parties, threshold], length) => {
 				const [a, b] = [of.random(length), of.random(length)];
 				const [sharesOfA, sharesOfB] = [a, b].map((secrets) => of.share(secrets, threshold, parties));

@@ -6,8 +6,8 @@ import { reconstruct, wrongValues } from "../../../../crypto/mpc/fields/reconstr
 const field = fc.constantFrom(FIELDS.p61, FIELDS.p127);
 
 describe("opening shares", () => {
-	test("names whoever sent wrong ones, as many as can be told, whoever sent none", () => {
-		fc.assert(
+	test("names whoever sent wrong ones, as many as can be told, whoever sent none", async () => {
+		await fc.assert(
 			fc.property(field, fc.integer({ min: 1, max: 16 }), fc.nat(15), fc.gen(), (of, parties, some, gen) => {
 				const degree = some % parties;
 				const places = [...Array(parties).keys()];
@@ -28,8 +28,8 @@ describe("opening shares", () => {
 		);
 	});
 
-	test("tells that shares are wrong where it cannot tell whose", () => {
-		fc.assert(
+	test("tells that shares are wrong where it cannot tell whose", async () => {
+		await fc.assert(
 			fc.property(field, fc.integer({ min: 1, max: 7 }), (of, degree) => {
 				// One point more than it takes shows an error and not its place.
 				const shares = of.share(of.random(5), degree, degree + 2);

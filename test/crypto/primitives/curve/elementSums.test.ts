@@ -25,9 +25,9 @@ const addends = elements.map((element) => decodeAddend(element) as Addend);
 const scalar = fc.oneof(fc.bigInt(0n, ORDER - 1n), fc.bigInt(0n, 300n), fc.constantFrom(0n, 1n, ORDER - 1n));
 
 describe("sums of multiples", () => {
-	it("are those of another implementation", () => {
+	it("are those of another implementation", async () => {
 		const points = elements.map((element) => ristretto255.Point.fromBytes(element));
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.array(scalar, { minLength: 1, maxLength: addends.length }), (scalars) => {
 				const expected = scalars.reduce(
 					(sum, factor, i) => sum.add((points[i] as (typeof points)[0]).multiplyUnsafe(factor)),
@@ -47,7 +47,7 @@ describe("sums of multiples", () => {
 		const unfused = await import("../../../../crypto/primitives/curve/elementSums.ts");
 		const decoded = elements.map((element) => unfused.decodeAddend(element) as Addend);
 		expect(unfused.sumOfMultiples).not.toBe(sumOfMultiples);
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.array(scalar, { minLength: addends.length, maxLength: addends.length }), (scalars) => {
 				expect(unfused.sumOfMultiples(scalars, decoded)).toEqual(sumOfMultiples(scalars, addends));
 			}),
@@ -82,9 +82,9 @@ describe("sums of multiples", () => {
 		expect(() => sumOfMultiples([1n], [])).toThrow("differs from the number of elements");
 	});
 
-	it("take the same bytes for elements as libsodium", () => {
+	it("take the same bytes for elements as libsodium", async () => {
 		const random = fc.uint8Array({ minLength: ELEMENT_BYTES, maxLength: ELEMENT_BYTES });
-		fc.assert(
+		await fc.assert(
 			fc.property(random, fc.boolean(), (bytes, likely) => {
 				if (likely) {
 					bytes[0] = (bytes[0] as number) & 0xfe;

@@ -30,8 +30,8 @@ describe("vectors of scalars", () => {
 		}
 	});
 
-	it("compute what bigints do", () => {
-		fc.assert(
+	it("compute what bigints do", async () => {
+		await fc.assert(
 			fc.property(fc.array(fc.tuple(anyInteger, anyInteger)), anyInteger, (pairs, factor) => {
 				const [left, right] = [of(pairs.map(([a]) => a)), of(pairs.map(([, b]) => b))];
 				expect(left.plus(right, factor).integers()).toEqual(pairs.map(([a, b]) => mod(a + factor * b)));
@@ -43,8 +43,8 @@ describe("vectors of scalars", () => {
 		);
 	});
 
-	it("have inverses, unless an entry is zero", () => {
-		fc.assert(
+	it("have inverses, unless an entry is zero", async () => {
+		await fc.assert(
 			fc.property(fc.array(scalar.filter((value) => value !== 0n)), (values) => {
 				const inverses = of(values).inverses().integers();
 				expect(values.map((value, i) => mod(value * inverses[i]!))).toEqual(values.map(() => 1n));
@@ -55,9 +55,9 @@ describe("vectors of scalars", () => {
 		expect(() => inverse(-ORDER)).toThrow("Zero has no inverse");
 	});
 
-	it("reduce integers of 64 bytes", () => {
+	it("reduce integers of 64 bytes", async () => {
 		const half = fc.oneof(fc.bigInt(0n, 2n ** 256n - 1n), fc.constantFrom(0n, ORDER, 2n ** 256n - 1n));
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.array(fc.tuple(half, half)), (wide) => {
 				const reduced = ScalarVector.ofWide(Buffer.concat(wide.flat().map(encodedInteger)));
 				expect(reduced.integers()).toEqual(wide.map(([low, high]) => mod(low + (high << 256n))));
@@ -66,13 +66,13 @@ describe("vectors of scalars", () => {
 		expect(() => ScalarVector.ofWide(new Uint8Array(96))).toThrow("64 bytes");
 	});
 
-	it("apply a sparse linear map", () => {
+	it("apply a sparse linear map", async () => {
 		const term = fc.record({
 			to: fc.nat(2),
 			from: fc.nat(EDGES.length - 1),
 			factor: fc.oneof(anyInteger, fc.constant(1n)),
 		});
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.array(term), (terms) => {
 				const expected = [0n, 0n, 0n];
 				for (const { to, from, factor } of terms) expected[to]! += factor * EDGES[from]!;

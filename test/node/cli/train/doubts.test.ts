@@ -66,14 +66,14 @@ describe("a header", () => {
 		expect(await confirmed(path, "dead", { line: 1 })).toBe("who,dead");
 	});
 
-	it("is clear for at most one record of a table", () => {
+	it("is clear for at most one record of a table", async () => {
 		const cell = fc.constantFrom("a", "b", "Ann Lee", "V08", "17", "2.5", "", "name", "rare one");
 		const table = fc.array(fc.tuple(cell, cell, cell), { minLength: 2, maxLength: 12 });
 		const isClearAt = (rows: string[][], first: number) =>
 			isClearHeader(
 				[0, 1, 2].map((at) => [rows[first]!, ...rows.toSpliced(first, 1)].map((row) => row[at]!)),
 			);
-		fc.assert(
+		await fc.assert(
 			fc.property(table, (rows) => rows.filter((_, first) => isClearAt(rows, first)).length <= 1),
 			{ seed: 1, numRuns: 200 },
 		);

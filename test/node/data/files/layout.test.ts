@@ -50,14 +50,14 @@ describe("blank-separated text", () => {
 		expect((await tableIn(saved(content))).names).toEqual(names);
 	});
 
-	it("is converted alike wherever its chunks end", () => {
+	it("is converted alike wherever its chunks end", async () => {
 		const text = fc.string({ unit: fc.constantFrom(...'a "\\\t\n') });
 		const property = fc.property(text, text, (one, two) => {
 			const blanks = new BlanksToTabs();
 			const parts = [one, two].map((part) => blanks.convert(Buffer.from(part)));
 			expect(parts.join("")).toBe(withTabs(one + two));
 		});
-		fc.assert(property, { seed: 1 });
+		await fc.assert(property, { seed: 1 });
 	});
 });
 

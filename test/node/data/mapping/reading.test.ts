@@ -170,13 +170,13 @@ describe("a cell", () => {
 		expect(await cellsAs(column, entry, cells)).toEqual(codes);
 	});
 
-	it("equals the exact decimal after a conversion", () => {
+	it("equals the exact decimal after a conversion", async () => {
 		const integer = fc.integer({ min: -999_999, max: 999_999 });
 		const property = fc.property(integer, integer, integer, (value, factor, offset) => {
 			const converted = inSchemaUnit(value / 100, { factor: factor / 1000, offset: offset / 100 });
 			expect(converted).toBe(Number(`${BigInt(value) * BigInt(factor) + BigInt(offset) * 1000n}e-5`));
 		});
-		fc.assert(property, { seed: 30, numRuns: 2000 });
+		await fc.assert(property, { seed: 30, numRuns: 2000 });
 	});
 });
 

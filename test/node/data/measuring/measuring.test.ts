@@ -218,7 +218,7 @@ describe("a label of integers", () => {
 	});
 });
 
-it("moves each release by one count at most when a record is added", () => {
+it("moves each release by one count at most when a record is added", async () => {
 	const cell = fc.oneof(
 		fc.integer({ min: -5, max: 40 }).map(String),
 		fc.constantFrom("", "NA", "yes", "1.0", "1e39", "2001-02-03", "2001-02-03 17:30", " a", "a", "P-00123"),
@@ -243,7 +243,7 @@ it("moves each release by one count at most when a record is added", () => {
 			(entries) => new Map(entries),
 		);
 	};
-	fc.assert(
+	await fc.assert(
 		fc.property(
 			fc.array(cell, { maxLength: 19 }),
 			cell,
@@ -278,7 +278,7 @@ it("makes releases that compose to what is charged, within epsilon and delta", a
 	const epsilons = fc.double({ min: 0.01, max: 10, noNaN: true });
 	const tables = fc.record({ kinds: fc.array(kind, { minLength: 2, maxLength: 9 }), hasLabel: fc.boolean() });
 	await fc.assert(
-		fc.asyncProperty(
+		fc.property(
 			tables,
 			fc.constantFrom(10, 100, 300, 500, 1000, 3000, 1e4, 1e6, 1e8),
 			epsilons,

@@ -7,7 +7,7 @@ import { type Sketch, SketchBuilder } from "../../../../node/data/overlap/sketch
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import { compareTables, EDITS, POPULATIONS, shippedTable, sketchOf, slice } from "./cases.ts";
 
-it("keeps the k smallest hashes with their exact counts", () => {
+it("keeps the k smallest hashes with their exact counts", async () => {
 	const streams = fc.array(fc.nat(60), { maxLength: 300 });
 	const property = fc.property(streams, fc.integer({ min: 1, max: 12 }), (hashes, k) => {
 		const sample = new BottomK<number>(k, 61);
@@ -17,7 +17,7 @@ it("keeps the k smallest hashes with their exact counts", () => {
 		expect(sample.sample()).toEqual(sorted.slice(0, k).map(counted));
 		expect(sample.threshold).toBe(sorted[k] ?? 61);
 	});
-	fc.assert(property, { seed: 1 });
+	await fc.assert(property, { seed: 1 });
 });
 
 describe.each(["clinical", "30 yes/no", "id, day, 4 yes/no"] as const)("a table of kind %s", (kind) => {

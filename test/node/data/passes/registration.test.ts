@@ -154,8 +154,8 @@ it("counts occurrences only in a folder of up to 6 million rows", () => {
 	expect([MAX_DISTINCT, MAX_DISTINCT + 1].map(kindAt)).toEqual(["occurrences", "cells"]);
 });
 
-it("merges bottom-k samples into the sample of all items", () => {
-	fc.assert(
+it("merges bottom-k samples into the sample of all items", async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.array(fc.nat(29))), (streams) => {
 			const merged = new BottomK<number>(3, 30);
 			for (const stream of streams) {

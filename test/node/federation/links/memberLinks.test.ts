@@ -120,18 +120,15 @@ describe("a broken link", () => {
 			return reached.size === 5;
 		};
 		await fc.assert(
-			fc.asyncProperty(
-				fc.subarray(pairs, { maxLength: 6, minLength: 3 }).filter(isConnected),
-				async (broken) => {
-					const mesh = new Mesh("abcde");
-					mesh.cut(...broken);
-					await mesh.pass(60);
-					expect(pairs.filter((pair) => mesh.path(pair) === "down")).toEqual([]);
-					for (const named of everywhere(mesh, "abcde"))
-						expect(named.map((text) => text.slice(0, 2))).toEqual(broken);
-					vi.clearAllTimers();
-				},
-			),
+			fc.property(fc.subarray(pairs, { maxLength: 6, minLength: 3 }).filter(isConnected), async (broken) => {
+				const mesh = new Mesh("abcde");
+				mesh.cut(...broken);
+				await mesh.pass(60);
+				expect(pairs.filter((pair) => mesh.path(pair) === "down")).toEqual([]);
+				for (const named of everywhere(mesh, "abcde"))
+					expect(named.map((text) => text.slice(0, 2))).toEqual(broken);
+				vi.clearAllTimers();
+			}),
 			{ numRuns: 25 },
 		);
 	});

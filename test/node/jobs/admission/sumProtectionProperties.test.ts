@@ -156,7 +156,7 @@ function expectWholeNoise(job: ResolvedJobSpec, who: Participation): void {
 test("an admitted job has the f, the survivors and the noise that both charter versions require", async () => {
 	const seen = new Set<string>();
 	const plans = new Map<string, [ResolvedJobSpec, Participation]>();
-	const property = fc.asyncProperty(jobs, versions, async (file, { rules, members, amended, now }) => {
+	const property = fc.property(jobs, versions, async (file, { rules, members, amended, now }) => {
 		const named = charter(rules, organizations(members));
 		const current = charter(amended, organizations(now));
 		const job = await admitted(file, named, current);

@@ -19,8 +19,8 @@ it("runs with the wall clock while the loop comes round, and stands still while 
 	expect(clock.nowMs()).toBe(1350);
 });
 
-it("never goes back, and never runs ahead", () => {
-	fc.assert(
+it("never goes back, and never runs ahead", async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.tuple(fc.nat({ max: 2000 }), fc.boolean()), { maxLength: 50 }), (steps) => {
 			let wallMs = 0;
 			const clock = new AttendedClock(() => wallMs);

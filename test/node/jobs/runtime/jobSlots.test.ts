@@ -95,10 +95,10 @@ describe("slots of jobs", () => {
 		expect(running).toContain("honest");
 	});
 
-	it("let members finish all jobs without the long wait, whatever their limits and orders", () => {
+	it("let members finish all jobs without the long wait, whatever their limits and orders", async () => {
 		const jobs = ["a", "b", "c", "d", "e", "f"];
 		const member = fc.tuple(fc.integer({ min: 1, max: 3 }), fc.shuffledSubarray(jobs, { minLength: 6 }));
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.array(member, { minLength: 2, maxLength: 4 }), (members) => {
 				const all = members.map(([count, order]) => {
 					const slots = new JobSlots(count, { firstRoundMs: 1, anyRoundMs: 1e9 });
@@ -120,8 +120,8 @@ describe("slots of jobs", () => {
 		);
 	});
 
-	it("are never more than there are while every job makes progress, and every job gets one", () => {
-		fc.assert(
+	it("are never more than there are while every job makes progress, and every job gets one", async () => {
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 1, max: 5 }),
 				fc.array(fc.nat({ max: 30 }), { maxLength: 60 }),

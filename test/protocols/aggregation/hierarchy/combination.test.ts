@@ -119,11 +119,11 @@ describe("a tree of cohort sums", () => {
 		);
 	});
 
-	test("whose total is not the sum is found out, whatever vector it is and whatever is projected", () => {
+	test("whose total is not the sum is found out, whatever vector it is and whatever is projected", async () => {
 		const sums = sumsOf(4);
 		const own = { ...(sums[0] as Sum), index: 0 };
 		const { addition } = add(sums, SHAPE);
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				fc.array(fc.integer({ min: 0, max: 4095 }), { minLength: 13, maxLength: 13 }),
 				fc.boolean(),

@@ -39,12 +39,12 @@ describe("what the members of a hierarchy sign for", () => {
 	const value = new Uint8Array(32).fill(7);
 	const slot = (cohort: number) => cohortSlot(NAME, cohort);
 
-	test("two sets of cohorts that may each decide share one", () => {
-		fc.assert(
+	test("two sets of cohorts that may each decide share one", async () => {
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 1, max: 64 }),
-				fc.infiniteStream(fc.boolean()),
-				fc.infiniteStream(fc.boolean()),
+				fc.iterator(fc.boolean(), { minLength: Infinity }),
+				fc.iterator(fc.boolean(), { minLength: Infinity }),
 				(count, first, second) => {
 					const [a, b] = [first, second].map((bits) => [...bits.take(count)]) as [boolean[], boolean[]];
 					const size = (set: boolean[]) => set.filter(Boolean).length;

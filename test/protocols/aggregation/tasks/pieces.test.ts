@@ -106,8 +106,8 @@ describe.each([16, 29])("a vector of several pieces mod 2^%i", (modulusBits) => 
 	});
 });
 
-it("rows for a part of a vector are those of the whole one there", () => {
-	fc.assert(
+it("rows for a part of a vector are those of the whole one there", async () => {
+	await fc.assert(
 		fc.property(
 			fc.uint8Array({ minLength: 32, maxLength: 32 }),
 			fc.integer({ min: 0, max: 4 }).map((blocks) => 8 * blocks),

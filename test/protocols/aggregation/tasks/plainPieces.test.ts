@@ -51,7 +51,7 @@ const narrow = fc.oneof(fc.constantFrom(16, 32), fc.integer({ min: 8, max: 32 })
 const anyRing = fc.oneof(narrow, fc.constant(64));
 
 describe("a piece", () => {
-	it("adds values, vectors and masks", () => {
+	it("adds values, vectors and masks", async () => {
 		const shape = fc.record({
 			hasValues: fc.boolean(),
 			vectors: fc.nat(2),
@@ -59,7 +59,7 @@ describe("a piece", () => {
 			subtracted: fc.nat(1),
 		});
 		const format = fc.constantFrom("packed" as const, "values" as const);
-		fc.assert(
+		await fc.assert(
 			fc.property(partOf(anyRing, [8192, 16384]), shape, format, (part, given, as) => {
 				const { modulusBits: bits, first, count } = part;
 				const keys = (length: number, from: number) => Array.from({ length }, (_, i) => keyOf(from + i));
@@ -84,8 +84,8 @@ describe("a piece", () => {
 		);
 	});
 
-	it("accepts a sum, and finds any wrong bit in it", () => {
-		fc.assert(
+	it("accepts a sum, and finds any wrong bit in it", async () => {
+		await fc.assert(
 			fc.property(partOf(anyRing, [16384]), fc.nat(), (part, place) => {
 				const { modulusBits: bits, count } = part;
 				const inputs = [1, 2, 3].map((byte) => maskOf(keyOf(byte), bits, 0, count));
@@ -108,8 +108,8 @@ describe("a piece", () => {
 		);
 	});
 
-	it("projects vectors and masks on signs", () => {
-		fc.assert(
+	it("projects vectors and masks on signs", async () => {
+		await fc.assert(
 			fc.property(partOf(narrow, [512, 16384]), fc.nat(7), (part, skipped) => {
 				const { modulusBits: bits, first, count } = part;
 				const coordinates = Math.max(1, count - skipped);
@@ -140,8 +140,8 @@ describe("a piece", () => {
 		);
 	});
 
-	it("projects vectors on subsets", () => {
-		fc.assert(
+	it("projects vectors on subsets", async () => {
+		await fc.assert(
 			fc.property(partOf(anyRing, [1024, 4096]), (part) => {
 				const { modulusBits: bits, first, count } = part;
 				const vectors = [maskOf(keyOf(3), bits, 0, count), Array<bigint>(count).fill(-1n)];

@@ -41,8 +41,8 @@ describe("binomial tails", () => {
 		}
 	});
 
-	it("of both sides add up to one", () => {
-		fc.assert(
+	it("of both sides add up to one", async () => {
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 1, max: 3000 }),
 				fc.double({ min: 0, max: 1, noNaN: true }),

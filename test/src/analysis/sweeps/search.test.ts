@@ -44,8 +44,8 @@ describe("candidates", () => {
 });
 
 describe("the frontier", () => {
-	it("holds exactly the points that none dominates", () => {
-		fc.assert(
+	it("holds exactly the points that none dominates", async () => {
+		await fc.assert(
 			fc.property(fc.uniqueArray(fc.tuple(fc.nat(5), fc.nat(5)), { selector: String }), (points) => {
 				const isDominated = (p: Point) => points.some((q) => q !== p && q[0] <= p[0] && q[1] >= p[1]);
 				expect(new Set(frontierOf(points))).toEqual(new Set(points.filter((p) => !isDominated(p))));

@@ -47,7 +47,7 @@ describe("a shuffled epoch over records that do not fit", () => {
 			seed: fc.nat(),
 		});
 		await fc.assert(
-			fc.asyncProperty(sizes, async ({ rows, blockRows, seed, ...size }) => {
+			fc.property(sizes, async ({ rows, blockRows, seed, ...size }) => {
 				const batches = await epoch(rows, size, seededWords(seed), blockRows);
 				expect(batches.flat().toSorted((a, b) => a - b)).toEqual(Array.from({ length: rows }, (_, i) => i));
 				expect(batches).toHaveLength(Math.ceil(rows / size.batchRows));

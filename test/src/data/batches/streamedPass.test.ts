@@ -122,7 +122,7 @@ describe("Poisson batches of many steps from one pass", () => {
 
 	it("take every training record with q = 1, whatever the chunks", async () => {
 		await fc.assert(
-			fc.asyncProperty(
+			fc.property(
 				fc.integer({ min: 1, max: 300 }),
 				fc.integer({ min: 1, max: 70 }),
 				fc.integer({ min: 1, max: 4 }),

@@ -61,7 +61,7 @@ it.each<SplitKind>(["occurrences", "cells", "person", "raw", "scaled"])(
 				keys!.map((key, row) => [key, persons![4 * row], sides!.heldOut[row] === 1, sides!.lots[row]]),
 			);
 		};
-		const property = fc.asyncProperty(tables, fc.nat(5), async (rows, least) => {
+		const property = fc.property(tables, fc.nat(5), async (rows, least) => {
 			const whole = await dealt(rows, { label: "y" });
 			const { isHeldOut, lot } = splitterOf(splitOf(kind, 0), sourceOf(rows), FROM);
 			const chunk = chunkOf(rows);

@@ -50,8 +50,8 @@ describe("the canonical text", () => {
 	const shape = (text: string) =>
 		JSON.stringify(parse(text), (key, value) => (key === "position" ? 0 : value));
 
-	test("parses back to the same tree, which is plain JSON", () => {
-		fc.assert(
+	test("parses back to the same tree, which is plain JSON", async () => {
+		await fc.assert(
 			fc.property(
 				fc.oneof(
 					bareCondition,
@@ -67,7 +67,7 @@ describe("the canonical text", () => {
 		);
 	});
 
-	test("arbitrary text is refused with a position, or round-trips", { tags: "slow" }, () => {
+	test("arbitrary text is refused with a position, or round-trips", { tags: "slow" }, async () => {
 		const words =
 			`( ) ( ) , + - * / % = <> < >= :: and or not in between is null true case when then else end cast as
 			integer date x d p ward grade 'icu' '2020-01-31' "x" ' " 1 .5e3 1e999 coalesce( bin( round( least( nullif(
@@ -90,7 +90,7 @@ describe("the canonical text", () => {
 				return tokens.with(at % tokens.length, other).join("");
 			});
 		const soup = fc.array(piece, { maxLength: 9 }).map((pieces) => pieces.join(" "));
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.oneof(soup, mutated), (text) => {
 				const error = refusal(text);
 				if (error === undefined) return void expect(shape(canonicalText(parse(text)))).toBe(shape(text));

@@ -8,13 +8,13 @@ import { bareCondition, typedPair } from "./generators.ts";
 import { COLUMNS, cellsOf, duckTable, EDGES, type Table } from "./table.ts";
 
 /** Replaces columns of the edge table by random values, some of them null. */
-function randomTable(columns: Record<string, fc.Arbitrary<number>>): Table {
+async function randomTable(columns: Record<string, fc.Arbitrary<number>>): Promise<Table> {
 	const numRuns = EDGES.x!.length;
-	const drawn = Object.entries(columns).map(([name, value], seed) => [
+	const drawn = Object.entries(columns).map(async ([name, value], seed) => [
 		name,
-		fc.sample(fc.option(value, { freq: 10 }), { numRuns, seed, unbiased: true }),
+		await fc.sample(fc.option(value, { freq: 10 }), { numRuns, seed, plugins: [fc.unbiased()] }),
 	]);
-	return { ...EDGES, ...Object.fromEntries(drawn) };
+	return { ...EDGES, ...Object.fromEntries(await Promise.all(drawn)) };
 }
 
 async function opened(table: Table) {
@@ -43,11 +43,11 @@ const anyDay = fc.oneof(
 
 test.each([
 	["edge values", EDGES],
-	["random values", randomTable({ x: anyNumber, y: anyNumber, d: anyDay, e: anyDay })],
+	["random values", await randomTable({ x: anyNumber, y: anyNumber, d: anyDay, e: anyDay })],
 ])("generated expressions equal DuckDB's on %s", { tags: "slow" }, async (_, table) => {
 	const duck = await opened(table);
 	await fc.assert(
-		fc.asyncProperty(typedPair, async ([text, sql]) => {
+		fc.property(typedPair, async ([text, sql]) => {
 			// A bare null has no type, so a date minus it, or a result of it alone, means something else.
 			const expression = checkedIfValid(text);
 			fc.pre(expression !== undefined || !text.includes("null"));
@@ -59,10 +59,10 @@ test.each([
 
 test("DuckDB reads a text and its canonical form with the same precedence", { tags: "slow" }, async () => {
 	const small = fc.integer({ min: -4, max: 4 });
-	const table = randomTable({ x: small, y: small });
+	const table = await randomTable({ x: small, y: small });
 	const duck = await opened(table);
 	await fc.assert(
-		fc.asyncProperty(bareCondition, async (text) => {
+		fc.property(bareCondition, async (text) => {
 			const expression = checkedIfValid(text);
 			fc.pre(expression !== undefined);
 			const cells = cellsOf(text, table);
@@ -75,7 +75,7 @@ test("DuckDB reads a text and its canonical form with the same precedence", { ta
 
 test("other spellings and their canonical forms mean what they do in DuckDB", { tags: "slow" }, async () => {
 	const small = fc.integer({ min: -40, max: 40 }).map((quarters) => quarters / 4);
-	const table = randomTable({ x: small, y: small });
+	const table = await randomTable({ x: small, y: small });
 	const duck = await opened(table);
 	for (const text of [
 		...["p is true", "p is not true", "not x > 0 is false", "p and q is not false"],

@@ -60,9 +60,9 @@ describe("a number", () => {
 		expect(["1.200", "1,200", "1,5"].map((text) => numberIn(text))).toEqual([1.2, undefined, undefined]);
 	});
 
-	it("is read as Intl writes it", () => {
+	it("is read as Intl writes it", async () => {
 		const locales = fc.constantFrom(["en-US", "point"], ["de-DE", "comma"], ["fr-FR", "comma"]);
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.integer(), locales, (thousandths, [locale, mark]) => {
 				const value = thousandths / 1000;
 				expect(numberIn(value.toLocaleString(locale), mark as "point" | "comma")).toBe(value);
@@ -143,9 +143,9 @@ describe("a category", () => {
 		[["1.2"], "1.2.0", -1],
 	])("of %j is %s at index %i", (values, text, index) => expect(categoryIndex(values)(text)).toBe(index));
 
-	it("that is listed is always itself", () => {
+	it("that is listed is always itself", async () => {
 		const texts = fc.uniqueArray(fc.stringMatching(/^[aA01.,]{1,4}$/), { minLength: 1, maxLength: 30 });
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				texts,
 				(values) => void expect(values.map(categoryIndex(values))).toEqual([...values.keys()]),

@@ -78,9 +78,9 @@ describe("FeatureEncoder", () => {
 		);
 	});
 
-	it("keeps every input within the scale's range", () => {
+	it("keeps every input within the scale's range", async () => {
 		const symmetric = new FeatureEncoder({ ...description.features, scale: "symmetric" });
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 0, max: 3 }),
 				fc.oneof(fc.float({ noNaN: true, noDefaultInfinity: true }), fc.constant(Number.NaN)),

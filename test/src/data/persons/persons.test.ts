@@ -120,7 +120,7 @@ describe("drawing rows", () => {
 
 	it("keeps every person, with at most the bound of their own rows", async () => {
 		const ids = fc.array(fc.nat(8), { maxLength: 80 });
-		const property = fc.asyncProperty(ids, fc.integer({ min: 1, max: 6 }), async (persons, maxRows) => {
+		const property = fc.property(ids, fc.integer({ min: 1, max: 6 }), async (persons, maxRows) => {
 			const records = await collectRecords(sourceOf(persons), SCHEMA);
 			expect(groupsOf(records)).toEqual(expectedGroups(persons));
 			const bounded = boundedRows(records, [...Array(personCount(records)).keys()], maxRows);

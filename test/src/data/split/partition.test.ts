@@ -32,10 +32,10 @@ describe("splitHeldOut", () => {
 		expect(splitHeldOut(table(50), key, 0).heldOut.rows).toBe(0);
 	});
 
-	it("never moves another record when one is added or removed", () => {
+	it("never moves another record when one is added or removed", async () => {
 		const all = table(200);
 		const { train, heldOut } = splitHeldOut(all, key, 0.3);
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.integer({ min: 0, max: 199 }), (removed) => {
 				const rest = gather(all, Int32Array.from([...Array(200).keys()].filter((i) => i !== removed)));
 				const split = splitHeldOut(rest, key, 0.3);
@@ -165,8 +165,8 @@ describe("dirichletPartitionForTestnets", () => {
 	const labels = table(3000).labels;
 	const request = { labels, sites: 5, concentration: 0.5, leastRows: 100, seed: 1 };
 
-	it("deals every row to exactly one site, with the least size kept, the same on every run", () => {
-		fc.assert(
+	it("deals every row to exactly one site, with the least size kept, the same on every run", async () => {
+		await fc.assert(
 			fc.property(fc.integer(), fc.integer({ min: 1, max: 20 }), (seed, sites) => {
 				const parts = dirichletPartitionForTestnets({ ...request, seed, sites });
 				expect(parts.flatMap((part) => [...part]).sort((a, b) => a - b)).toEqual([...labels.keys()]);

@@ -4,14 +4,14 @@ import { describe, expect, it } from "vitest";
 import { KeyedRecordHash } from "../../../../src/data/split/recordHash.ts";
 
 describe("the keyed hash of a record", () => {
-	it("is HMAC-SHA256 over its features and label as little-endian float32", () => {
+	it("is HMAC-SHA256 over its features and label as little-endian float32", async () => {
 		const records = fc.record({
 			key: fc.uint8Array({ minLength: 0, maxLength: 64 }),
 			features: fc.array(fc.float({ noNaN: true }), { maxLength: 20 }),
 			label: fc.float({ noNaN: true }),
 			offset: fc.nat(5),
 		});
-		fc.assert(
+		await fc.assert(
 			fc.property(records, ({ key, features, label, offset }) => {
 				const bytes = Buffer.alloc(4 * (features.length + 1));
 				for (const [i, value] of [...features, label].entries()) bytes.writeFloatLE(value, 4 * i);

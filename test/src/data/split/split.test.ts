@@ -60,8 +60,8 @@ const fewKinds = Array.from({ length: 6000 }, (_, i): Row => [i % 3, i % 3, 0]);
 const tables = fc.array(fc.tuple(fc.nat(1), fc.nat(1), fc.nat(1)), { minLength: 1, maxLength: 60 });
 
 describe("the split by occurrences", () => {
-	it("loses exactly the removed row, from one part and one round, in any row order", () => {
-		fc.assert(
+	it("loses exactly the removed row, from one part and one round, in any row order", async () => {
+		await fc.assert(
 			fc.property(tables, fc.nat(), fc.nat(255), (rows, choice, seed) => {
 				const index = choice % rows.length;
 				const left = assigned(rows, splitBy(seed));

@@ -151,7 +151,7 @@ it("warns alike for any chunks and any shards", async () => {
 		expect(await findingsOf(merged)).toEqual(await findingsOf(surveyOf(shards.flat())));
 	};
 	const shards = fc.array(fc.array(file, { maxLength: 2 }), { maxLength: 3 });
-	await fc.assert(fc.asyncProperty(shards, fc.integer({ min: 1, max: 9 }), isSame), {
+	await fc.assert(fc.property(shards, fc.integer({ min: 1, max: 9 }), isSame), {
 		seed: 1,
 		numRuns: 200,
 	});

@@ -20,8 +20,8 @@ it("says of any number of records which share was right", () => {
 	}
 });
 
-it("moves by a unit at most when one record comes, however many there are", () => {
-	fc.assert(
+it("moves by a unit at most when one record comes, however many there are", async () => {
+	await fc.assert(
 		fc.property(fc.array(fc.boolean(), { minLength: 30, maxLength: 60 }), fc.boolean(), (answers, one) => {
 			const [before, after] = [figuresOf(answers), figuresOf([...answers, one])];
 			for (const [i, figure] of after.entries())

@@ -243,7 +243,7 @@ it.each<[string, JobKeys]>([
 		unit: fc.constantFrom({}, { unit: "person" }, { unit: "person", sitesPerPerson: 3 }),
 		tightNoise: fc.boolean(),
 	});
-	const property = fc.asyncProperty(options, async ({ clippingNorm, batch, unit, tightNoise }) => {
+	const property = fc.property(options, async ({ clippingNorm, batch, unit, tightNoise }) => {
 		const isLocal = keys.privacy?.mechanism === "site_gaussian";
 		const own = planJob({
 			...keys,

@@ -23,8 +23,8 @@ function randomVector(length: number, from: number): Float64Array {
 	return Float64Array.from(words, (word) => word / 2 ** 31 - 1);
 }
 
-test("a rotation keeps lengths and distances, and comes back", () => {
-	fc.assert(
+test("a rotation keeps lengths and distances, and comes back", async () => {
+	await fc.assert(
 		fc.property(vector(200), vector(200), seed, (x, y, seed32) => {
 			const other = Float64Array.from(x, (_, i) => y[i % y.length]!);
 			const [rx, ry] = [rotated(x, seed32), rotated(other, seed32)];

@@ -15,8 +15,8 @@ const selection = fc
 	})
 	.map(({ length, share, seed32 }) => ({ seed32, length, count: Math.max(1, Math.floor(share * length)) }));
 
-test("exactly as many as asked for, in order", () => {
-	fc.assert(
+test("exactly as many as asked for, in order", async () => {
+	await fc.assert(
 		fc.property(selection, (asked) => {
 			const chosen = sharedCoordinates(asked);
 			expect(chosen.length).toBe(asked.count);

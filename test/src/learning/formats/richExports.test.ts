@@ -212,7 +212,10 @@ describe("ONNX", () => {
 			(one) => /^\p{L}$/u.test(one) && (one < "가" || one > "힣"),
 		);
 		const unit = fc.oneof(fc.constantFrom(...letters), fc.constantFrom(..."0019.,+-# \t한글"));
-		const texts = [...letters, ...fc.sample(fc.string({ unit, maxLength: 6 }), { numRuns: 3000, seed: 1 })];
+		const texts = [
+			...letters,
+			...(await fc.sample(fc.string({ unit, maxLength: 6 }), { numRuns: 3000, seed: 1 })),
+		];
 		const rows = texts.flatMap((text) => [{ any: text }, { any: text.normalize("NFD") }]);
 		expectClose(await run(encoderOf(schema), rows), featuresOf(rows, schema), 0);
 	});

@@ -146,10 +146,10 @@ it("has no R² for a constant label, and no measure for records that the noise h
 	expect(classQualityOf(tallied(risks(3, 0)), 9)).toBeUndefined();
 });
 
-it("lets no record or person add more than the sensitivity, whatever the model predicts", () => {
+it("lets no record or person add more than the sensitivity, whatever the model predicts", async () => {
 	const output = fc.oneof(fc.double(), fc.double({ min: 0, max: 1 }));
 	const row = fc.record({ outputs: fc.array(output, { minLength: 4, maxLength: 4 }), label: fc.nat(11) });
-	fc.assert(
+	await fc.assert(
 		fc.property(
 			fc.constantFrom(0, 2, 4),
 			fc.array(row, { minLength: 1, maxLength: 3 }),

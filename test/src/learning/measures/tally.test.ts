@@ -19,9 +19,9 @@ function tallyOf(rows: readonly Row[], personStarts?: Uint32Array): Tally {
 	return tally;
 }
 
-test("a person adds the mean of their rows, rounded down once and within the sensitivity of one row", () => {
+test("a person adds the mean of their rows, rounded down once and within the sensitivity of one row", async () => {
 	const rows = fc.array(fc.tuple(fc.double(), fc.nat(1)), { minLength: 1, maxLength: 30 });
-	fc.assert(
+	await fc.assert(
 		fc.property(rows, (own) => {
 			const { sums, squaredNorm } = tallyOf(own, Uint32Array.of(0, own.length));
 			expect(sums).toEqual(tallyOf(own).sums.map((sum) => Math.floor((sum * STEPS) / own.length) / STEPS));

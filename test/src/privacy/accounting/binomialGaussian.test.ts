@@ -143,11 +143,11 @@ describe("its Renyi curve", () => {
 		},
 	);
 
-	it("lies between those of one participant and of no sampling, and grows with the order", () => {
+	it("lies between those of one participant and of no sampling, and grows with the order", async () => {
 		const powerOfTen = (min: number, max: number) =>
 			fc.integer({ min: 100 * min, max: 100 * max }).map((power) => 10 ** (power / 100));
 		const at = (event: PrivacyEvent) => curveOf(event, "addRemove", [1.005, 2, 40, 4096]);
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 2, max: MAX_SITES }),
 				powerOfTen(-9, 0),

@@ -47,8 +47,8 @@ for (const [kind, mechanismOf] of Object.entries(MECHANISMS)) {
 				return isSampled && kind !== "randomizedResponse" ? poissonSampled(q, event) : event;
 			});
 
-		it("counts n as n times one, in any order, grouping and split", () => {
-			fc.assert(
+		it("counts n as n times one, in any order, grouping and split", async () => {
+			await fc.assert(
 				fc.property(anyEvent, anyEvent, fc.nat(5), fc.nat(5), (a, b, n, m) => {
 					const listed = rdpOf(composed(b, ...Array<PrivacyEvent>(n + m).fill(a)));
 					expectSameCurve(rdpOf(composed(selfComposed(a, n + m), b)), listed);
@@ -62,8 +62,8 @@ for (const [kind, mechanismOf] of Object.entries(MECHANISMS)) {
 			);
 		});
 
-		it("costs more the stronger, the more often and the more of the records, never more than unsampled", () => {
-			fc.assert(
+		it("costs more the stronger, the more often and the more of the records, never more than unsampled", async () => {
+			await fc.assert(
 				fc.property(strength, q, fc.double({ min: 1.01, max: 2, noNaN: true }), (s, probability, factor) => {
 					const weak = rdpOf(mechanismOf(s));
 					expectNowhereAbove(weak, rdpOf(mechanismOf(s * factor)));

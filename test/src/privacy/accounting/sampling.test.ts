@@ -87,8 +87,8 @@ describe("RDP of the Poisson-subsampled Gaussian", () => {
 		expect(rdpAt(poissonSampled(1e-200, gaussian(1)), 2.5)).toBeCloseTo(0, 12);
 	});
 
-	it("is convex as a log-moment and does not decrease with the order, integer and real orders alike", () => {
-		fc.assert(
+	it("is convex as a log-moment and does not decrease with the order, integer and real orders alike", async () => {
+		await fc.assert(
 			fc.property(
 				fc.double({ min: -6, max: -0.01, noNaN: true }).map((x) => 10 ** x),
 				fc.double({ min: Math.log(0.25), max: Math.log(50), noNaN: true }).map(Math.exp),

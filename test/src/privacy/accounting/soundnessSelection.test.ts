@@ -18,8 +18,8 @@ function renyiDivergence(p: readonly number[], q: readonly number[], order: numb
 }
 
 describe("selection among a Poisson number of runs, none included", () => {
-	it("is bounded at every order, whatever the mean", () => {
-		fc.assert(
+	it("is bounded at every order, whatever the mean", async () => {
+		await fc.assert(
 			fc.property(
 				fc.double({ min: Math.log(1e-3), max: Math.log(50), noNaN: true }),
 				fc.double({ min: 0.01, max: 3, noNaN: true }),

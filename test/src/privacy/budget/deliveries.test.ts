@@ -57,7 +57,7 @@ function opened(
 	return { ledger, entries, change, deliver, charge };
 }
 
-it("agrees with the worst of all possible persons, also after refunds, a replay and a snapshot", () => {
+it("agrees with the worst of all possible persons, also after refunds, a replay and a snapshot", async () => {
 	const filter = new RdpFilter({ epsilonLimit: 50, deltaLimit, weights: "broad" });
 	const epsilonOf = (rho: number) => filter.epsilonOf(Float64Array.from(RDP_ORDERS, (order) => order * rho));
 	const rule = fc.constantFrom<ChildrenRule>("sequential", "disjoint");
@@ -67,7 +67,7 @@ it("agrees with the worst of all possible persons, also after refunds, a replay 
 		gap: fc.nat(6),
 		isRefunded: fc.boolean(),
 	});
-	fc.assert(
+	await fc.assert(
 		fc.property(rule, fc.array(fc.oneof(rule, release), { maxLength: 12 }), (children, steps) => {
 			const { ledger, entries, deliver, charge } = opened(50, children);
 			const rhos = [0];

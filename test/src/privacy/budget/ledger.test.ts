@@ -269,8 +269,8 @@ const anyAction = fc.record({
 
 describe("rebuilding from the journal", () => {
 	// Spec: CHG-11
-	it("gives the same state from any prefix, twice over, through the encoding; a crash never frees what may be out", () => {
-		fc.assert(
+	it("gives the same state from any prefix, twice over, through the encoding; a crash never frees what may be out", async () => {
+		await fc.assert(
 			fc.property(fc.array(anyAction, { maxLength: 25 }), fc.nat(), (actions, cut) => {
 				const live = new BudgetLedger();
 				const journal: LedgerEntry[] = [live.prepareChange(open, stamp)];

@@ -148,8 +148,8 @@ function figures(ledger: BudgetLedger) {
 }
 
 // Spec: CHG-4, CHG-11
-it("whatever is asked of it, a ledger stays within every limit, and its journal tells the same", () => {
-	fc.assert(
+it("whatever is asked of it, a ledger stays within every limit, and its journal tells the same", async () => {
+	await fc.assert(
 		fc.property(fc.array(anyStep, { minLength: 5, maxLength: 60 }), (steps) => {
 			const { ledger, journal } = opened();
 			for (const step of steps) {
@@ -199,8 +199,8 @@ function everything(ledger: BudgetLedger) {
 }
 
 // Spec: CHG-11
-it("a ledger made from summaries on the way is, to the last bit, the one that all entries make", () => {
-	fc.assert(
+it("a ledger made from summaries on the way is, to the last bit, the one that all entries make", async () => {
+	await fc.assert(
 		fc.property(
 			fc.array(anyStep, { minLength: 5, maxLength: 60 }),
 			fc.array(fc.nat({ max: 60 }), { maxLength: 3 }),

@@ -171,7 +171,7 @@ describe("a charge for persons at several organizations", () => {
 	});
 });
 
-it("gives the same units and totals after a replay and after a snapshot", () => {
+it("gives the same units and totals after a replay and after a snapshot", async () => {
 	const steps = fc.array(fc.constantFrom("record", "person", "sites", "declare", "renew"), { maxLength: 8 });
 	const property = fc.property(steps, (chosen) => {
 		reset();
@@ -188,7 +188,7 @@ it("gives the same units and totals after a replay and after a snapshot", () => 
 			expect(copy.totals.spent("clinic").epsilon).toBeCloseTo(spent("clinic"), 10);
 		}
 	});
-	fc.assert(property, { seed: 30, numRuns: 25 });
+	await fc.assert(property, { seed: 30, numRuns: 25 });
 });
 
 describe("the ledger audit", () => {

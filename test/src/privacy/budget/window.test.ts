@@ -71,8 +71,8 @@ const anyCharge = fc.record({
 });
 
 describe("sums up the tree", () => {
-	it("kept as charges come and go are never below their definition, and never visibly above", () => {
-		fc.assert(
+	it("kept as charges come and go are never below their definition, and never visibly above", async () => {
+		await fc.assert(
 			fc.property(
 				fc.array(anyCharge, { maxLength: 40 }),
 				fc.subarray(["top", "a", "b", "s"]),

@@ -33,8 +33,8 @@ function matrixOf(strategy: CorrelationStrategy, rounds: number): number[][] {
 }
 
 describe("correlated noise", () => {
-	it("decodes what was combined: without noise the rounds' sums come back", () => {
-		fc.assert(
+	it("decodes what was combined: without noise the rounds' sums come back", async () => {
+		await fc.assert(
 			fc.property(
 				strategies,
 				fc.array(fc.integer({ min: -1000, max: 1000 }), { maxLength: 60 }),
@@ -54,8 +54,8 @@ describe("correlated noise", () => {
 		);
 	});
 
-	it("keeps every participation of a record within the column norm and the releases it is planned with", () => {
-		fc.assert(
+	it("keeps every participation of a record within the column norm and the releases it is planned with", async () => {
+		await fc.assert(
 			fc.property(strategies, fc.nat(19), (strategy, place) => {
 				const { minimumSeparation } = strategy;
 				const rounds = 3 * minimumSeparation + 1;
@@ -116,8 +116,8 @@ describe("correlated noise", () => {
 		}
 	});
 
-	it("combines fewer terms, never others, for a site that was away", { tags: "slow" }, () => {
-		fc.assert(
+	it("combines fewer terms, never others, for a site that was away", { tags: "slow" }, async () => {
+		await fc.assert(
 			fc.property(
 				strategies,
 				fc.array(fc.boolean(), { minLength: 30, maxLength: 60 }),

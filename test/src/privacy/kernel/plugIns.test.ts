@@ -68,9 +68,9 @@ it("a query's histogram agrees", () => {
 	expect(Array.from(sums, (sum) => sum / VALUE_STEPS)).toEqual(generic);
 });
 
-it("one unit moves a sum by at most its sensitivity, whatever it writes or throws", () => {
+it("one unit moves a sum by at most its sensitivity, whatever it writes or throws", async () => {
 	const vectors = fc.array(fc.array(fc.double(), { minLength: 3, maxLength: 3 }), { minLength: 1 });
-	fc.assert(
+	await fc.assert(
 		fc.property(vectors, (units) => {
 			const [all, others] = [units.length, units.length - 1].map((rows) => {
 				const labels = Float32Array.from({ length: rows }, (_, row) => row);

@@ -61,8 +61,8 @@ describe("whatever a unit adds", () => {
 	);
 	const person = fc.array(term, { minLength: 1, maxLength: 30, size: "max" }).map((terms) => terms.flat());
 
-	it.each([ONE_ROW, ROWS, NORM, MAPPED])("it stays within the derived sensitivity: %j", (layout) => {
-		fc.assert(
+	it.each([ONE_ROW, ROWS, NORM, MAPPED])("it stays within the derived sensitivity: %j", async (layout) => {
+		await fc.assert(
 			fc.property(person, fc.array(person), (added, others) => {
 				const { integers, l1, l2 } = encodeCells(sumPersons(layout, [added, ...others]), GRID, true);
 				const without = encodeCells(sumPersons(layout, others), GRID, true).integers;
@@ -185,9 +185,9 @@ describe("no cap cuts a term, and no plan allows for less, in", () => {
 			{ kind: "histogram", by },
 			{ cellsPerPerson: 2, rowsPerCell: 3 },
 		],
-	])("the query %j", (query, limits = {}) => {
+	])("the query %j", async (query, limits = {}) => {
 		const bounds = fc.integer({ min: 1, max: 7 });
-		fc.assert(
+		await fc.assert(
 			fc.property(values, bounds, (ages, rowsPerPerson) => {
 				const spec = parseQuerySpec({
 					...query,
@@ -220,7 +220,7 @@ describe("no cap cuts a term, and no plan allows for less, in", () => {
 		);
 	});
 
-	it.each([0, 2, 5])("the tallies of %i classes", (classes) => {
+	it.each([0, 2, 5])("the tallies of %i classes", async (classes) => {
 		const [quality, width] = [{ classes, width: 1, edition: 5 as const }, classes > 2 ? classes : 1];
 		const shape = {
 			classes,
@@ -238,7 +238,7 @@ describe("no cap cuts a term, and no plan allows for less, in", () => {
 			0,
 			quality,
 		);
-		fc.assert(
+		await fc.assert(
 			fc.property(values, (said) => {
 				const rows = said.length;
 				const outputs = Array.from({ length: rows * width }, (_, i) => said[i % rows]!);

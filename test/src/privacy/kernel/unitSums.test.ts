@@ -67,8 +67,8 @@ const FORMS: Record<string, (units: Units) => UnitVectors> = {
 };
 
 describe.each(Object.entries(FORMS))("a %s sum", (_, vectorsOf) => {
-	it("equals the definition, with repeated, unknown and non-finite terms", () => {
-		fc.assert(
+	it("equals the definition, with repeated, unknown and non-finite terms", async () => {
+		await fc.assert(
 			fc.property(sum, fc.array(unit, { maxLength: 6 }), ({ length, bound }, units) => {
 				const totals = clippedSum({ length, bound }, listStarts(units), vectorsOf(units));
 				expect(totals).toHaveLength(length);
@@ -79,9 +79,9 @@ describe.each(Object.entries(FORMS))("a %s sum", (_, vectorsOf) => {
 		);
 	});
 
-	it("moves by at most the bound when any unit is removed", () => {
+	it("moves by at most the bound when any unit is removed", async () => {
 		const units = fc.array(unit, { minLength: 1, maxLength: 6 });
-		fc.assert(
+		await fc.assert(
 			fc.property(sum, units, fc.nat(), (shape, all, place) => {
 				const [among, without] = [all, all.toSpliced(place % all.length, 1)].map((some) =>
 					clippedSum(shape, listStarts(some), vectorsOf(some)),

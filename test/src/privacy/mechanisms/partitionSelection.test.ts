@@ -17,9 +17,9 @@ function tail(sigma: number, from: number): number {
 	return above / all;
 }
 
-it("lets a key at the minimum count pass with probability at most delta, and wastes at most three counts", () => {
+it("lets a key at the minimum count pass with probability at most delta, and wastes at most three counts", async () => {
 	const sigmas = fc.double({ min: 2, max: 300, noNaN: true });
-	fc.assert(
+	await fc.assert(
 		fc.property(
 			sigmas,
 			fc.integer({ min: 2, max: 16 }),

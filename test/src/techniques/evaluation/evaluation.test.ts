@@ -188,7 +188,7 @@ describe("at one site", () => {
 describe("across sites", () => {
 	it.each([0, 2, 5].flatMap((classes) => [[classes, "basic"] as const, [classes, "full"] as const]))(
 		"no record moves the integers by more than the sensitivity, with %i classes and %s comparisons",
-		(classes, comparisons) => {
+		async (classes, comparisons) => {
 			const { plan, shape } = planned(classes, { against: named, comparisons });
 			const width = widthOf(shape);
 			const output = fc.oneof(
@@ -204,7 +204,7 @@ describe("across sites", () => {
 				fc.integer({ min: -1, max: 2 }),
 			);
 			let largest = 0;
-			fc.assert(
+			await fc.assert(
 				fc.property(fc.array(record), (records) => {
 					const tally = new Tally(shape, VALUE_STEPS);
 					const integers = () =>

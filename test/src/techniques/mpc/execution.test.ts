@@ -52,9 +52,9 @@ describe("parties that compute on shares", () => {
 		expect(rounds.filter((phase) => phase === "compute")).toHaveLength(4);
 	});
 
-	it("carry out any circuit exactly", () => {
+	it("carry out any circuit exactly", async () => {
 		const step = fc.record({ kind: fc.nat(9), left: fc.nat(), right: fc.nat(), factor: fc.integer() });
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.array(step, { maxLength: 12 }), fc.constantFrom(3, 4, 5), (steps, parties) => {
 				const circuit = new CircuitBuilder("p61", parties);
 				const vectors = [0, 1].map((party) => circuit.input(party, "x", 4));

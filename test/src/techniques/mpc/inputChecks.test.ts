@@ -64,9 +64,9 @@ function echo(parties: number, owners: number) {
 	return { circuit: circuit.build(), given };
 }
 
-it("encodes every value of a range in bits whose weights add up to its width", () => {
+it("encodes every value of a range in bits whose weights add up to its width", async () => {
 	const width = fc.oneof(fc.bigInt(0n, 20n), fc.bigInt(0n, 2n ** 53n), fc.constant(2n ** 53n));
-	fc.assert(
+	await fc.assert(
 		fc.property(width, fc.bigInt(0n, 2n ** 53n), (width, some) => {
 			const range = { least: -width / 2n, largest: width - width / 2n };
 			const weights = bitWeights(range);

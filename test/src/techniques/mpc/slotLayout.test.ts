@@ -30,9 +30,9 @@ interface Factors {
 	readonly right: readonly number[];
 }
 
-it("gives both cross products of matrices of any size", () => {
+it("gives both cross products of matrices of any size", async () => {
 	const size = fc.integer({ min: 1, max: 7 });
-	fc.assert(
+	await fc.assert(
 		fc.property(size, size, size, size, fc.constantFrom(4, 16, 64), (count, rows, inner, columns, slots) => {
 			const group = { count, rows, inner, columns, isSquare: false };
 			const numbers = (length: number, seed: number) =>

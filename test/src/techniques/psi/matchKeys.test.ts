@@ -123,7 +123,7 @@ describe("links", () => {
 					: [];
 			})[0];
 		await fc.assert(
-			fc.asyncProperty(records, records, async (a, b) => {
+			fc.property(records, records, async (a, b) => {
 				const expected = a.flatMap((record, i) => {
 					const j = bestOf(record, a, b);
 					return j !== undefined && bestOf(b[j]!, b, a) === i ? [`${i} to ${j}`] : [];

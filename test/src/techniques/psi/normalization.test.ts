@@ -8,7 +8,7 @@ import { KEYS_AS_WRITTEN } from "../../../../src/techniques/psi/keyRecords.ts";
 const formOf = (field: object) => keysSchema.parse({ fields: [field] });
 const reader = (field: object) => (key: string) => normalizedKey(key, formOf(field));
 const text = reader({ kind: "text" });
-const holds = <T extends [unknown, ...unknown[]]>(property: fc.IProperty<T>) =>
+const holds = <T extends [unknown, ...unknown[]]>(property: fc.Property<T>) =>
 	fc.assert(property, { seed: 28, numRuns: 400 });
 
 describe("the default normalization", () => {
@@ -70,20 +70,20 @@ describe("the default normalization", () => {
 		expect(new Set(normal).size).toBe(keys.length);
 	});
 
-	it("reads every integer, with or without a decimal zero, as its digits", () => {
+	it("reads every integer, with or without a decimal zero, as its digits", async () => {
 		const integers = fc.oneof(
 			fc.bigInt({ min: -(2n ** 53n) + 1n, max: 2n ** 53n - 1n }),
 			fc.bigInt({ min: 10n ** 16n }),
 		);
-		holds(
+		await holds(
 			fc.property(integers, (integer) => {
 				expect([text(`${integer}`), text(`${integer}.0`)]).toEqual([`${integer}`, `${integer}`]);
 			}),
 		);
 	});
 
-	it("never reads a number in scientific notation as another integer", () => {
-		holds(
+	it("never reads a number in scientific notation as another integer", async () => {
+		await holds(
 			fc.property(
 				fc.bigInt({ min: 100n, max: 10n ** 20n }),
 				fc.integer({ min: 1, max: 16 }),
@@ -97,9 +97,9 @@ describe("the default normalization", () => {
 		);
 	});
 
-	it("keeps groups of digits, their sign and their separators", () => {
+	it("keeps groups of digits, their sign and their separators", async () => {
 		const groups = fc.array(fc.stringMatching(/^[0-9]{0,2}[1-9]$/), { minLength: 1, maxLength: 4 });
-		holds(
+		await holds(
 			fc.property(
 				fc.constantFrom("", "-"),
 				groups,
@@ -112,18 +112,18 @@ describe("the default normalization", () => {
 		);
 	});
 
-	it("keeps the boundaries of joined fields", () => {
+	it("keeps the boundaries of joined fields", async () => {
 		const fields = fc.array(fc.stringMatching(/^[b-d1-3]{1,3}$/), { minLength: 2, maxLength: 4 });
-		holds(
+		await holds(
 			fc.property(fields, fc.constantFrom(";", "|", " ; ", "\u001f"), (values, joiner) => {
 				expect(text(values.join(joiner))?.split(";")).toEqual(values);
 			}),
 		);
 	});
 
-	it("keeps every letter and mark of other scripts, and reads both Unicode forms alike", () => {
+	it("keeps every letter and mark of other scripts, and reads both Unicode forms alike", async () => {
 		const letters = fc.string({ unit: fc.constantFrom(..."कमलािीो्カガパトウมานี่김민مَحُשָׁйїў"), minLength: 1 });
-		holds(
+		await holds(
 			fc.property(letters, (rest) => {
 				const name = `क${rest}`;
 				expect([text(name), text(name.normalize("NFD"))]).toEqual([
@@ -134,8 +134,8 @@ describe("the default normalization", () => {
 		);
 	});
 
-	it("reads ASCII, which takes a shorter path, like any other text", () => {
-		holds(
+	it("reads ASCII, which takes a shorter path, like any other text", async () => {
+		await holds(
 			fc.property(fc.string(), (key) => {
 				expect(text(`x${key}x\u200b`)).toBe(text(`x${key}x`));
 			}),
@@ -253,10 +253,10 @@ describe("options", () => {
 		expect(normalizedKey("101.0", KEYS_AS_WRITTEN)).toBe("101");
 	});
 
-	it("read every date in each notation, and no impossible one", () => {
+	it("read every date in each notation, and no impossible one", async () => {
 		const [dayFirst, monthFirst] = [reader({ kind: "date" }), reader({ kind: "date", order: "month_first" })];
 		const days = fc.date({ min: new Date("1800-01-01"), max: new Date("2199-12-31"), noInvalidDate: true });
-		holds(
+		await holds(
 			fc.property(days, (day) => {
 				const iso = day.toISOString().slice(0, 10);
 				const [y, m, d] = iso.split("-") as [string, string, string];

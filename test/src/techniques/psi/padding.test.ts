@@ -35,7 +35,7 @@ it("pads every list to the public size, whatever the keys and values are", async
 		fc.constantFrom("", "a", "A", "b", "c", "d", "e"),
 		fc.oneof(fc.integer({ min: 0, max: 20 }), fc.double()),
 	);
-	const property = fc.asyncProperty(
+	const property = fc.property(
 		fc.array(row, { maxLength: 30, size: "max" }),
 		fc.integer({ min: 1, max: 100 }),
 		async (rows, steps) => {

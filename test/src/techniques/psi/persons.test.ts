@@ -43,7 +43,7 @@ it("lists each person of a cohort once, with the first row and the largest value
 	const id = fc
 		.tuple(fc.constantFrom("", "0", "00"), fc.integer({ min: 1, max: 6 }))
 		.map((parts) => parts.join(""));
-	const property = fc.asyncProperty(fc.array(fc.tuple(id, fc.nat(10)), { maxLength: 30 }), async (rows) => {
+	const property = fc.property(fc.array(fc.tuple(id, fc.nat(10)), { maxLength: 30 }), async (rows) => {
 		const cohort = [...rows.entries()].filter(([, [, cost]]) => cost < 8);
 		const expected = [...Map.groupBy(cohort, ([, [key]]) => Number(key)).values()].map((own) => [
 			own[0]![1][0],

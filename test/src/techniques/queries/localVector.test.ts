@@ -93,7 +93,7 @@ describe("a site's vector", () => {
 		expect(count({ column: "group", equals: "c" })).toBe(0);
 	});
 
-	it("moves by no more than the plan's sensitivity when one record leaves, whatever it holds", () => {
+	it("moves by no more than the plan's sensitivity when one record leaves, whatever it holds", async () => {
 		const person = fc.record({
 			age: fc.float({ noNaN: true }),
 			income: fc.float({ noNaN: true, min: -20_000, max: 20_000 }),
@@ -101,7 +101,7 @@ describe("a site's vector", () => {
 		});
 		for (const spec of specs) {
 			const plan = planQuery(spec, who);
-			fc.assert(
+			await fc.assert(
 				fc.property(fc.array(person, { minLength: 1, maxLength: 30 }), fc.nat(), (all, index) => {
 					const without = all.filter((_, i) => i !== index % all.length);
 					// A class that only the record that leaves had would rename the others' codes, not move them.

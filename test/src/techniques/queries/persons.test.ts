@@ -157,14 +157,14 @@ describe("removing a person with 1,000 extreme rows", () => {
 });
 
 describe("the sums before noise", () => {
-	it("equal those per record if no bound takes effect", () => {
+	it("equal those per record if no bound takes effect", async () => {
 		const row = fc.record({
 			age: fc.integer({ min: -9, max: 120 }),
 			income: fc.constant(0),
 			group: fc.constantFrom("a", "b", "z"),
 		});
 		const where = [{ column: "age", between: [5, 110] }];
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.array(fc.array(row, { minLength: 1, maxLength: 5 })), (persons) => {
 				for (const query of [...SCALARS, ...TABLES]) {
 					const perRecord = inRows(grouped(persons), asked({ ...query, where }, { unit: "record" }));

@@ -115,14 +115,14 @@ describe("the view of an answer", () => {
 		);
 	});
 
-	it("describes any facts of any key", () => {
+	it("describes any facts of any key", async () => {
 		const entries = Object.entries(FACTS).map(([key, shape]) => {
 			const [code, variant] = key.split("/");
 			const facts = fc.record(Object.fromEntries(Object.keys(shape).map((name) => [name, fc.jsonValue()])));
 			return facts.map((values) => ({ code, facts: { ...(variant && { variant }), ...values } }) as Finding);
 		});
 		const property = fc.property(fc.oneof(...entries), (finding) => describeFinding(finding).length > 0);
-		fc.assert(property, { seed: 1, numRuns: 1000 });
+		await fc.assert(property, { seed: 1, numRuns: 1000 });
 	});
 });
 

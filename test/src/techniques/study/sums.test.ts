@@ -74,9 +74,9 @@ describe("an exact sum in 32 bits", () => {
 	const runNarrow: typeof runExact = (analysis, own) => runExact(analysis, own, { bits: 32 });
 	const tables = tablesOf(3);
 
-	test("is within its resolution, after repetitions if necessary", () => {
+	test("is within its resolution, after repetitions if necessary", async () => {
 		const value = fc.double({ min: -1e6, max: 1e6, noNaN: true });
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.tuple(value, value, value), (values) => {
 				const span = Math.max(1, 16 * Math.max(...values.map(Math.abs)));
 				const error = runNarrow(totalOf(values, 1), tables) - (values[0] + values[1] + values[2]);
@@ -86,9 +86,9 @@ describe("an exact sum in 32 bits", () => {
 		);
 	});
 
-	test("that is precise resolves what is left when the participants' values cancel", () => {
+	test("that is precise resolves what is left when the participants' values cancel", async () => {
 		const large = fc.double({ min: -1e9, max: 1e9, noNaN: true });
-		fc.assert(
+		await fc.assert(
 			fc.property(large, fc.double({ min: -1, max: 1, noNaN: true }), (value, rest) => {
 				const precise = { ...totalOf([value, -value, rest], 1e9, 1, { precise: true }), maxLength: 2 };
 				expect(Math.abs(runNarrow(precise, tables) - rest)).toBeLessThan((5 * 1e9) / 2 ** 46);
@@ -177,7 +177,7 @@ describe("an exact sum in 32 bits", () => {
 describe("a noised sum", () => {
 	afterEach(() => setRecorder(undefined));
 
-	test("moves by at most its declared sensitivity, whatever a unit's vector holds", () => {
+	test("moves by at most its declared sensitivity, whatever a unit's vector holds", async () => {
 		const calls: { mechanism: Mechanism; input: number[] }[] = [];
 		setRecorder({
 			mechanism: (mechanism, input, draw) => {
@@ -189,7 +189,7 @@ describe("a noised sum", () => {
 		const coordinate = fc.oneof(fc.double(), fc.double({ min: -2, max: 2 }));
 		const vectors = fc.array(fc.array(coordinate, { minLength: 6, maxLength: 6 }), { minLength: 1 });
 		const size = fc.constantFrom(1, 1e3, 3e8, 1e10);
-		fc.assert(
+		await fc.assert(
 			fc.property(vectors, fc.constantFrom(1e-100, 1, 1e100), size, (units, bound, largestSize) => {
 				const analysis = oneNoisedSum(6, bound, () => (start, _, vector) => {
 					vector.set(units[start]!);
@@ -242,7 +242,7 @@ describe("a noised sum", () => {
 		expect(fromWide(words)[0]).toBe(0);
 	});
 
-	test("keeps its sensitivity beside ten billion units, whose total no double holds", () => {
+	test("keeps its sensitivity beside ten billion units, whose total no double holds", async () => {
 		const analysis = oneNoisedSum(1, 1, () => () => {});
 		const who = { participants: 3, minimumSurvivors: 3, corruption: 0, largestSize: 1e10 };
 		const noise = planNoise([{ ...analysis, budgetWeight: 1 }], 5, who, 64).analyses[0]!;
@@ -252,7 +252,7 @@ describe("a noised sum", () => {
 		const [unit, all] = [2n ** 36n, 2n ** 36n * 10n ** 10n];
 		expect([encoded(all), encoded(-2n * all)]).toEqual([1e10 * noise.scale, -noise.coordinateBound]);
 		const isBounded = (total: bigint) => encoded(total + unit) - encoded(total) <= noise.sensitivity;
-		fc.assert(fc.property(fc.bigInt(-2n * all, 2n * all), isBounded), { seed: 7, numRuns: 1000 });
+		await fc.assert(fc.property(fc.bigInt(-2n * all, 2n * all), isBounded), { seed: 7, numRuns: 1000 });
 	});
 
 	test("has the noise that mu states, which is that of all three shares", () => {

@@ -161,7 +161,7 @@ test.each([
 	const spec = jobOf(changes);
 	const { plan } = planOf(spec);
 	const forgery = fc.record({ from: fc.nat(4), seed: fc.nat(), keepsZeros: fc.boolean(), shift: fc.nat(31) });
-	const property = fc.asyncProperty(forgery, async ({ from, seed, keepsZeros, shift }) => {
+	const property = fc.property(forgery, async ({ from, seed, keepsZeros, shift }) => {
 		const random = seededWordsForTests(seed);
 		const { analyses } = await runStudy(spec, plan, PARTS, (sum, round) => {
 			const words = new Uint32Array(sum.length);

@@ -9,11 +9,11 @@ function summed(digests: readonly Uint8Array[]): Uint32Array {
 }
 
 describe("the comparison of orders", () => {
-	it("tells from sums whether all have the same records, for up to 127 organizations", () => {
+	it("tells from sums whether all have the same records, for up to 127 organizations", async () => {
 		const digest = hashFields("records");
 		for (const count of [1, 3, 127])
 			expect(areAligned(summed(Array.from({ length: count }, () => digest)), count)).toBe(true);
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.integer({ min: 2, max: 20 }), fc.nat(), fc.nat(), (count, at, seed) => {
 				const digests = Array.from({ length: count }, () => digest);
 				digests[at % count] = hashFields("other records", seed);

@@ -48,8 +48,8 @@ describe("a part of a split network", () => {
 		}
 	});
 
-	it("lets no record move the clipped sum by more than the norm", () => {
-		fc.assert(
+	it("lets no record move the clipped sum by more than the norm", async () => {
+		await fc.assert(
 			fc.property(
 				fc.array(fc.double({ min: -1e6, max: 1e6, noNaN: true }), { minLength: 2, maxLength: 2 }),
 				fc.double({ min: 1e-3, max: 10, noNaN: true }),

@@ -20,9 +20,9 @@ const job = {
 const charged = (round: number, events: number) =>
 	PARTITIONS.map((partition) => ({ round, partition, event: selfComposed(gaussian(2), events) }));
 
-it("finds the paid events at every round, whichever rounds a participant without labels misses", () => {
+it("finds the paid events at every round, whichever rounds a participant without labels misses", async () => {
 	const missed = fc.array(fc.boolean(), { minLength: 19, maxLength: 19 });
-	fc.assert(
+	await fc.assert(
 		fc.property(missed, (isAway) => {
 			const federation = federationOf(job, datasets, 1);
 			const { schedule } = federation.plan;

@@ -19,8 +19,8 @@ function schedule(records: number, batch: number, epochs: number) {
 }
 
 describe("the rounds of a vertical job", () => {
-	it("train on every training record once an epoch and never on a held-out one", () => {
-		fc.assert(
+	it("train on every training record once an epoch and never on a held-out one", async () => {
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 10, max: 300 }),
 				fc.integer({ min: 2, max: 80 }),

@@ -79,7 +79,7 @@ it.each(pick("10% events, overfitted", "skewed errors", "50% censored"))(
 	},
 );
 
-it.each(EACH_TASK)("bounds the vector of any row, and survives false totals: $name", (described) => {
+it.each(EACH_TASK)("bounds the vector of any row, and survives false totals: $name", async (described) => {
 	const { question } = described;
 	const draws = createDraws(4);
 	const rows = drawRows(described, 1000, draws);
@@ -107,7 +107,7 @@ it.each(EACH_TASK)("bounds the vector of any row, and survives false totals: $na
 		while (!step.done) {
 			const { length, add } = step.value;
 			expect(length).toBeLessThanOrEqual(planNoisedSums(question).maxLength);
-			for (const row of fc.sample(anyRow, { numRuns: 40, seed: 1 })) {
+			for (const row of await fc.sample(anyRow, { numRuns: 40, seed: 1 })) {
 				const vector = new Float64Array(length);
 				add(vector, 0, { ...row, entry: -Infinity, weight: 1, endsUnit: true }, 1);
 				expect(Math.hypot(...vector)).toBeLessThan(1 + 1e-9);

@@ -132,8 +132,8 @@ describe("against closed forms", () => {
 		}
 	});
 
-	it("brackets one sampled Gaussian step, whatever the parameters", () => {
-		fc.assert(
+	it("brackets one sampled Gaussian step, whatever the parameters", async () => {
+		await fc.assert(
 			fc.property(
 				fc.double({ min: -4, max: -0.05, noNaN: true }),
 				fc.double({ min: 0.4, max: 20, noNaN: true }),

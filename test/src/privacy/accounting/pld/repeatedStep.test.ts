@@ -18,9 +18,9 @@ const magnitude = (min: number, max: number) =>
 
 it("is never below the proven lower bound, and within a thousandth of the upper one", {
 	tags: "slow",
-}, () => {
+}, async () => {
 	let answered = 0;
-	fc.assert(
+	await fc.assert(
 		fc.property(
 			magnitude(0.002, 0.95),
 			magnitude(0.6, 20),

@@ -38,16 +38,11 @@ async function measureExport(
 }
 
 test.each(TASKS)("ONNX Runtime predicts as the node does: %s", { tags: ["slow"] }, async (task) => {
-	const agrees = fc.asyncProperty(
-		fc.nat(),
-		fc.boolean(),
-		fc.boolean(),
-		async (seed, isDerived, hasBuckets) => {
-			const schema = buildSchema(task, isDerived);
-			const gap = await measureExport(drawModel(schema, task, seed, hasBuckets), schema, drawRows(200, seed));
-			expect(gap).toBeLessThan(TOLERANCE);
-		},
-	);
+	const agrees = fc.property(fc.nat(), fc.boolean(), fc.boolean(), async (seed, isDerived, hasBuckets) => {
+		const schema = buildSchema(task, isDerived);
+		const gap = await measureExport(drawModel(schema, task, seed, hasBuckets), schema, drawRows(200, seed));
+		expect(gap).toBeLessThan(TOLERANCE);
+	});
 	await fc.assert(agrees, { numRuns: sampleSize(4, 2), seed: TASKS.indexOf(task), endOnFailure: true });
 });
 

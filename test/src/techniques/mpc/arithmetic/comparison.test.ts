@@ -38,16 +38,16 @@ function afterRounds(rounds: number, x: Numbers): Numbers {
 const anyRange = fc.integer({ min: 1, max: 64 }).chain((bits) => fc.tuple(numbersOf(bits), fc.nat()));
 
 describe("comparisons", () => {
-	it("tell the sign of every number of any range", () => {
-		fc.assert(
+	it("tell the sign of every number of any range", async () => {
+		await fc.assert(
 			fc.property(anyRange, ([given, seed]) => {
 				expect(run([given], isNegative, seed).result).toEqual(given.values.map((x) => (x < 0n ? 1n : 0n)));
 			}),
 		);
 	});
 
-	it("compare a number with several thresholds at once", { tags: "slow" }, () => {
-		fc.assert(
+	it("compare a number with several thresholds at once", { tags: "slow" }, async () => {
+		await fc.assert(
 			fc.property(
 				numbersOf(24),
 				fc.array(fc.integer({ min: -(2 ** 24), max: 2 ** 24 }), { minLength: 1, maxLength: 5 }),
@@ -62,11 +62,11 @@ describe("comparisons", () => {
 		);
 	});
 
-	it("round to the nearest number, the same for the same number", () => {
+	it("round to the nearest number, the same for the same number", async () => {
 		const lossy = fc
 			.integer({ min: 2, max: 64 })
 			.chain((bits) => fc.tuple(numbersOf(bits), fc.integer({ min: 1, max: bits - 1 }), fc.nat()));
-		fc.assert(
+		await fc.assert(
 			fc.property(lossy, ([given, lost, seed]) => {
 				const exact = given.values.map((x) => (x + 2n ** BigInt(lost - 1)) >> BigInt(lost));
 				expect(run([{ ...given, fraction: lost }], (x) => nearest(x, 0), seed).result).toEqual(exact);
@@ -74,17 +74,17 @@ describe("comparisons", () => {
 		);
 	});
 
-	it("tell 0 from every other number of any range", () => {
-		fc.assert(
+	it("tell 0 from every other number of any range", async () => {
+		await fc.assert(
 			fc.property(anyRange, ([given, seed]) => {
 				expect(run([given], isZero, seed).result).toEqual(given.values.map((x) => (x === 0n ? 1n : 0n)));
 			}),
 		);
 	});
 
-	it("compare two numbers, and choose between them", { tags: "slow" }, () => {
+	it("compare two numbers, and choose between them", { tags: "slow" }, async () => {
 		const small = numbersOf(20);
-		fc.assert(
+		await fc.assert(
 			fc.property(small, fc.nat(), ({ values, range }, seed) => {
 				const a = { values, range };
 				const b = { values: values.toReversed(), range };

@@ -18,8 +18,8 @@ function sizes(bits: number) {
 }
 
 describe("division", () => {
-	it("gives quotients of any size, and 0 for what is divided by 0", () => {
-		fc.assert(
+	it("gives quotients of any size, and 0 for what is divided by 0", async () => {
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 1, max: 30 }).chain((bits) => fc.tuple(fc.constant(bits), sizes(bits))),
 				fc.integer({ min: 1, max: 23 }),
@@ -47,8 +47,8 @@ describe("division", () => {
 		);
 	});
 
-	it("divides by roots as correlations need it", { tags: "slow" }, () => {
-		fc.assert(
+	it("divides by roots as correlations need it", { tags: "slow" }, async () => {
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 1, max: 61 }).chain((bits) => fc.tuple(fc.constant(bits), sizes(bits))),
 				fc.integer({ min: 8, max: 24 }),

@@ -32,8 +32,8 @@ const groups = fc.integer({ min: 1, max: 9 }).chain((n) =>
 const range = { least: -128n, largest: 127n };
 
 describe("order", () => {
-	it("ranks the numbers of each group, and puts them in order", () => {
-		fc.assert(
+	it("ranks the numbers of each group, and puts them in order", async () => {
+		await fc.assert(
 			fc.property(groups, fc.nat(), ([n, rows], seed) => {
 				const given = [{ values: rows.flat(), range }];
 				const placed = run(given, (x) => ranks(x, n), seed).result;
@@ -67,8 +67,8 @@ describe("order", () => {
 });
 
 describe("functions", () => {
-	it("multiply each number with all before it", () => {
-		fc.assert(
+	it("multiply each number with all before it", async () => {
+		await fc.assert(
 			fc.property(fc.integer({ min: 1, max: 20 }), fc.nat(), (n, seed) => {
 				const values = Array.from({ length: 2 * n }, (_, i) => BigInt(2 ** 20 - ((i * 7919) % 2 ** 17)));
 				const given = { values, range: { least: 0n, largest: 2n ** 20n }, fraction: 20 };

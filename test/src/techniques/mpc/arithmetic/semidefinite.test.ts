@@ -24,10 +24,10 @@ function passes(matrix: readonly bigint[], size: number, largestDiagonal: bigint
 const gramOf = (rows: readonly (readonly number[])[], size: number, copies: bigint) =>
 	upperPairs(size).map(([i, j]) => copies * BigInt(rows.reduce((sum, row) => sum + row[i]! * row[j]!, 0)));
 
-it("passes the sums of products of any records, singular ones and those at the bound included", () => {
+it("passes the sums of products of any records, singular ones and those at the bound included", async () => {
 	const value = fc.oneof(fc.constantFrom(-1024, 0, 1023, 1024), fc.integer({ min: -1024, max: 1024 }));
 	const records = fc.array(fc.array(value, { minLength: 5, maxLength: 5 }), { maxLength: 8 });
-	fc.assert(
+	await fc.assert(
 		fc.property(records, fc.constantFrom(1n, 125_000n), (rows, copies) =>
 			passes(gramOf(rows, 5, copies), 5, BigInt(Math.max(1, rows.length)) * copies * 2n ** 20n),
 		),

@@ -28,10 +28,10 @@ function sums(lanes: number): WrittenCircuit {
 }
 
 describe("three organizations and a garbled circuit", () => {
-	it("compute what it says, and all learn the same", () => {
+	it("compute what it says, and all learn the same", async () => {
 		const numbers = fc.array(fc.integer({ min: 0, max: 2 ** 20 - 1 }), { minLength: 4, maxLength: 4 });
 		const circuit = sums(4);
-		fc.assert(
+		await fc.assert(
 			fc.property(numbers, numbers, numbers, (a, b, c) => {
 				const told = computeGarbled(
 					circuit,
@@ -241,10 +241,10 @@ describe("programs of garbled circuits", () => {
 		expect(largest({ measure: "sum", column: "days", bounds: [0, 9] })(...sites)).toEqual(arms("y", "x"));
 	});
 
-	it("tell the largest and the smallest values, and not whose they are", { tags: "slow" }, () => {
+	it("tell the largest and the smallest values, and not whose they are", { tags: "slow" }, async () => {
 		const days = fc.array(fc.integer({ min: 0, max: 100 }), { maxLength: 12 });
 		for (const contributors of [2, 3])
-			fc.assert(
+			await fc.assert(
 				fc.property(days, days, days, fc.constantFrom("largest", "smallest"), (a, b, c, end) => {
 					const choice = extremes.schema.parse({
 						name: "extremes",
@@ -271,7 +271,7 @@ describe("programs of garbled circuits", () => {
 			);
 	});
 
-	it("tell the median of two organizations' records, however many each has", { tags: "slow" }, () => {
+	it("tell the median of two organizations' records, however many each has", { tags: "slow" }, async () => {
 		const choice = median.schema.parse({
 			name: "median",
 			column: "days",
@@ -290,7 +290,7 @@ describe("programs of garbled circuits", () => {
 			).median;
 		};
 		const days = fc.array(fc.integer({ min: 0, max: 100 }), { minLength: 2, maxLength: 8 });
-		fc.assert(
+		await fc.assert(
 			fc.property(days, days, (a, b) => {
 				const sorted = [...a, ...b].sort((x, y) => x - y);
 				const middle = [Math.floor((sorted.length - 1) / 2), Math.floor(sorted.length / 2)];

@@ -187,7 +187,7 @@ describe("small cells", () => {
 		}
 	});
 
-	it("never follow from the total", () => {
+	it("never follow from the total", async () => {
 		const setting = { smallestCell: 10, hasPersons: false } as StudySetting;
 		const groups = fc.array(fc.tuple(fc.nat(25), fc.nat(25)), { minLength: 2, maxLength: 6 });
 		const property = fc.property(groups, (units) => {
@@ -204,7 +204,7 @@ describe("small cells", () => {
 			if (rest.length < units.length)
 				expect([0, 1].every((side) => isSafe(sumOf(rest.map((one) => one[side]!))))).toBe(true);
 		});
-		fc.assert(property, { seed: 1 });
+		await fc.assert(property, { seed: 1 });
 	});
 
 	it("do not follow from a wider group of another analysis", () => {

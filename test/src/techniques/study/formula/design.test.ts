@@ -56,7 +56,7 @@ describe("a design", () => {
 		expect(design.usesSite).toBe(false);
 	});
 
-	it("keeps every value of any calculation within its bounds", () => {
+	it("keeps every value of any calculation within its bounds", async () => {
 		const { calculation } = fc.letrec<{ calculation: string }>((tie) => ({
 			calculation: fc.oneof(
 				{ maxDepth: 4 },
@@ -77,7 +77,7 @@ describe("a design", () => {
 			const [low, high] = design.terms[0]!.bounds;
 			return design.frame(corners).x.every((value) => value >= low && value <= high);
 		});
-		fc.assert(property, { seed: 31, numRuns: 500 });
+		await fc.assert(property, { seed: 31, numRuns: 500 });
 	});
 
 	it("takes reference levels from the key", () => {

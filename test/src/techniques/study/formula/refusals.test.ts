@@ -91,7 +91,7 @@ describe("a formula is refused with its position and a remedy", () => {
 		expect(() => designOf(formula, setting, options)).toThrow(advice);
 	});
 
-	it("or else has a frame, whatever its tokens", () => {
+	it("or else has a frame, whatever its tokens", async () => {
 		const pieces =
 			"x a smoker . 0 1 2 'lo' TRUE + - * : ^ / %in% == ! | ( ) , I( log( factor( site() c( offset(";
 		const tokens = fc.array(fc.constantFrom(...pieces.split(" ")), { maxLength: 6 });
@@ -105,7 +105,7 @@ describe("a formula is refused with its position and a remedy", () => {
 				return hasCode(error, "job.invalid");
 			}
 		});
-		fc.assert(property, { seed: 31, numRuns: 1000 });
+		await fc.assert(property, { seed: 31, numRuns: 1000 });
 	});
 });
 

@@ -67,39 +67,43 @@ function vectorsOf(sum: NoisedSum, table: StudyTable): Float64Array[] {
 	});
 }
 
-it.each(CASES)("keeps units within bounds, and spends fixed shares: $spec.formula, $revision", (one) => {
-	const { spec, revision } = one;
-	const kind: AnalysisKind = spec.kind === "cox" ? coxKind : glmKind;
-	const rowsArbitrary = fc.array(rowArbitrary, { minLength: 12, maxLength: 24 });
-	const limitArbitrary = fc.constantFrom(undefined, 1, 3);
-	const property = fc.property(rowsArbitrary, limitArbitrary, fc.nat(), (rows, rowsPerPerson, seed) => {
-		const { setting, tables } = studyOf(rows, rowsPerPerson !== undefined);
-		const bounds = rowsPerPerson === undefined ? undefined : { rowsPerPerson, sitesPerPerson: 1 };
-		const analysis = kind.private!(spec as AnalysisSpec, makePrivate(setting, revision), bounds);
-		expect(analysis.shares.reduce((sum, share) => sum + share)).toBeCloseTo(1, 12);
-		const random = seededRandomForTests(seed);
-		const steps = analysis.steps(0.5);
-		let taken = 0;
-		for (let step = steps.next(); !step.done; taken++) {
-			const sum = step.value;
-			const vectors = vectorsOf(sum, tables[0]!);
-			const longest = Math.max(...vectors.map((vector) => Math.hypot(...vector)));
-			if (!(longest <= sum.bound * (1 + 1e-6) && sum.length <= analysis.maxLength))
-				throw new Error(`${sum.name}: ${longest} of ${sum.bound}, ${sum.length} values`);
-			// Each unit stands for 300, and other participants add totals that have nothing to do with these rows.
-			const totals = new Float64Array(sum.length).map(
-				(_, at) =>
-					vectors.reduce((total, vector) => total + 300 * vector[at]!, 0) + 99 * sum.bound * (random() - 0.5),
-			);
-			step = steps.next(taken === 0 ? totals.map((total) => total + 500) : totals);
-		}
-		expect(taken).toBe(analysis.shares.length);
-	});
-	fc.assert(property, { seed: 31, numRuns: sampleSize(15) });
-});
+it.each(CASES)(
+	"keeps units within bounds, and spends fixed shares: $spec.formula, $revision",
+	async (one) => {
+		const { spec, revision } = one;
+		const kind: AnalysisKind = spec.kind === "cox" ? coxKind : glmKind;
+		const rowsArbitrary = fc.array(rowArbitrary, { minLength: 12, maxLength: 24 });
+		const limitArbitrary = fc.constantFrom(undefined, 1, 3);
+		const property = fc.property(rowsArbitrary, limitArbitrary, fc.nat(), (rows, rowsPerPerson, seed) => {
+			const { setting, tables } = studyOf(rows, rowsPerPerson !== undefined);
+			const bounds = rowsPerPerson === undefined ? undefined : { rowsPerPerson, sitesPerPerson: 1 };
+			const analysis = kind.private!(spec as AnalysisSpec, makePrivate(setting, revision), bounds);
+			expect(analysis.shares.reduce((sum, share) => sum + share)).toBeCloseTo(1, 12);
+			const random = seededRandomForTests(seed);
+			const steps = analysis.steps(0.5);
+			let taken = 0;
+			for (let step = steps.next(); !step.done; taken++) {
+				const sum = step.value;
+				const vectors = vectorsOf(sum, tables[0]!);
+				const longest = Math.max(...vectors.map((vector) => Math.hypot(...vector)));
+				if (!(longest <= sum.bound * (1 + 1e-6) && sum.length <= analysis.maxLength))
+					throw new Error(`${sum.name}: ${longest} of ${sum.bound}, ${sum.length} values`);
+				// Each unit stands for 300, and other participants add totals that have nothing to do with these rows.
+				const totals = new Float64Array(sum.length).map(
+					(_, at) =>
+						vectors.reduce((total, vector) => total + 300 * vector[at]!, 0) +
+						99 * sum.bound * (random() - 0.5),
+				);
+				step = steps.next(taken === 0 ? totals.map((total) => total + 500) : totals);
+			}
+			expect(taken).toBe(analysis.shares.length);
+		});
+		await fc.assert(property, { seed: 31, numRuns: sampleSize(15) });
+	},
+);
 
-it("writes a unit's vector from its own rows alone", () => {
-	const rows = fc.sample(rowArbitrary, { seed: 1, numRuns: 40 });
+it("writes a unit's vector from its own rows alone", async () => {
+	const rows = await fc.sample(rowArbitrary, { seed: 1, numRuns: 40 });
 	for (const { spec, revision } of CASES) {
 		const kind: AnalysisKind = spec.kind === "cox" ? coxKind : glmKind;
 		const all = studyOf(rows, true);

@@ -271,7 +271,7 @@ describe("a Cox model is refused", () => {
 	});
 });
 
-test("the concordance counts the same pairs as a comparison of all of them", () => {
+test("the concordance counts the same pairs as a comparison of all of them", async () => {
 	const digit = (max: number) => fc.integer({ min: 0, max });
 	const record = fc.record({
 		t: digit(4),
@@ -299,5 +299,5 @@ test("the concordance counts the same pairs as a comparison of all of them", () 
 			}
 		expect(concordantPairs(sets, predictorsOf(sets, Float64Array.of(1)))).toEqual([concordant, comparable]);
 	});
-	fc.assert(property, { seed: 1 });
+	await fc.assert(property, { seed: 1 });
 });

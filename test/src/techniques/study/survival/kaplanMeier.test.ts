@@ -111,7 +111,7 @@ describe("the guard on group sizes", () => {
 });
 
 describe("the time grid", () => {
-	test("holds every multiple of its step in that multiple's cell, also after storage as float32", () => {
+	test("holds every multiple of its step in that multiple's cell, also after storage as float32", async () => {
 		const property = fc.property(
 			fc.constantFrom(1, 10, 100, 1000),
 			fc.integer({ min: -50, max: 25_000 }),
@@ -122,7 +122,7 @@ describe("the time grid", () => {
 				expect([grid.cellOf((k - 0.9) / per), grid.isRounded((k - 0.9) / per)]).toEqual([k + 50, true]);
 			},
 		);
-		fc.assert(property, { seed: 1 });
+		await fc.assert(property, { seed: 1 });
 	});
 
 	test("is by default the finest power of ten within the limit", () => {

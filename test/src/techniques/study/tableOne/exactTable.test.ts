@@ -89,7 +89,7 @@ describe("exact Table 1", () => {
 		expect(table.sums.length).toBeLessThanOrEqual(10);
 	});
 
-	it("keeps 1e-5 standard errors for any shape, with bounds up to a million times too wide", () => {
+	it("keeps 1e-5 standard errors for any shape, with bounds up to a million times too wide", async () => {
 		const shapes: ((u: number) => number)[] = [
 			(u) => u,
 			(u) => 1 / (1.001 - u) ** 2,
@@ -106,7 +106,7 @@ describe("exact Table 1", () => {
 			fc.integer({ min: 2, max: 20 }),
 			fc.nat(),
 		);
-		fc.assert(
+		await fc.assert(
 			fc.property(cases, ([shape, rows, scale, slack, sites, seed]) => {
 				const random = seededRandomForTests(seed);
 				const values = sequence(rows, () => scale * shape(random()));

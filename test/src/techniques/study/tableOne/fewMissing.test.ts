@@ -25,7 +25,7 @@ function splitsOf(total: number, parts: number): number[][] {
 	);
 }
 
-it.each([3, 4])("leaves each count below %i of a category another value", (smallestCell) => {
+it.each([3, 4])("leaves each count below %i of a category another value", async (smallestCell) => {
 	const isSmall = (count: number) => count > 0 && count < smallestCell;
 	// A line has the number of missing values, and then that of each level.
 	const joined = ([missing = 0, ...counts]: number[]) =>
@@ -48,8 +48,8 @@ it.each([3, 4])("leaves each count below %i of a category another value", (small
 		.array(fc.constantFrom(0, 1, 1, 2, 3, 4, 6), { minLength: 4, maxLength: 4 })
 		.filter((own) => sum(own) >= smallestCell);
 
-	fc.assert(
-		fc.property(line, line, (...lines) => {
+	await fc.assert(
+		fc.property(fc.tuple(line, line), (lines) => {
 			const values = lines.map((own) =>
 				own.flatMap((count, at) => Array(count).fill(at === 0 ? Number.NaN : at - 1)),
 			);
@@ -73,11 +73,11 @@ it.each([3, 4])("leaves each count below %i of a category another value", (small
 	);
 });
 
-it("leaves several counts that give the means of whole numbers", () => {
+it("leaves several counts that give the means of whole numbers", async () => {
 	const ages = fc.array(fc.integer({ min: 20, max: 90 }), { minLength: 20, maxLength: 300, size: "max" });
 	const isNear = ({ mean, decimals }: NumberSummary, value: number) =>
 		Math.abs(value - mean!) <= 0.500001 / 10 ** decimals!;
-	fc.assert(
+	await fc.assert(
 		fc.property(ages, ages, fc.integer({ min: 1, max: 9 }), (whole, gappy, missing) => {
 			const row = rowOf([whole, [...gappy, ...Array(missing).fill(Number.NaN)]], 10);
 			if (row.kind !== "number") throw new Error("The row must be shown.");

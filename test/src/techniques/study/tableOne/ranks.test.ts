@@ -92,7 +92,7 @@ describe("a rank test", { tags: ["slow"] }, () => {
 		},
 	);
 
-	it("bounds the test of the values, even if the groups are ordered within each bin", () => {
+	it("bounds the test of the values, even if the groups are ordered within each bin", async () => {
 		const value = fc.oneof(
 			fc.integer({ min: -3, max: 6 }),
 			fc.integer({ min: 0, max: 9999 }).map((one) => one / 7),
@@ -111,13 +111,13 @@ describe("a rank test", { tags: ["slow"] }, () => {
 				expect(pooledPValue(x, g)).toBeLessThanOrEqual(upper);
 			},
 		);
-		fc.assert(property, { seed: 1, numRuns: sampleSize(40, 10) });
+		await fc.assert(property, { seed: 1, numRuns: sampleSize(40, 10) });
 	});
 
-	it.each([2, 3])("has a likely range that holds the test of the values, with %i groups", (groups) => {
+	it.each([2, 3])("has a likely range that holds the test of the values, with %i groups", async (groups) => {
 		const x = range(200).map((row) => 1.03 ** row);
 		const labels = fc.array(fc.noBias(fc.nat(groups - 1)), { minLength: 200, maxLength: 200 });
-		const misses = fc.sample(labels, { seed: 1, numRuns: 60 }).filter((g) => {
+		const misses = (await fc.sample(labels, { seed: 1, numRuns: 60 })).filter((g) => {
 			const { likelyPValues: [lower, upper] = [0, 0], pValueBounds: bounds } = rankTest(x, g)!;
 			expect(upper - lower).toBeLessThan(0.6 * (bounds![1] - bounds![0]));
 			return pooledPValue(x, g) < lower || pooledPValue(x, g) > upper;

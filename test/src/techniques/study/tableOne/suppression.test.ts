@@ -103,14 +103,14 @@ it("withholds a column in which each of a group's records has another level", ()
 	expect(rowOf([[...Array(10).fill(1), 0], others], "category").kind).toBe("withheld");
 });
 
-it("leaves each small cell another value, although hidden cells are known not to be empty", () => {
+it("leaves each small cell another value, although hidden cells are known not to be empty", async () => {
 	const line = fc.array(fc.constantFrom(0, 1, 1, 1, 2, 5), { minLength: 3, maxLength: 3 });
 	const tables = fc.array(
 		line.filter((counts) => sum(counts) >= 3),
 		{ minLength: 1, maxLength: 3 },
 	);
 	const moves = [-1, 0, 1].flatMap((one) => [-1, 0, 1].map((other) => [one, other, -one - other]));
-	fc.assert(
+	await fc.assert(
 		fc.property(tables, (cells) => {
 			const hidden = hiddenCells(cells, false, { smallestCell: 3, hasPersons: false });
 			if (hidden.flat().every(Boolean)) return;
@@ -146,7 +146,7 @@ function rankOf(rows: number[][]): number {
 	);
 }
 
-it("leaves no small cell that the shown numbers determine", () => {
+it("leaves no small cell that the shown numbers determine", async () => {
 	const count = fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 9 }), fc.integer({ min: 10, max: 99 }));
 	const tables = fc.integer({ min: 2, max: 5 }).chain((length) =>
 		fc.array(
@@ -154,7 +154,7 @@ it("leaves no small cell that the shown numbers determine", () => {
 			{ minLength: 1, maxLength: 4 },
 		),
 	);
-	fc.assert(
+	await fc.assert(
 		fc.property(tables, (cells) => {
 			const hidden = hiddenCells(cells, false, { smallestCell: 10, hasPersons: false });
 			// Each number of the table is a sum of cells. The last line covers all groups.

@@ -28,7 +28,7 @@ describe("a natural spline", () => {
 		expect(rows).toEqual(basis.map((row) => near(row, 10)));
 	});
 
-	test("stays within its bounds", () => {
+	test("stays within its bounds", async () => {
 		const knots = fc.uniqueArray(fc.integer({ min: -50, max: 50 }), { minLength: 2, maxLength: 8 });
 		const holds = fc.property(knots, fc.double({ min: -80, max: 30, noNaN: true }), (unsorted, x) =>
 			naturalBasis(unsorted.toSorted((one, other) => one - other)).every(({ at, boundsWithin }) => {
@@ -36,7 +36,7 @@ describe("a natural spline", () => {
 				return at(x) >= low - 1e-12 && at(x) <= high + 1e-12;
 			}),
 		);
-		fc.assert(holds, { seed: 1 });
+		await fc.assert(holds, { seed: 1 });
 	});
 
 	test("has R's curve, band and test of linearity", () => {

@@ -6,7 +6,7 @@ import { describeAnalysis } from "../../../../../src/techniques/study/trial/sent
 import { randomTable } from "./histories.ts";
 import { jobOf, schemaOf, siteOf, tryOn } from "./trying.ts";
 
-const RANDOM = randomTable(1, 100);
+const RANDOM = await randomTable(1, 100);
 const TABLE = { ...RANDOM, a: RANDOM.a!.map((value, row) => (row === 0 ? null : (value ?? 9))) };
 const SCHEMA = schemaOf(TABLE, { identifying: { c: "never" } });
 

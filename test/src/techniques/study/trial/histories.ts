@@ -3,8 +3,8 @@ import * as fc from "fast-check";
 import type { Study, Table } from "./trying.ts";
 
 /** `rank` numbers the rows, `a`, `b` and `c` have gaps, and each person has two rows. */
-export function randomTable(seed: number, rows: number, hasPersons = false): Table {
-	const draws = fc.sample(fc.noBias(fc.nat(9999)), { seed, numRuns: 11 * rows });
+export async function randomTable(seed: number, rows: number, hasPersons = false): Promise<Table> {
+	const draws = await fc.sample(fc.noBias(fc.nat(9999)), { seed, numRuns: 11 * rows });
 	const draw = () => draws.pop()! / 10_000;
 	const column = (cell: (row: number) => number | string | null) =>
 		Array.from({ length: rows }, (_, row) => cell(row));

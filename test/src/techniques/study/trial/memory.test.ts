@@ -9,7 +9,7 @@ import { sampleSize } from "../../../../sampleSize.ts";
 import { randomTable, studiesOn } from "./histories.ts";
 import { jobOf, schemaOf, sourceOf, type Table } from "./trying.ts";
 
-const TABLE = randomTable(1, 100);
+const TABLE = await randomTable(1, 100);
 const SCHEMA = schemaOf(TABLE);
 const model = (terms: string, where?: string) =>
 	jobOf(SCHEMA, { analyses: [{ kind: "glm", formula: `y ~ ${terms}`, where }] });
@@ -28,13 +28,13 @@ it("gives the outcome of a cold trial, and leaves analyses that are clear alone"
 	const limits = fc.constantFrom({}, {}, { readingBytes: 0 }, { cells: 0 }, { cells: 800 });
 	const step = fc.tuple(studiesOn(100), fc.constantFrom("reviewed", "accepted", "waiting", "rejected"));
 	const steps = fc.array(step, { minLength: 5, maxLength: 5 });
-	const property = fc.asyncProperty(
+	const property = fc.property(
 		fc.nat(),
 		fc.boolean(),
 		limits,
 		steps,
 		async (seed, hasPersons, limits, steps) => {
-			const table = randomTable(seed, 100, hasPersons);
+			const table = await randomTable(seed, 100, hasPersons);
 			const [cold, warm] = [
 				siteWith(table),
 				siteWith(table, { memory: new TrialMemory(limits), edition: "1" }),

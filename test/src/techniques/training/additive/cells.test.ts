@@ -166,7 +166,7 @@ describe.each([
 	let cached: ReturnType<typeof fitted> | undefined;
 	const found = () => (cached ??= fitted(job, batchOf(job, rows), { sigma: 0.1 }));
 
-	it("are moved by at most the clipping norm by any one record", SLOW, () => {
+	it("are moved by at most the clipping norm by any one record", SLOW, async () => {
 		const { states } = found();
 		const record = fc.array(fc.oneof(fc.float(), fc.constantFrom(-1, 0, 1)), {
 			minLength: job.terms.inputs + 1,
@@ -184,7 +184,7 @@ describe.each([
 				1 + 2 ** -18,
 			);
 		});
-		fc.assert(property, { seed: 1, numRuns: 200 });
+		await fc.assert(property, { seed: 1, numRuns: 200 });
 	});
 
 	it("end in a network that computes the same", SLOW, async () => {

@@ -52,7 +52,7 @@ describe.each([
 	const batch = batchOf(job, rows);
 	const { states } = fitted(job, batch, { sigma: 1 });
 
-	it("are moved by at most the clipping norm by any one person", () => {
+	it("are moved by at most the clipping norm by any one person", async () => {
 		const cell = fc.oneof(fc.float(), fc.float({ min: -2, max: 2 }));
 		const width = job.terms.inputs;
 		const person = fc.array(fc.array(cell, { minLength: width + 1, maxLength: width + 1 }), {
@@ -71,7 +71,7 @@ describe.each([
 			const [without, including] = [others, both].map((one) => additiveSum(job, states[round]!, round, one));
 			expect(normOf(including!.map((value, i) => value - without![i]!))).toBeLessThanOrEqual(1 + 2 ** -20);
 		});
-		fc.assert(property, { seed: 1, numRuns: 400 });
+		await fc.assert(property, { seed: 1, numRuns: 400 });
 	});
 
 	it("count a person's equal rows once", () => {

@@ -96,18 +96,13 @@ describe("the automatic optimizer", () => {
 			maxLength: 2,
 		});
 		const longest = new Map<number, number>();
-		const property = fc.asyncProperty(
-			rows,
-			fc.nat(),
-			fc.constantFrom(0, 10, 18),
-			async (own, seed, measured) => {
-				const batch = { ...datasetOf(own), personStarts: Uint32Array.of(0, own.length) };
-				const norm = Math.hypot(
-					...(await automaticSum(job, trainer, steered(job, seed, measured), batch, measured)),
-				);
-				longest.set(measured, Math.max(longest.get(measured) ?? 0, norm));
-			},
-		);
+		const property = fc.property(rows, fc.nat(), fc.constantFrom(0, 10, 18), async (own, seed, measured) => {
+			const batch = { ...datasetOf(own), personStarts: Uint32Array.of(0, own.length) };
+			const norm = Math.hypot(
+				...(await automaticSum(job, trainer, steered(job, seed, measured), batch, measured)),
+			);
+			longest.set(measured, Math.max(longest.get(measured) ?? 0, norm));
+		});
 		await fc.assert(property, { seed: 1, numRuns: 90 });
 		await trainer.dispose();
 		for (const measured of [0, 10, 18]) {

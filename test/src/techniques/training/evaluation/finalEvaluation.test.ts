@@ -96,10 +96,10 @@ describe("the 95 % interval", () => {
 });
 
 describe("the vector", () => {
-	it("is moved by one record by no more than the sensitivity", () => {
+	it("is moved by one record by no more than the sensitivity", async () => {
 		const plan = planFinalEvaluation(NONE, THREE, 0);
 		const unit = fc.oneof(fc.constantFrom(0, 1), fc.double({ min: 0, max: 1, noNaN: true }));
-		fc.assert(
+		await fc.assert(
 			fc.property(fc.nat(1e6), unit, unit, unit, unit, (examples, accuracy, meanLoss, score, loss) => {
 				const before = held(examples, accuracy, LOSS_BOUND * meanLoss);
 				const after = {

@@ -105,7 +105,7 @@ function answerAsEarlier(losses: readonly number[]): Evaluate {
 	};
 }
 
-it("adds real numbers in any ring", () => {
+it("adds real numbers in any ring", async () => {
 	const values = fc.array(fc.double({ min: -1e30, max: 1e30, noNaN: true }), { minLength: 1, maxLength: 20 });
 	const property = fc.property(values, fc.integer({ min: 6, max: 32 }), (terms, modulusBits) => {
 		const limbBits = planLimbBits(modulusBits, terms.length);
@@ -116,7 +116,7 @@ it("adds real numbers in any ring", () => {
 		const error = decodeRealSums(sum, limbBits)[0]! - terms.reduce((total, term) => total + term, 0);
 		expect(Math.abs(error)).toBeLessThan(1e-14 * size + 1e-27);
 	});
-	fc.assert(property, { seed: 1, numRuns: 50 });
+	await fc.assert(property, { seed: 1, numRuns: 50 });
 
 	const marked = encodeRealSums([undefined, Number.NaN, -Infinity, 2 ** 136, -(2 ** 135)], 24);
 	expect(decodeRealSums(marked, 24)).toEqual([undefined, Number.NaN, Number.NaN, Number.NaN, -(2 ** 135)]);

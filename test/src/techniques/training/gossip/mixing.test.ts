@@ -24,8 +24,8 @@ describe("mixing", () => {
 		expect([...mix(Float32Array.of(1, 2), [], WIDE).parameters]).toEqual([1, 2]);
 	});
 
-	it("lets a neighbour move us by at most its weight times the radius, whatever it sends", () => {
-		fc.assert(
+	it("lets a neighbour move us by at most its weight times the radius, whatever it sends", async () => {
+		await fc.assert(
 			fc.property(
 				fc.array(fc.float({ noNaN: true, noDefaultInfinity: true }), { minLength: 3, maxLength: 3 }),
 				fc.double({ min: 0.01, max: 0.5, noNaN: true }),

@@ -57,8 +57,8 @@ function eigenvaluesForTests(matrix: number[][]): number[] {
 }
 
 describe("a drawn topology", () => {
-	it("is symmetric, of bounded degree, connected, and doubly stochastic, whatever the beacon", () => {
-		fc.assert(
+	it("is symmetric, of bounded degree, connected, and doubly stochastic, whatever the beacon", async () => {
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 2, max: 40 }),
 				fc.constantFrom(2, 4, 6),

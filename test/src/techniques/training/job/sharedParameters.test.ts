@@ -8,7 +8,7 @@ import {
 	takeShared,
 } from "../../../../../src/techniques/training/job/sharedParameters.ts";
 
-test("lazy shared values equal the copied ones, in any block", () => {
+test("lazy shared values equal the copied ones, in any block", async () => {
 	const edges = fc.uniqueArray(fc.nat(40), { minLength: 2 });
 	const property = fc.property(edges, fc.nat(40), fc.nat(40), (drawn, a, b) => {
 		const sorted = drawn.toSorted((x, y) => x - y);
@@ -23,5 +23,5 @@ test("lazy shared values equal the copied ones, in any block", () => {
 		placedValues(shared, valuesOf(taken)).read(from, block);
 		expect(block).toEqual(placeShared(shared, taken).slice(from, to));
 	});
-	fc.assert(property, { seed: 1 });
+	await fc.assert(property, { seed: 1 });
 });

@@ -16,7 +16,7 @@ const change = fc.oneof(halfUnit, fc.float({ min: -100, max: 100, noNaN: true })
 it("encodes and applies an update that is longer than a block", async () => {
 	const weights = fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 100_000 }));
 	await fc.assert(
-		fc.asyncProperty(fc.array(change, { minLength: 1 }), weights, async (some, weight) => {
+		fc.property(fc.array(change, { minLength: 1 }), weights, async (some, weight) => {
 			const delta = new Float32Array(2 ** 14 + 3).map((_, i) => some[i % some.length]!);
 			const parameters = delta.toReversed();
 			const units = [weight, ...Array.from(delta, (value) => weight * value)].map(

@@ -135,8 +135,8 @@ const fate = fc.oneof(
 );
 
 describe("whatever is measured and whatever fails", () => {
-	it("no round goes beyond the filter, and each runs at one of the levels", () => {
-		fc.assert(
+	it("no round goes beyond the filter, and each runs at one of the levels", async () => {
+		await fc.assert(
 			fc.property(fc.array(fate, { minLength: 1, maxLength: ROUNDS }), (fates) => {
 				const { levels } = run(fates);
 				for (const [round, level] of levels.entries()) {
@@ -148,8 +148,8 @@ describe("whatever is measured and whatever fails", () => {
 		);
 	});
 
-	it("the rounds to come can all run with the most noise", () => {
-		fc.assert(
+	it("the rounds to come can all run with the most noise", async () => {
+		await fc.assert(
 			fc.property(fc.array(fate, { minLength: 1, maxLength: ROUNDS }), (fates) => {
 				const prices = run(fates).levels.map((level) => allocation.prices[level]!);
 				for (let round = 0, spent = 0; round < ROUNDS; round++) {
@@ -161,9 +161,9 @@ describe("whatever is measured and whatever fails", () => {
 		);
 	});
 
-	it("prices that sum up to the allowance pass the filter, in any mixture of levels", () => {
+	it("prices that sum up to the allowance pass the filter, in any mixture of levels", async () => {
 		const shares = fc.array(fc.nat(100), { minLength: ADAPTIVE_LEVELS, maxLength: ADAPTIVE_LEVELS });
-		fc.assert(
+		await fc.assert(
 			fc.property(
 				shares.filter((counts) => counts.some((each) => each > 0)),
 				(counts) => {

@@ -57,10 +57,10 @@ describe("a weight under a bound", () => {
 		expect(distance(plain, equal)).toBeGreaterThan(0.02);
 	});
 
-	test("is shortened with its update, in one direction, and the two are never longer than the bound", () => {
+	test("is shortened with its update, in one direction, and the two are never longer than the bound", async () => {
 		const values = fc.float64Array({ minLength: 4, maxLength: 4, min: -100, max: 100, noNaN: true });
 		const share = fc.double({ min: 0.001, max: 1, noNaN: true });
-		fc.assert(
+		await fc.assert(
 			fc.property(values, share, fc.double({ min: 0.01, max: 50, noNaN: true }), (update, s, bound) => {
 				const vector = whole(weightedWithin(valuesOf(update), s, bound));
 				expect(Math.hypot(...vector)).toBeLessThanOrEqual(bound * (1 + 1e-12));

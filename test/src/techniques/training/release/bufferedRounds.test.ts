@@ -42,9 +42,9 @@ describe("a contribution that a round takes", () => {
 		expect([...prepared]).toEqual([0, 0, 0, 0, 0, 0]);
 	});
 
-	test("never moves two integers further apart: the sensitivity stays what it was", () => {
+	test("never moves two integers further apart: the sensitivity stays what it was", async () => {
 		const integer = fc.integer({ min: -(2 ** 23), max: 2 ** 23 - 1 });
-		fc.assert(
+		await fc.assert(
 			fc.property(integer, fc.integer({ min: -3, max: 3 }), fc.nat(1000), (a, step, staleness) => {
 				const b = Math.max(-(2 ** 23), Math.min(2 ** 23 - 1, a + step));
 				const [one, other] = finished([a, b, 0, 0, 0, 0], staleness);

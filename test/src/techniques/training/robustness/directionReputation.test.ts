@@ -64,10 +64,10 @@ describe("reputation by direction", () => {
 		expect([...standings.subarray(0, 3)]).toEqual([0, 0, 0]);
 	});
 
-	it("cannot be made to leave out honest participants close to each other by more than f liars", () => {
+	it("cannot be made to leave out honest participants close to each other by more than f liars", async () => {
 		const honest = fc.array(fc.integer({ min: 90, max: 110 }), { minLength: 7, maxLength: 7 });
 		const wrong = fc.array(fc.integer({ min: -1000, max: 1000 }), { minLength: 2, maxLength: 2 });
-		fc.assert(
+		await fc.assert(
 			fc.property(honest, wrong, (good, bad) => {
 				const scores = Float64Array.from([...bad, ...good], (value) => value / 1000);
 				const excluded = excludedByReputation(scores, 2);

@@ -45,8 +45,8 @@ describe("coordinate rules", () => {
 		expect([...meanAroundMedian(rows([0], [4], [5], [6], [7]), 3)]).toEqual([5]);
 	});
 
-	it("stay within the honest values, whatever the attackers send", () => {
-		fc.assert(
+	it("stay within the honest values, whatever the attackers send", async () => {
+		await fc.assert(
 			fc.property(vectorsOf(n - f), vectorsOf(f), (honest, wrong) => {
 				const all = [...wrong, ...honest];
 				for (const result of [coordinateMedian(all, f), trimmedMean(all, f)]) {
@@ -85,9 +85,9 @@ describe("Krum, multi-Krum and Bulyan", () => {
 		for (const value of aggregate) expect(value).toBeLessThanOrEqual(1);
 	});
 
-	it("leave out far vectors, wherever they are", () => {
+	it("leave out far vectors, wherever they are", async () => {
 		const far = fc.array(fc.double({ min: 1e7, max: 1e9, noNaN: true }), { minLength: 5, maxLength: 5 });
-		fc.assert(
+		await fc.assert(
 			fc.property(vectorsOf(n - f), fc.array(far, { minLength: f, maxLength: f }), (honest, wrong) => {
 				// Not near each other: two equal ones would be neighbours, as many as f can be.
 				const all = [
@@ -107,10 +107,10 @@ describe("the geometric median", () => {
 		expect([...geometricMedian(rows([2, 2], [2, 2], [2, 2], [9, 9]), 1)]).toEqual([2, 2]);
 	});
 
-	it("is nearer to all in sum than any point beside it, wherever they lie", () => {
+	it("is nearer to all in sum than any point beside it, wherever they lie", async () => {
 		const total = (vectors: Vectors, point: ArrayLike<number>) =>
 			vectors.reduce((sum, vector) => sum + distance(vector, point), 0);
-		fc.assert(
+		await fc.assert(
 			fc.property(vectorsOf(n), fc.integer({ min: -1e6, max: 1e6 }), (vectors, offset) => {
 				const shifted = vectors.map((vector) => vector.map((value) => value + offset));
 				const median = geometricMedian(shifted, f);
@@ -125,8 +125,8 @@ describe("the geometric median", () => {
 		);
 	});
 
-	it("stays within 2 (n - f) / (n - 2 f) of the honest radius", () => {
-		fc.assert(
+	it("stays within 2 (n - f) / (n - 2 f) of the honest radius", async () => {
+		await fc.assert(
 			fc.property(vectorsOf(n - f), vectorsOf(f), (honest, wrong) => {
 				const all = [...honest, ...wrong.map((vector) => vector.map((value) => 1e6 * value))];
 				const center = mean(honest);
@@ -148,8 +148,8 @@ describe("clipping", () => {
 		expect(centeredClipping(near, 1, new Float64Array(2), 1)[0]).toBeCloseTo(3 / Math.SQRT2, 12);
 	});
 
-	it("bounds what the attackers move", () => {
-		fc.assert(
+	it("bounds what the attackers move", async () => {
+		await fc.assert(
 			fc.property(vectorsOf(n - f), vectorsOf(f), vectorsOf(f), (honest, one, other) => {
 				const radius = 7;
 				const before = normClippedMean([...honest, ...one], f, radius);
@@ -200,8 +200,8 @@ describe("trust by root data", () => {
 		expect([...trustScoredMean(rows([-1, 0]), Float64Array.of(1, 0)).aggregate]).toEqual([0, 0]);
 	});
 
-	it("is never longer than the root update", () => {
-		fc.assert(
+	it("is never longer than the root update", async () => {
+		await fc.assert(
 			fc.property(vectorsOf(4), vectorsOf(1), (vectors, [root]) => {
 				expect(norm(trustScoredMean(vectors, root!).aggregate)).toBeLessThanOrEqual(norm(root!) * (1 + 1e-9));
 			}),
@@ -233,8 +233,8 @@ describe("every rule", () => {
 			}
 	});
 
-	it("is repeated bit for bit", () => {
-		const vectors = fc.sample(vectorsOf(n), { numRuns: 1, seed: 3 })[0]!;
+	it("is repeated bit for bit", async () => {
+		const vectors = (await fc.sample(vectorsOf(n), { numRuns: 1, seed: 3 }))[0]!;
 		for (const rule of CLEAR_RULES) {
 			const input = { ...extras, root: vectors[0]!, vectors };
 			expect(robustAggregate(choice(rule, "none"), input)).toEqual(

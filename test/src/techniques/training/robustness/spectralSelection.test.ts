@@ -30,8 +30,8 @@ describe("spectral selection", () => {
 		expect(selectBySpectrum(gramMatrix(honest), 0)).toHaveLength(20);
 	});
 
-	it("depends on differences alone: a common shift changes nothing", () => {
-		fc.assert(
+	it("depends on differences alone: a common shift changes nothing", async () => {
+		await fc.assert(
 			fc.property(vectorsOf(9), (vectors) => {
 				const shifted = vectors.map((vector) => vector.map((value) => value + 64));
 				const before = centred(gramMatrix(vectors));

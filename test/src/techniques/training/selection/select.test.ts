@@ -70,8 +70,8 @@ function sharesOf(
 }
 
 describe.each(Object.entries(RULES))("%s", (_, ruleFor) => {
-	test("selects sorted participants, the same at every node, in any order of attempts", () => {
-		fc.assert(
+	test("selects sorted participants, the same at every node, in any order of attempts", async () => {
+		await fc.assert(
 			fc.property(fc.integer({ min: 3, max: 40 }), fc.integer({ min: 0, max: 1000 }), (count, seed) => {
 				const members = peersOf(count);
 				const rule = ruleFor(members, 3);
@@ -214,8 +214,8 @@ describe("long-run shares", () => {
 		for (const { reliability } of recovered) expect(reliability).toBeGreaterThan(900);
 	});
 
-	test("fair: no two participants are ever more than one round apart", () => {
-		fc.assert(
+	test("fair: no two participants are ever more than one round apart", async () => {
+		await fc.assert(
 			fc.property(
 				fc.integer({ min: 2, max: 25 }),
 				fc.array(

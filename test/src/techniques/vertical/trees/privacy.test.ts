@@ -26,14 +26,14 @@ import { treesJob, WHO } from "./job.ts";
 describe("one row", () => {
 	it.each([1, 3, 16])(
 		"moves no leaf and no gain by more than its sensitivity, with %i outputs",
-		(outputs) => {
+		async (outputs) => {
 			const record = fc.record({
 				code: fc.float(),
 				label: fc.nat(Math.max(1, outputs - 1)),
 				scores: fc.array(fc.integer({ min: -12, max: 12 }), { minLength: outputs, maxLength: outputs }),
 			});
 			const column = { kind: "number", name: "x", bounds: [-1, 1] as [number, number], missing: 0 } as const;
-			fc.assert(
+			await fc.assert(
 				fc.property(
 					fc.array(record, { minLength: 1 }),
 					fc.constantFrom(0, 0.3, 0.99),
