@@ -1,6 +1,6 @@
 /** Reads declarations and docstrings with the compiler's API. TypeDoc needs TypeScript 6. */
 import { join } from "node:path";
-import { API, type Checker, SymbolFlags, type Symbol as TypeSymbol } from "typescript/unstable/sync";
+import { API, type Checker, SymbolFlags, type Symbol as TypeSymbol } from "typescript/sync";
 
 export interface Sources {
 	readonly checker: Checker;
@@ -15,7 +15,7 @@ export interface Sources {
 export function readSources<Result>(root: string, read: (sources: Sources) => Result): Result {
 	const api = new API({ cwd: root });
 	try {
-		const [project] = api.updateSnapshot({ openProjects: [join(root, "tsconfig.build.json")] }).getProjects();
+		const [project] = api.createSnapshot({ openProjects: [join(root, "tsconfig.build.json")] }).getProjects();
 		if (project === undefined) throw new Error("tsconfig.build.json does not load.");
 
 		const { checker, program } = project;

@@ -1,11 +1,7 @@
 /** Renders one export: its docstring, signature, fields and methods. */
-import type { Node } from "typescript/unstable/ast";
-import {
-	isClassDeclaration,
-	isConstructorDeclaration,
-	isFunctionDeclaration,
-} from "typescript/unstable/ast/is";
-import { SymbolFlags, type Symbol as TypeSymbol } from "typescript/unstable/sync";
+import type { Node } from "typescript/ast";
+import { isClassDeclaration, isConstructorDeclaration, isFunctionDeclaration } from "typescript/ast/is";
+import { SymbolFlags, type Symbol as TypeSymbol } from "typescript/sync";
 import { docText } from "../compiler.ts";
 import { code, codes, paragraphs, sentence } from "../format.ts";
 import { type Context, declarations, describeType, isMethod, listFields } from "./fields.ts";

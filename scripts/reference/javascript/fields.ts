@@ -2,12 +2,12 @@
 
 import {
 	type Checker,
-	NodeBuilderFlags,
 	SignatureKind,
 	SymbolFlags,
 	type Type,
+	TypeFormatFlags,
 	type Symbol as TypeSymbol,
-} from "typescript/unstable/sync";
+} from "typescript/sync";
 import { docText } from "../compiler.ts";
 import { code, sentence } from "../format.ts";
 
@@ -49,7 +49,7 @@ export function describeType(context: Context, type: Type, outer: readonly Type[
 
 	const inner = (one: Type) => describeType(context, one, [...outer, type]);
 	const printed = () => ({
-		text: code(checker.typeToString(type, undefined, NodeBuilderFlags.NoTruncation)),
+		text: code(checker.typeToString(type, undefined, TypeFormatFlags.NoTruncation)),
 		objects: [],
 	});
 	if (type.isUnionType()) return alternatives(type.getTypes().map(inner));

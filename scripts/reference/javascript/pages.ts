@@ -1,6 +1,6 @@
 /** The JavaScript reference: every export of node/index.ts, except for the types that the RPC's reference describes. */
 import { join, relative } from "node:path";
-import { SymbolFlags, type Symbol as TypeSymbol } from "typescript/unstable/sync";
+import { SymbolFlags, type Symbol as TypeSymbol } from "typescript/sync";
 import { slug } from "../../markdown.ts";
 import { readSources } from "../compiler.ts";
 import { code, type Parts, paragraphs, table } from "../format.ts";

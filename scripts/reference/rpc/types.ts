@@ -2,7 +2,7 @@
  * Reads the types of the RPC's parameters and results. The structure comes from the schemas that validate a call. The
  * compiler adds what these lack at run time: the fields' docstrings, and the names that the package exports.
  */
-import { type Checker, SymbolFlags, type Type, type Symbol as TypeSymbol } from "typescript/unstable/sync";
+import { type Checker, SymbolFlags, type Type, type Symbol as TypeSymbol } from "typescript/sync";
 import { z } from "zod";
 import { predictions } from "../../../node/api/jobs/models.ts";
 import { methods } from "../../../node/rpc/methods/index.ts";
