@@ -67,12 +67,12 @@ const nodeJs: Host = {
 
 const HOSTS: Readonly<Record<string, Host>> = {
 	"@duckdb/node-bindings": {
-		reviewed: ["2.0.1-r"],
+		reviewed: ["1.5.6-r"],
 		libraries: (folder) => [
 			{
 				origin: "github/duckdb",
 				name: "duckdb",
-				version: "2.0.1",
+				version: "1.5.6",
 				product: "duckdb:duckdb",
 				license: "MIT",
 				texts: [readText(join(folder, "LICENSE")), storedText("duckdb-third-party"), nodeAddonApi()],

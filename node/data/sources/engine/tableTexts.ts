@@ -4,7 +4,7 @@ import type { CellGroup, SourceTexts } from "../../../../src/data/columns.ts";
 import { CellDictionary } from "../../../../src/data/features/cellDictionary.ts";
 import { standInFor } from "../../../../src/data/formats/standIns.ts";
 import { MAX_NARROW_COLUMNS } from "../../files/limits.ts";
-import { repeatedTextsOf, SHORT_BYTES, textsOf, wholeText } from "./chunkTexts.ts";
+import { repeatedTextsOf, SHORT_BYTES, slicingDecoder, textsOf, wholeText } from "./chunkTexts.ts";
 import { engineChunks } from "./engineChunks.ts";
 import type { LockedEngine } from "./lockedEngine.ts";
 import { sqlName } from "./sql.ts";
@@ -39,16 +39,17 @@ export function valueTextSql(column: TableColumn): string {
 function sparingDecoder(columns: number, hasStandIns: boolean): typeof wholeText {
 	const dictionary = new CellDictionary(columns);
 	const known: string[] = [];
+	const sliced = slicingDecoder();
 	return (bytes, start, end) => {
 		const standIn = hasStandIns ? standInFor(bytes, start, end) : undefined;
-		if (standIn !== undefined || end - start > SHORT_BYTES) return standIn ?? wholeText(bytes, start, end);
+		if (standIn !== undefined || end - start > SHORT_BYTES) return standIn ?? sliced(bytes, start, end);
 		const number = dictionary.numberOf(bytes, start, end);
 		if (dictionary.isNew) known[number] = wholeText(bytes, start, end);
 		return known[number]!;
 	};
 }
 
-/** @param hasStandIns undefined if the caller may keep any cell */
+/** @param hasStandIns undefined if the caller may keep any cell, which must then be no slice of a longer string */
 function chooseReader(
 	columns: number,
 	hasStandIns: boolean | undefined,
