@@ -2,8 +2,8 @@
 #
 #   docker build -f configs/Dockerfile --build-arg COMMIT="$(git rev-parse HEAD)" -t althing .
 
-# Replaces the bases of both stages. It needs glibc 2.28, libstdc++, a shell, tar, gzip and useradd. Unless TARBALL is a
-# .tar.gz, it also needs Node.js 26.15.1 or newer and npm.
+# Replaces the bases of both stages. It needs glibc 2.28, libstdc++, libatomic, a shell, tar, gzip and useradd. Unless
+# TARBALL is a .tar.gz, it also needs Node.js 26.15.1 or newer and npm.
 ARG BASE_IMAGE=""
 
 FROM ${BASE_IMAGE:-docker.io/library/node:26-bookworm-slim} AS build
@@ -28,6 +28,11 @@ RUN if [ -z "$TARBALL" ]; then \
 
 FROM ${BASE_IMAGE:-docker.io/library/debian:bookworm-slim}
 LABEL org.opencontainers.image.title="Althing" org.opencontainers.image.licenses="Apache-2.0"
+# Node.js needs libatomic, which Debian's image lacks.
+ARG BASE_IMAGE
+RUN if [ -z "$BASE_IMAGE" ]; then \
+		apt-get update && apt-get install -y --no-install-recommends libatomic1 && rm -rf /var/lib/apt/lists/*; \
+	fi
 COPY --from=build /althing /usr/lib/althing
 # Images that were built on version 0.4 or earlier expect the package in /app, and a `node` command.
 RUN groupadd --gid 10001 althing \

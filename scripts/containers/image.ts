@@ -18,7 +18,7 @@ const ROOT = join(import.meta.dirname, "../..");
  * slow dependency resolution.
  */
 const LIBRARIES =
-	"libc6,libgcc-s1,libstdc++6,libacl1,libattr1,libaudit1,libbz2-1.0,libcap-ng0,libpcre2-8-0,libselinux1,libsemanage2,libsepol2";
+	"libc6,libatomic1,libgcc-s1,libstdc++6,libacl1,libattr1,libaudit1,libbz2-1.0,libcap-ng0,libpcre2-8-0,libselinux1,libsemanage2,libsepol2";
 
 /**
  * Creates the base image.
@@ -54,7 +54,13 @@ async function unpackDebian(root: string): Promise<void> {
 
 /** Installs Debian, with this machine's settings of apt and its CA certificates for pip. */
 async function installDebian(root: string): Promise<void> {
-	await run("debootstrap", ["--variant=minbase", "bookworm", root, await debianMirror()]);
+	await run("debootstrap", [
+		"--variant=minbase",
+		"--include=libatomic1",
+		"bookworm",
+		root,
+		await debianMirror(),
+	]);
 	await cp("/etc/apt/apt.conf.d", join(root, "etc/apt/apt.conf.d"), { recursive: true });
 	await writeFile(join(root, "etc/pip.conf"), "[global]\ncert = /usr/local/etc/ca.pem\n");
 }

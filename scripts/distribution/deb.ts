@@ -13,7 +13,7 @@ export const deb: Form = {
 				section: "science",
 				priority: "optional",
 				// The libraries are those that nativeFiles.ts allows. passwd has useradd.
-				depends: ["libc6 (>= 2.28)", "libstdc++6 (>= 7)", "libgcc-s1 | libgcc1", "passwd"],
+				depends: ["libc6 (>= 2.28)", "libstdc++6 (>= 7)", "libgcc-s1 | libgcc1", "libatomic1", "passwd"],
 				suggests: ["bubblewrap"],
 				scripts: {
 					preinstall: writeHook(

@@ -4,17 +4,19 @@ import { dirname, join } from "node:path";
 import { type ElfNeeds, isElf, readElfNeeds } from "./elf.ts";
 import type { Architecture } from "./form.ts";
 
-/** The newest symbol versions that a file may need: those of glibc 2.28, and of GCC 7's libstdc++ and libgcc. */
+/** The newest symbol versions that a file may need: those of glibc 2.28, and of GCC 7's libstdc++, libgcc and libatomic. */
 const NEWEST_VERSIONS: Readonly<Record<string, string>> = {
 	GLIBC: "2.28",
 	GLIBCXX: "3.4.23",
 	CXXABI: "1.3.11",
 	GCC: "7.0.0",
+	LIBATOMIC: "1.2",
 };
 
 const SYSTEM_LIBRARIES = new Set([
 	"ld-linux-aarch64.so.1",
 	"ld-linux-x86-64.so.2",
+	"libatomic.so.1",
 	"libc.so.6",
 	"libdl.so.2",
 	"libgcc_s.so.1",

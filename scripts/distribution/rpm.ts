@@ -15,6 +15,7 @@ export const rpm: Form = {
 					"libc.so.6(GLIBC_2.28)(64bit)",
 					"libstdc++.so.6(GLIBCXX_3.4.23)(64bit)",
 					"libgcc_s.so.1()(64bit)",
+					"libatomic.so.1()(64bit)",
 					"/bin/sh",
 					"/usr/sbin/useradd",
 					"coreutils",

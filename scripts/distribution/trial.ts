@@ -17,7 +17,7 @@ import type { Architecture } from "./form.ts";
 
 const TIMEOUT_MS = 420_000;
 const NOBODY = { uid: 65_534, gid: 65_534 };
-/** Debian's packages qemu-user and libstdc++6-arm64-cross have these. */
+/** Debian's packages qemu-user, libstdc++6-arm64-cross and libatomic1-arm64-cross have these. */
 const EMULATOR = { program: "qemu-aarch64", libraries: "/usr/aarch64-linux-gnu" };
 
 /** Runs in the directory, and writes a store in the folder that it is given. */
@@ -95,10 +95,13 @@ export async function tryArchive(archive: string, folder: string): Promise<strin
 }
 
 export function findMissingEmulator(): string[] {
-	const isThere = isInstalled(EMULATOR.program) && existsSync(join(EMULATOR.libraries, "lib/libstdc++.so.6"));
+	const hasLibrary = (name: string) => existsSync(join(EMULATOR.libraries, "lib", name));
+	const isThere = isInstalled(EMULATOR.program) && ["libstdc++.so.6", "libatomic.so.1"].every(hasLibrary);
 	return isThere
 		? []
-		: ["Trying arm64 needs Debian's qemu-user and libstdc++6-arm64-cross. Run .ci/install containers."];
+		: [
+				"Trying arm64 needs Debian's qemu-user, libstdc++6-arm64-cross and libatomic1-arm64-cross. Run .ci/install containers.",
+			];
 }
 
 /**

@@ -59,6 +59,7 @@ describe("native files", () => {
 		["GLIBCXX_3.4.23", "GLIBCXX_3.4.24"],
 		["CXXABI_1.3.11", "CXXABI_1.3.12"],
 		["GCC_7.0.0", "GCC_12.0.0"],
+		["LIBATOMIC_1.2", "LIBATOMIC_1.3"],
 	])("may need %s, but not %s", (allowed, refused) => {
 		const needs = { machine: 62, libraries: [], versions: [allowed, refused] };
 		expect(() => requireSupported(needs, "x64", () => false)).toThrow(`It needs ${refused}.`);

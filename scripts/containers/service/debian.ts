@@ -18,7 +18,13 @@ export async function makeDebianImage(podman: Podman, folder: string, suite = "b
 	const archive = join(CACHE, `${suite}.tar`);
 	if (!existsSync(archive)) {
 		const mirror = await debianMirror();
-		await run("debootstrap", ["--variant=minbase", "--include=systemd,sudo", suite, folder, mirror]);
+		await run("debootstrap", [
+			"--variant=minbase",
+			"--include=systemd,sudo,libatomic1",
+			suite,
+			folder,
+			mirror,
+		]);
 		await archiveRoot(folder, archive);
 	}
 	const image = `localhost/debian:${suite}`;
