@@ -12,19 +12,31 @@ import {
 } from "../../../crypto/encoding/cbor.ts";
 import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
 
-const value: fc.Arbitrary<Encodable> = fc.letrec<{ node: Encodable }>((tie) => ({
-	node: fc.oneof(
-		{ maxDepth: 4 },
-		fc.constant(null),
-		fc.boolean(),
-		fc.maxSafeInteger(),
-		fc.double({ noNaN: true, noDefaultInfinity: true }).filter((number) => !Object.is(number, -0)),
-		fc.string(),
-		fc.uint8Array(),
-		fc.array(tie("node"), { maxLength: 4 }),
-		fc.dictionary(fc.string(), tie("node"), { maxKeys: 4 }),
-	),
-})).node;
+const anyDouble = fc
+	.double({ noNaN: true, noDefaultInfinity: true })
+	.filter((number) => !Object.is(number, -0));
+const valueWith = (double: fc.Arbitrary<number>): fc.Arbitrary<Encodable> =>
+	fc.letrec<{ node: Encodable }>((tie) => ({
+		node: fc.oneof(
+			{ maxDepth: 4 },
+			fc.constant(null),
+			fc.boolean(),
+			fc.maxSafeInteger(),
+			double,
+			fc.string(),
+			fc.uint8Array(),
+			fc.array(tie("node"), { maxLength: 4 }),
+			fc.dictionary(fc.string(), tie("node"), { maxKeys: 4 }),
+		),
+	})).node;
+const value = valueWith(anyDouble);
+
+/** Where ENC-1 differs from RFC 8949: the subnormal half floats that are not powers of two. */
+const WIDENED_HALVES = new Set(
+	Array.from({ length: 1024 }, (_, steps) => steps)
+		.filter((steps) => (steps & (steps - 1)) !== 0)
+		.flatMap((steps) => [steps * 2 ** -24, -steps * 2 ** -24]),
+);
 
 test("decoding gives back what was encoded, and the encoding of it is the same bytes", async () => {
 	await fc.assert(
@@ -48,7 +60,8 @@ test("another implementation writes the same bytes", async () => {
 		2n ** 64n - 1n,
 		-(2n ** 64n),
 		2 ** -24,
-		3 * 2 ** -24,
+		2 ** -15,
+		3 * 2 ** -25,
 	];
 	const odd: Encodable = {
 		é: 1,
@@ -59,11 +72,23 @@ test("another implementation writes the same bytes", async () => {
 		"\ud800": "\udc00".repeat(60),
 	};
 	await fc.assert(
-		fc.property(value, (original) => {
+		fc.property(valueWith(anyDouble.filter((number) => !WIDENED_HALVES.has(number))), (original) => {
 			expect(toHex(encodeCanonical(original))).toBe(toHex(encode(original, options)));
 		}),
 		{ examples: [[edges], [odd]] },
 	);
+});
+
+// Spec: ENC-1
+test("a subnormal half float takes 32 bits, unless it is a power of two", () => {
+	expect(toHex(encodeCanonical(3 * 2 ** -24))).toBe("fa34400000");
+	for (const number of WIDENED_HALVES) {
+		const single = Buffer.alloc(5, 0xfa);
+		single.writeFloatBE(number, 1);
+		expect(toHex(encodeCanonical(number))).toBe(toHex(single));
+		expect(decodeCanonical(single)).toBe(number);
+		expect(() => decodeCanonical(encode(number, rfc8949EncodeOptions))).toThrow(/canonical/);
+	}
 });
 
 test("long byte strings are parts of their own, which are not copied", () => {
