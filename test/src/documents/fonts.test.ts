@@ -26,7 +26,7 @@ it("draws them with a font that has them", async () => {
 	const [document, fonts] = [documentOf("ward 𝔄"), { ...FONTS, fallbacks: [MATH] }];
 	expect(fontWarning(document, FONTS)).toBeDefined();
 	expect(fontWarning(document, fonts)).toBeUndefined();
-	expect(Buffer.from(await pdfOf(document, fonts)).toString("latin1")).toContain("<d835 dd04>");
+	expect(Buffer.from(await pdfOf(document, fonts)).toString("latin1")).toContain("<d835dd04>");
 });
 
 it("refuses a file that is no font", async () => {
