@@ -8,24 +8,25 @@ reference.py                  runs each supported strategy on three simple clien
 import importlib
 import json
 import sys
+import tomllib
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
 import numpy
-import tomllib
 from althing_node.flower.strategies import job_sections
 from flwr.app import ArrayRecord, ConfigRecord, Context, Message, MetricRecord, RecordDict
 from flwr.serverapp import strategy
 from flwr.serverapp.strategy.strategy_utils import aggregate_metricrecords
 from flwr.supercore.task_identity import TaskIdentity
+from polled_grid import PolledGrid
 
 TaskIdentity.run_id = TaskIdentity.task_id = TaskIdentity.node_id = 1
 ROUNDS = 4
 WEIGHTS = [1, 700, 3_000_000]
 
 
-class LocalGrid:
+class LocalGrid(PolledGrid):
     def __init__(self, answer: Callable[[int, Message], Message], nodes: int):
         self._answer, self._nodes = answer, nodes
         self.metrics: list[dict[str, float]] = []

@@ -19,6 +19,7 @@ import flwr.server
 import numpy
 from althing_node.flower.versions import new_context, set_identity
 from flwr.server.client_proxy import ClientProxy
+from polled_grid import PolledGrid
 from stand_in import Job, Member, MemberError
 
 APP = Path(__file__).with_name("strategies")
@@ -26,7 +27,7 @@ HAS_MESSAGE_API = Path(flwr.__file__).with_name("serverapp").joinpath("strategy"
 ROWS = (60, 25, 12)
 
 
-class Grid:
+class Grid(PolledGrid):
     """Flower's side of both APIs, in one process. `absent` has the pairs of a round and a member without a reply."""
 
     def __init__(self, contexts, absent):
@@ -149,11 +150,18 @@ class TestMessageApi(Cases):
         self.assert_as_flower("Notifying()")
         self.assert_same_file("notes")
 
+    def test_runs_a_loop_that_polls_for_replies(self):
+        self.assert_as_flower("PollingLoop()")
+
     def test_runs_a_start_of_its_own(self):
         self.assert_as_flower("OwnLoop()", interrupted=True)
 
     def test_stops_early(self):
         job = self.assert_as_flower("OwnLoop(target=2.0)", memory=0)
+        self.assertIn(len(job.log), range(2, 11))
+
+    def test_stops_when_should_stop_says_so(self):
+        job = self.assert_as_flower("stopping_below(2.0, FedAvg())", memory=0)
         self.assertIn(len(job.log), range(2, 11))
 
     def test_reacts_to_the_evaluation_through_a_restart_and_missed_rounds(self):

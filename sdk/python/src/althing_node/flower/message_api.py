@@ -10,6 +10,7 @@ import logging
 import math
 import numbers
 import threading
+import uuid
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from types import SimpleNamespace
 from typing import Any, ClassVar, NoReturn
@@ -79,6 +80,11 @@ def intercept_starts(serve: Callable[..., Any]) -> Iterator[None]:
         yield
 
 
+def send_and_receive(grid: Any, messages: Iterable[Any], timeout: float) -> Any:
+    """Stands in for the function with which newer versions poll a grid. That one reads replies that may be sealed."""
+    return grid.send_and_receive(messages, timeout=timeout)
+
+
 class MessageServer(Server):
     """A call of a strategy's `start`."""
 
@@ -104,6 +110,11 @@ class MessageServer(Server):
         self.weight_key = getattr(strategy, "weighted_by_key", "num-examples")
         self.arrays_key = getattr(strategy, "arrayrecord_key", "arrays")
         self.config_key = getattr(strategy, "configrecord_key", "config")
+
+    @property
+    def is_stock(self) -> bool:
+        # Such a function is the project's code. It may have state, and its decision may depend on the model's shapes.
+        return super().is_stock and self._values.get("should_stop") is None
 
     @property
     def follows_job(self) -> bool:
@@ -271,10 +282,14 @@ class _Grid:
         return Sealed(replies) if replies and kind == TRAIN and self._script.is_sealed else replies
 
     def push_messages(self, messages: Iterable[Any]) -> list[str]:
+        messages = list(messages)
+        for one in messages:
+            # As Flower's grids do. An empty ID would mean that the message was not sent.
+            vars(one.metadata)["_message_id"] = str(uuid.uuid4())
         self._pushed = self.send_and_receive(messages)
         return [one.metadata.reply_to_message_id for one in self._pushed]
 
-    def pull_messages(self, message_ids: Iterable[str]) -> Any:
+    def pull_messages(self, reply_to_message_ids: object = None, *, message_ids: object = None) -> Any:
         pulled, self._pushed = self._pushed, []
         return pulled
 

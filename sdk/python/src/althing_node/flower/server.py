@@ -123,12 +123,13 @@ class _Runner:
                 workflow = importlib.import_module("flwr.server.workflow").DefaultWorkflow
                 stack.enter_context(mock.patch.object(workflow, "__call__", _uncaught(self._run_workflow)))
             if _has_message_api():
-                from .message_api import MessageServer, intercept_starts
+                from .message_api import MessageServer, intercept_starts, send_and_receive
 
                 def start(*args: Any, **options: Any) -> Any:
                     return self._serve_job(MessageServer(*args, **options))
 
                 stack.enter_context(intercept_starts(_uncaught(start)))
+                functions["send_and_receive"] = send_and_receive
             stack.enter_context(replaced(functions))
             yield
 

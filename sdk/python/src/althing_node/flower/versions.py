@@ -23,7 +23,7 @@ from .configs import Config
 from .refusals import unsupported
 
 # The oldest and the newest release that the tests run.
-TESTED_VERSIONS = ((1, 4), (1, 42))
+TESTED_VERSIONS = ((1, 4), (1, 47))
 # What the adapter needs of every version.
 _NEEDED_NAMES = (
     *("client.Client", "client.NumPyClient", "common.FitIns", "common.ndarrays_to_parameters"),

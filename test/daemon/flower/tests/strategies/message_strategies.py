@@ -9,9 +9,21 @@ from flwr.serverapp import strategy as stock  # noqa: F401
 from flwr.serverapp.strategy import FedAdam, FedAvg, Result
 
 
+def stopping_below(target, strategy):
+    """Has `run` pass `should_stop` with the strategy."""
+
+    def should_stop(number, result):
+        metrics = result.evaluate_metrics_clientapp.get(number)
+        return metrics is not None and metrics["loss"] < target
+
+    strategy.start_options = {"should_stop": should_stop}
+    return strategy
+
+
 def run(strategy, grid, rounds):
+    options = vars(strategy).pop("start_options", {})
     initial = ArrayRecord([numpy.zeros((64, 10), numpy.float32), numpy.zeros(10, numpy.float32)])
-    result = strategy.start(grid, initial, rounds, train_config=ConfigRecord({"lr": 0.5}))
+    result = strategy.start(grid, initial, rounds, train_config=ConfigRecord({"lr": 0.5}), **options)
     losses = {number: metrics["loss"] for number, metrics in result.evaluate_metrics_clientapp.items()}
     return result.arrays.to_numpy_ndarrays(), losses
 
@@ -66,14 +78,25 @@ class OwnLoop(FedAvg):
     def start(self, grid, initial_arrays, num_rounds=3, train_config=None):
         result, arrays = Result(), initial_arrays
         for number in range(1, num_rounds + 1):
-            replies = grid.send_and_receive(self.configure_train(number, arrays, train_config, grid), timeout=9)
+            replies = self.exchange(grid, self.configure_train(number, arrays, train_config, grid))
             result.arrays = arrays = self.aggregate_train(number, replies)[0] or arrays
-            replies = grid.send_and_receive(self.configure_evaluate(number, arrays, ConfigRecord(), grid), timeout=9)
+            replies = self.exchange(grid, self.configure_evaluate(number, arrays, ConfigRecord(), grid))
             if (metrics := self.aggregate_evaluate(number, replies)) is not None:
                 result.evaluate_metrics_clientapp[number] = metrics
                 if metrics["loss"] < self.target:
                     break
         return result
+
+    def exchange(self, grid, messages):
+        return grid.send_and_receive(messages, timeout=9)
+
+
+class PollingLoop(OwnLoop):
+    """Takes an empty ID for a message that was not sent, as Flower does."""
+
+    def exchange(self, grid, messages):
+        sent = [one for one in grid.push_messages(list(messages)) if one]
+        return list(grid.pull_messages(message_ids=sent)) if sent else []
 
 
 class Plateau(FedAvg):
