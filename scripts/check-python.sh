@@ -2,7 +2,7 @@
 # Runs ruff on every Python file and notebook, and strict mypy on the files that are not tests.
 # The files in python/exempt.txt predate these checks. Add none to it.
 # Then checks that the Python package has no import cycle, and that its reference is complete and up to date.
-# Needs git, and Python 3.10 or newer with venv. The tools are installed into reports/.
+# Needs git, and the Python of .python-version with venv. The tools are installed into reports/.
 set -euo pipefail
 # shellcheck source=scripts/python/tools.sh
 source "$(dirname "${BASH_SOURCE[0]}")/python/tools.sh"

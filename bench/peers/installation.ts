@@ -6,13 +6,14 @@ import { promisify } from "node:util";
 
 /** Each gets a virtual environment, because their requirements conflict. */
 const PYTHON_PINS = {
-	flower: { flwr: "1.42.0", numpy: "2.4.6" },
-	flare: { nvflare: "2.9.0", numpy: "2.4.6" },
+	flower: { flwr: "1.47.0", numpy: "2.6.0" },
+	flare: { nvflare: "2.9.0", numpy: "2.6.0" },
 	// FLARE's quantization filters import the last two, although float16 uses neither.
-	quantizing: { nvflare: "2.9.0", numpy: "2.4.6", torch: "2.13.0", bitsandbytes: "0.51.0" },
-	torch: { torch: "2.16.0", opacus: "1.6.0", numpy: "2.4.6" },
-	numeric: { "dp-accounting": "0.6.0", mpyc: "0.11", gmpy2: "2.3.2", scipy: "1.17.1", numpy: "2.4.6" },
+	quantizing: { nvflare: "2.9.0", numpy: "2.6.0", torch: "2.16.0", bitsandbytes: "0.51.0" },
+	torch: { torch: "2.16.0", opacus: "1.6.0", numpy: "2.6.0" },
+	numeric: { "dp-accounting": "0.7.0", mpyc: "0.11", gmpy2: "2.3.2", scipy: "1.18.1", numpy: "2.6.0" },
 } as const;
+const PYTHON = `python${readFileSync(join(import.meta.dirname, "../../.python-version"), "utf8").trim()}`;
 const PSI = { name: "@openmined/psi.js", version: "2.0.6" };
 
 export type PythonEnvironment = keyof typeof PYTHON_PINS;
@@ -42,8 +43,9 @@ async function installPython(cache: string, environment: PythonEnvironment): Pro
 	const python = pythonOf(cache, environment);
 	const pins = Object.entries(PYTHON_PINS[environment]);
 	const installed = await listVersions(python, Object.keys(PYTHON_PINS[environment]));
-	if (!pins.every(([, version], index) => installed[index] === version)) {
-		await run("python3", ["-m", "venv", cwd]);
+	const isCurrent = pins.every(([, version], index) => installed[index] === version);
+	if (!isCurrent || !existsSync(join(cwd, "bin", PYTHON))) {
+		await run(PYTHON, ["-m", "venv", "--clear", cwd]);
 		const flags = ["--quiet", "--disable-pip-version-check"];
 		await run(python, ["-m", "pip", "install", ...flags, ...pins.map((pin) => pin.join("=="))]);
 	}

@@ -4,8 +4,10 @@ settings=scripts/python
 tools=reports/python-checks
 unset PYTHONPATH
 
-if ! cmp -s "$settings/requirements.txt" "$tools/requirements.txt"; then
-	python3 -m venv --clear "$tools"
+python="python$(<.python-version)"
+if [[ ! -x $tools/bin/$python ]] || ! cmp -s "$settings/requirements.txt" "$tools/requirements.txt"; then
+	# `.ci/install venv` puts it in reports/bin.
+	PATH="$PWD/reports/bin:$PATH" "$python" -m venv --clear "$tools"
 	"$tools/bin/pip" install --quiet --disable-pip-version-check --no-compile --requirement "$settings/requirements.txt"
 	cp "$settings/requirements.txt" "$tools"
 fi

@@ -14,7 +14,7 @@ const SDK_TESTS_MS = 600_000;
 /** Of Python packages, from wherever pip has them. */
 const INSTALL_MS = 300_000;
 const HAS_PYTHON =
-	spawnSync("python3", ["-c", "import sys, pip; sys.exit(sys.version_info < (3, 10))"]).status === 0;
+	spawnSync("python3", ["-c", "import sys, pip; sys.exit(sys.version_info < (3, 11))"]).status === 0;
 const SDK = join(import.meta.dirname, "../../sdk/python");
 const CODE = join(import.meta.dirname, "fixtures/digits-trainer");
 const DESCRIPTION = {

@@ -2,7 +2,7 @@
 
 import warnings
 from collections.abc import Callable
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 import pandas as pd
@@ -21,7 +21,7 @@ from sklearn.preprocessing import OneHotEncoder, SplineTransformer, StandardScal
 from bench.tables.exact.sources import Case
 from bench.tables.references import numbers_and_texts, scores, texts_of
 
-Array: TypeAlias = NDArray[Any]
+type Array = NDArray[Any]
 
 VALIDATION_SHARE = 0.15
 PENALTIES = (1, 30, 1000)

@@ -2,7 +2,7 @@
 import { type ChildProcess, execFile } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect } from "vitest";
 import type { RoundView } from "../../../node/api/jobs/jobs.ts";
@@ -18,13 +18,28 @@ export const DIGITS = {
 };
 const ATTACH_MS = 600_000;
 
+/** Debian's Python, for the releases of Flower that need NumPy 1. */
+export const OLD_PYTHON = "/usr/bin/python3";
+
+type Folders = string | readonly string[] | undefined;
+
 /**
  * Returns a Python for a file's tests, whose processes end with them.
  * @param flower the folders of Flower's packages
  * @param modules what else the tests import
  */
-export function useFlower(flower: string | readonly string[] | undefined, ...modules: string[]) {
-	const { PATH, ALTHING_PYTHON_PACKAGES } = process.env;
+export function useFlower(flower: Folders, ...modules: string[]) {
+	return usePython(process.env.PATH, flower, modules);
+}
+
+/** Like {@link useFlower}, with {@link OLD_PYTHON}. */
+export function useOldFlower(flower: Folders) {
+	return usePython([dirname(OLD_PYTHON), process.env.PATH].join(delimiter), flower, []);
+}
+
+/** @param PATH leads to the interpreter, as `python3` */
+function usePython(PATH: string | undefined, flower: Folders, modules: readonly string[]) {
+	const { ALTHING_PYTHON_PACKAGES } = process.env;
 	const others = modules.length > 0 ? ALTHING_PYTHON_PACKAGES : undefined;
 	const packages = [join(ROOT, "sdk/python/src"), flower ?? [], others ?? []].flat();
 	const env = {

@@ -4,7 +4,6 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { bundleOf, kindOf } from "../../../node/trainers/bundle.ts";
-import { findPython } from "../../python.ts";
 import { flowerJob, runFlowerJob } from "../../src/techniques/training/ownLoop/flowerSites.ts";
 import { approveFromInbox } from "../asPeopleDo.ts";
 import { Fleet, type FleetNode } from "../fleet.ts";
@@ -12,8 +11,10 @@ import {
 	addWhenAttached,
 	DIGITS,
 	namedMetricsByRound,
+	OLD_PYTHON,
 	TESTS,
 	useFlower,
+	useOldFlower,
 	writeDigits,
 } from "./flowerProcesses.ts";
 
@@ -22,7 +23,7 @@ const REFERENCE = join(TESTS, "older_reference.py");
 const FOLDER = join(TESTS, "digits");
 const { ALTHING_FLOWER_PACKAGES, ALTHING_OLDFLOWER_PACKAGES } = process.env;
 const current = useFlower(ALTHING_FLOWER_PACKAGES);
-const older = useFlower(ALTHING_OLDFLOWER_PACKAGES);
+const older = useOldFlower(ALTHING_OLDFLOWER_PACKAGES);
 const canRun = current.canRun && older.canRun && ALTHING_OLDFLOWER_PACKAGES !== undefined;
 
 type Curve = [round: number, value: number][];
@@ -49,7 +50,7 @@ function asRounds({ losses_distributed, metrics_distributed, metrics_distributed
 }
 
 describe.skipIf(!canRun).for([
-	{ version: "1.42", flower: current, ownSteps: [] as string[], outcome: "OK" },
+	{ version: "1.47", flower: current, ownSteps: [] as string[], outcome: "OK" },
 	// Its LocalDpMod is refused, so the case that measures the noise does not apply.
 	{
 		version: "1.12",
@@ -127,7 +128,7 @@ describe.skipIf(!canRun)("the older API on three nodes", { timeout: TEST_MS }, (
 			await fleet.add({
 				bundles: {
 					records: { sent: join(records, "digits.csv") },
-					python: findPython().program,
+					python: OLD_PYTHON,
 					readOnly: older.packages,
 					environment: { PYTHONPATH: older.packages.join(delimiter), OMP_NUM_THREADS: 1 },
 					flowerNodeConfig: "client-args='--data digits.csv'",

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { approveFromInbox } from "../asPeopleDo.ts";
 import { Fleet } from "../fleet.ts";
-import { addWhenAttached, TESTS, useFlower, writeDigits } from "./flowerProcesses.ts";
+import { addWhenAttached, TESTS, useFlower, useOldFlower, writeDigits } from "./flowerProcesses.ts";
 
 const TEST_MS = 900_000;
 const FOLDER = join(TESTS, "strategies");
@@ -13,13 +13,13 @@ const { ALTHING_FLOWER_PACKAGES, ALTHING_OLDFLOWER_PACKAGES: OLDER = "" } = proc
 const current = useFlower(ALTHING_FLOWER_PACKAGES);
 // The first release with each API. Both borrow what they import from the other two installations.
 const firstMessages = useFlower([join(OLDER, "first-message-api"), ALTHING_FLOWER_PACKAGES ?? ""]);
-const oldest = useFlower([join(OLDER, "oldest"), OLDER]);
-const older = useFlower(OLDER);
+const oldest = useOldFlower([join(OLDER, "oldest"), OLDER]);
+const older = useOldFlower(OLDER);
 const canRun = current.canRun && OLDER !== "" && older.canRun;
 
 describe.skipIf(!canRun)("strategies without nodes", { timeout: TEST_MS }, () => {
 	it.for([
-		{ version: "1.42", flower: current, file: "strategy_cases.py", cases: [] },
+		{ version: "1.47", flower: current, file: "strategy_cases.py", cases: [] },
 		{ version: "1.21", flower: firstMessages, file: "strategy_cases.py", cases: ["Message*restart"] },
 		{ version: "1.12", flower: older, file: "strategy_cases.py", cases: ["fedadam"] },
 		{ version: "1.4", flower: oldest, file: "older_cases.py", cases: ["form_of", "looks_at", "means_of"] },

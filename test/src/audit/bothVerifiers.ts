@@ -8,7 +8,7 @@ import { verifyExport } from "../../../src/audit/bundle/verify.ts";
 import { parsePolicy } from "../../../src/audit/notes/policy.ts";
 
 export const hasPython =
-	spawnSync("python3", ["-c", "import sys; sys.exit(sys.version_info < (3, 10))"]).status === 0;
+	spawnSync("python3", ["-c", "import sys; sys.exit(sys.version_info < (3, 11))"]).status === 0;
 
 export type Case = Omit<Trust, "policy"> & Record<"file" | "policy", string | Buffer>;
 

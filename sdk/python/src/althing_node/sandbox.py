@@ -16,6 +16,7 @@ import re
 import socket
 import struct
 import sys
+import tomllib
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from types import ModuleType
@@ -106,7 +107,7 @@ def _declared(folder: Path) -> list[str]:
     if (listed := folder / "requirements.txt").exists():
         lines += [re.sub(r"(^|\s)#.*", "", line).strip() for line in listed.read_text("utf-8-sig").splitlines()]
     if (project := folder / "pyproject.toml").exists():
-        settings = _first_of("tomli", "tomllib", "pip._vendor.tomli").loads(project.read_text("utf-8"))
+        settings = tomllib.loads(project.read_text("utf-8"))
         lines += settings.get("project", {}).get("dependencies", [])
     return [line for line in lines if line]
 

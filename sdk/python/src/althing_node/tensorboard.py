@@ -184,8 +184,7 @@ def _file_name(name: str) -> str:
 
 
 def _seconds(iso_time: str) -> float:
-    # Python 3.10 does not read the Z.
-    return datetime.fromisoformat(iso_time.replace("Z", "+00:00")).timestamp()
+    return datetime.fromisoformat(iso_time).timestamp()
 
 
 def _say(text: str) -> None:

@@ -8,7 +8,7 @@ from enum import Enum
 from typing import Any
 
 
-class ParamsType(str, Enum):
+class ParamsType(str, Enum):  # noqa: UP042 - A StrEnum would not print as FLARE's does.
     FULL = "FULL"
     DIFF = "DIFF"
 
@@ -115,7 +115,7 @@ class ConfigKey:
     SUBMIT_MODEL_TASK_NAME = "submit_model_task_name"
 
 
-class ExchangeFormat(str, Enum):
+class ExchangeFormat(str, Enum):  # noqa: UP042 - A StrEnum would not print as FLARE's does.
     RAW = "raw"
     PYTORCH = "pytorch"
     NUMPY = "numpy"

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import importlib
 import math
 import re
-import sys
+import tomllib
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -30,16 +29,11 @@ def parse_configs(given: list[str] | None) -> Config:
     for text in given or []:
         try:
             toml = Path(text).expanduser().read_text("utf-8") if text.endswith(".toml") else None
-            config |= flattened(parse_toml("\n".join(_PAIR.findall(text)) if toml is None else toml))
+            config |= flattened(tomllib.loads("\n".join(_PAIR.findall(text)) if toml is None else toml))
         except (OSError, ValueError) as error:
             message = f"Cannot read the configuration {text}. Write it as in \"rounds=3 data-path='a.csv'\"."
             raise AlthingError(message, code="trainer.bad_argument") from error
     return config
-
-
-def parse_toml(text: str) -> dict[str, Any]:
-    # Flower installs tomli.
-    return dict(importlib.import_module("tomllib" if sys.version_info >= (3, 11) else "tomli").loads(text))
 
 
 def flattened(table: Mapping[str, Any], prefix: str = "") -> Config:

@@ -7,6 +7,7 @@ import importlib
 import runpy
 import shlex
 import sys
+import tomllib
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -17,7 +18,7 @@ import flwr.client
 import flwr.server
 
 from ..errors import AlthingError
-from .configs import Config, flattened, parse_toml, typed_like
+from .configs import Config, flattened, typed_like
 from .refusals import refuse_simulation, unsupported
 from .versions import new_context
 
@@ -57,7 +58,8 @@ def open_project(folder: Path, node_config: Config, overrides: Config, scripts: 
     path = folder / "pyproject.toml"
     try:
         is_read = scripts == Scripts() and path.exists()
-        settings = parse_toml(path.read_text("utf-8")).get("tool", {}).get("flwr", {}).get("app") if is_read else None
+        document = tomllib.loads(path.read_text("utf-8")) if is_read else {}
+        settings = document.get("tool", {}).get("flwr", {}).get("app")
     except (OSError, ValueError) as error:
         raise _unreadable(f"Cannot read {path}: {error}") from error
     return _Pair(folder, node_config, overrides, scripts) if settings is None else _App(settings, overrides)

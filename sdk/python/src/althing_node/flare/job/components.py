@@ -14,7 +14,7 @@ from ..fl_model import FLMetaKey, FLModel, ParamsType
 _log = logging.getLogger("althing_node.job")
 
 
-class DataKind(str, Enum):
+class DataKind(str, Enum):  # noqa: UP042 - A StrEnum would not print as FLARE's does.
     WEIGHTS = "WEIGHTS"
     WEIGHT_DIFF = "WEIGHT_DIFF"
     METRICS = "METRICS"
