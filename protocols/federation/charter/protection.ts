@@ -22,7 +22,7 @@ function guaranteeOf(charter: Charter): string {
 	const { corruption } = electorate;
 	const members = electorate.members.length;
 	if (corruption === 0)
-		return `${sumsOf(charter)}. Apart from those jobs, this federation assumes no corrupt member: its charter, key, MPC and PSI are protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude`;
+		return `${sumsOf(charter)}. Otherwise this federation assumes no corrupt member: its charter, key, MPC and PSI are protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude`;
 	const stalled = members - corruption < quorum(electorate) ? "block every decision" : "stall a job";
 	return `This federation is protected against up to ${corruptMembers(corruption)} of ${members}, who can submit false data or ${stalled} but cannot forge a decision or break a job's disclosure statement while its other assumptions hold`;
 }

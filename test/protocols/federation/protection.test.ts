@@ -21,7 +21,7 @@ function charterOf(members: number, rules: object = {}): Charter {
 
 test("the default charter of four members says which jobs withstand a cheater", () => {
 	expect(protectionOf(charterOf(4))).toBe(
-		"From three members on, training, queries and studies keep contributions secret and epsilon intact against one member that cheats. Apart from those jobs, this federation assumes no corrupt member: its charter, key, MPC and PSI are protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude; to withstand 1 corrupt member, grow to 5 members or amend assumedCorruptFraction to 0.25.",
+		"From three members on, training, queries and studies keep contributions secret and epsilon intact against one member that cheats. Otherwise this federation assumes no corrupt member: its charter, key, MPC and PSI are protected against outsiders and against a curious member that follows the protocols, but not against one that cheats or several that collude; to withstand 1 corrupt member, grow to 5 members or amend assumedCorruptFraction to 0.25.",
 	);
 });
 
