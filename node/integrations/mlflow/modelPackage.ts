@@ -13,7 +13,7 @@ export const MODEL_FOLDER = "model";
  * different name.
  */
 const LOADER = "althing_onnx_v2";
-const PYTHON_VERSION = "3.11";
+const PYTHON_VERSION = "3.14";
 const REQUIREMENTS = ["mlflow", "numpy", "onnxruntime>=1.18", "pandas"];
 /** MLflow's database column holds 5,000 characters. */
 const LONGEST_DESCRIPTION = 4900;

@@ -8,7 +8,7 @@ import type { FormInput } from "../form.ts";
 import { adaptUnit, UNITS } from "./units.ts";
 
 /** `.ci/install` installs the same version. */
-export const NFPM_MODULE = "github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0";
+export const NFPM_MODULE = "github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2";
 const PREFIX = "/usr/lib/althing";
 const DESCRIPTION = `Peer-to-peer federated learning node
 Althing trains models and runs studies across organizations without pooling

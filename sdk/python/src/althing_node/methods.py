@@ -3,10 +3,7 @@
 # ruff: noqa: E501
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Callable, List, Literal, TypedDict
-
-if TYPE_CHECKING:
-    from typing_extensions import NotRequired
+from typing import Any, Callable, List, Literal, NotRequired, TypedDict
 
 
 class Group:
