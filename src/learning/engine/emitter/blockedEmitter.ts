@@ -89,9 +89,9 @@ export class BlockedEmitter extends GraphEmitter {
 
 	/**
 	 * An example's gradient is the convolution of each of its channels with its errors as filters. Channels
-	 * therefore act as the batch, and each example is a separate group, isolated from the others. A block of
-	 * channels is treated as one plane that is wider by the block size, and dilation spreads the errors across
-	 * it.
+	 * therefore act as the batch. Each example gets its own convolution, because the runtime refuses groups of one
+	 * channel with several filters. A block of channels is treated as one plane that is wider by the block size, and
+	 * dilation spreads the errors across it.
 	 */
 	kernelGradients(
 		x: string,
@@ -107,19 +107,22 @@ export class BlockedEmitter extends GraphEmitter {
 		const beyond = (side: 0 | 1) =>
 			(count[side] - 1) * strides[side] + size[side] - padding[side] - shape[side];
 		const widened = this.#widened(x, shape, inner, [padding[1], beyond(1)]);
-		let images = this.reshape(this.#swapped(widened, rows, planes), [planes, rows, shape[0], -1]);
+		let images = this.reshape(widened, [rows * planes, 1, shape[0], -1]);
 		if (beyond(0) < 0) images = this.slice(images, 2, 0, shape[0] + beyond(0));
 		const errors = this.reshape(this.#toBlocks(error), [rows * filters, 1, ...count]);
 		const attributes = {
 			dilations: [strides[0], strides[1] * inner],
-			group: rows,
 			pads: [padding[0], 0, Math.max(0, beyond(0)), 0],
 		};
-		const blocks = this.emit("Conv", [images, errors], attributes, BLOCKED_DOMAIN);
+		const examples = Array.from({ length: rows }, (_, row) => {
+			const take = (all: string, each: number) => this.slice(all, 0, row * each, each);
+			return this.emit("Conv", [take(images, planes), take(errors, filters)], attributes, BLOCKED_DOMAIN);
+		});
+		const blocks = this.concat(examples, 0);
 		return {
-			each: () => this.reshape(this.#swapped(blocks, planes, rows), [rows, -1, filters]),
+			each: () => this.reshape(blocks, [rows, -1, filters]),
 			total: () =>
-				this.sumSteps(this.reshape(blocks, [planes, rows, -1]), rows, sizeOf(size) * inner * filters),
+				this.sumSteps(this.reshape(blocks, [1, rows, -1]), rows, sizeOf(size) * channels * filters),
 			asKernel: (sum) => {
 				const split = this.reshape(sum, [planes, filters / block, sizeOf(size), inner, block]);
 				return this.reshape(this.transpose(split, [2, 0, 3, 1, 4]), [...size, channels, filters]);
@@ -154,11 +157,6 @@ export class BlockedEmitter extends GraphEmitter {
 		if (POINTWISE.has(opType) && blocks.every((input) => input !== undefined))
 			this.#inBlocks.set(output, super.emit(opType, blocks, attributes));
 		return output;
-	}
-
-	/** Reorders values from [first, second, rest] to [second, first, rest], whatever their shape. */
-	#swapped(a: string, first: number, second: number): string {
-		return first === 1 || second === 1 ? a : this.transpose(this.reshape(a, [first, second, -1]), [1, 0, 2]);
 	}
 
 	#fits(channels: number, filters: number): boolean {
