@@ -32,7 +32,7 @@ import { buildForms } from "./distribution/buildForms.ts";
 import { ARCHITECTURES, type Architecture } from "./distribution/form.ts";
 import { tryWheel } from "./distribution/python/trial.ts";
 import { tryArchive } from "./distribution/trial.ts";
-import { formatWheelName } from "./distribution/wheel.ts";
+import { listWheelNames } from "./distribution/wheel.ts";
 import { checkCluster, checkSdks, checkVersion, install, pack, train } from "./package/installation.ts";
 import { reviewInstallation } from "./package/review.ts";
 import { useInstalledPrograms } from "./suite/programs.ts";
@@ -150,10 +150,12 @@ try {
 	if (given === undefined && process.platform === "linux") {
 		const archive = buildArchive(folder, packed);
 		const unpacked = join(folder, `${AWKWARD_FOLDER} 2`);
-		const wheel = join(folder, "forms", formatWheelName(VERSION, process.arch as Architecture));
+		const wheels = listWheelNames(VERSION, process.arch as Architecture).map((name) =>
+			join(folder, "forms", name),
+		);
 		trials.push(
 			archive.then((path) => step("three nodes from the archive", () => tryArchive(path, unpacked))),
-			archive.then(() => step("wheel", () => tryWheel(wheel, join(folder, "wheel é")))),
+			archive.then(() => step("wheel", () => tryWheel(wheels, join(folder, "wheel é")))),
 		);
 		if (withImage)
 			trials.push(

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { isInstalled } from "../../scripts/containers/programs.ts";
 import type { Architecture } from "../../scripts/distribution/form.ts";
@@ -13,6 +13,7 @@ import { temporaryFolder } from "./temporaryFolder.ts";
 const PROJECT = readFileSync(join(import.meta.dirname, "../../sdk/python/pyproject.toml"), "utf8");
 const FILES = {
 	"bin/althing": '#!/bin/sh\necho "$$ $1"\nexit 7\n',
+	"runtime/node": "",
 	"sdk/python/pyproject.toml": PROJECT,
 	"dist/THIRD-PARTY-NOTICES.txt": "notices",
 	"dist/sbom.cdx.json": "{}",
@@ -26,8 +27,8 @@ with zipfile.ZipFile(sys.argv[1]) as wheel:
     wheel.extractall(sys.argv[2])
     print(json.dumps({entry.filename: entry.external_attr >> 16 for entry in wheel.infolist()}))`;
 
-/** @returns the wheel's path */
-async function buildWheel(arch: Architecture, files: Record<string, string> = FILES): Promise<string> {
+/** @returns the paths of the main wheel and of the one with Node.js */
+async function buildWheels(arch: Architecture, files: Record<string, string> = FILES): Promise<string[]> {
 	const [directory, output, scratch] = [temporaryFolder(), temporaryFolder(), temporaryFolder()];
 	for (const [path, text] of Object.entries(files)) {
 		mkdirSync(dirname(join(directory, path)), { recursive: true });
@@ -35,7 +36,9 @@ async function buildWheel(arch: Architecture, files: Record<string, string> = FI
 	}
 	const modifiedAt = new Date("2026-01-01T00:00:00Z");
 	await wheel.build({ directory, version: "0.5.0-dev.0", arch, modifiedAt, fast: false, output, scratch });
-	return join(output, ...readdirSync(output));
+	return readdirSync(output)
+		.sort()
+		.map((name) => join(output, name));
 }
 
 const lacksPrograms = wheel.findMissingTools().length > 0 || !isInstalled("python3");
@@ -43,26 +46,36 @@ const lacksPrograms = wheel.findMissingTools().length > 0 || !isInstalled("pytho
 describe.skipIf(lacksPrograms)("the wheel", { tags: ["package"] }, () => {
 	it("records every file, keeps the command executable, and starts it in Python's own process", async () => {
 		const folder = temporaryFolder();
-		const listed = execFileSync("python3", ["-Ic", READ_ZIP, await buildWheel("x64"), folder]);
-		const modes: Record<string, number> = JSON.parse(listed.toString());
+		const unpack = (file: string, record: string) => {
+			const listed = execFileSync("python3", ["-Ic", READ_ZIP, file, folder]);
+			const modes: Record<string, number> = JSON.parse(listed.toString());
+			const rows = Object.keys(modes).map((path) => {
+				const bytes = readFileSync(join(folder, path));
+				return path === record
+					? `${path},,\n`
+					: `${path},sha256=${hash("sha256", bytes, "base64url")},${bytes.length}\n`;
+			});
+			expect(readFileSync(join(folder, record), "utf8")).toBe(rows.join(""));
+			return modes;
+		};
+		const start = () =>
+			spawnSync("python3", ["-Bm", "althing_runtime", "a b"], { cwd: folder, encoding: "utf8" });
+
+		const [main, runtime] = await buildWheels("x64");
+		const modes = unpack(main!, "althing-0.5.0.dev0.dist-info/RECORD");
 		expect(modes).toMatchObject({
 			"althing_runtime/bin/althing": 0o100755,
 			"althing_runtime/docs/[a] b.md": 0o100644,
 			"althing-0.5.0.dev0.dist-info/licenses/THIRD-PARTY-NOTICES.txt": 0o100644,
 		});
-
-		const record = "althing-0.5.0.dev0.dist-info/RECORD";
-		const rows = Object.keys(modes).map((path) => {
-			const bytes = readFileSync(join(folder, path));
-			return path === record
-				? `${path},,\n`
-				: `${path},sha256=${hash("sha256", bytes, "base64url")},${bytes.length}\n`;
+		expect(start()).toMatchObject({
+			status: 1,
+			stderr: expect.stringContaining("Install the althing_runtime wheel"),
 		});
-		expect(readFileSync(join(folder, record), "utf8")).toBe(rows.join(""));
+		const added = Object.keys(unpack(runtime!, "althing_runtime-0.5.0.dev0.dist-info/RECORD"));
+		expect(added.filter((path) => path in modes)).toEqual([]);
 
 		// Python's zipfile, unlike pip, does not restore the mode.
-		const start = () =>
-			spawnSync("python3", ["-Bm", "althing_runtime", "a b"], { cwd: folder, encoding: "utf8" });
 		expect(start()).toMatchObject({ status: 1, stderr: expect.stringContaining("Permission denied") });
 		execFileSync("chmod", ["+x", join(folder, "althing_runtime/bin/althing")]);
 		const { status, stdout, pid } = start();
@@ -70,13 +83,16 @@ describe.skipIf(lacksPrograms)("the wheel", { tags: ["package"] }, () => {
 	});
 
 	it("has its processor's tag, and the same bytes in every build", async () => {
-		const [first, second] = [await buildWheel("arm64"), await buildWheel("arm64")];
-		expect(first).toMatch(/\/althing-0\.5\.0\.dev0-py3-none-manylinux_2_28_aarch64\.whl$/);
-		expect(readFileSync(first)).toEqual(readFileSync(second));
+		const [first, second] = [await buildWheels("arm64"), await buildWheels("arm64")];
+		expect(first.map((path) => basename(path))).toEqual([
+			"althing-0.5.0.dev0-py3-none-manylinux_2_28_aarch64.whl",
+			"althing_runtime-0.5.0.dev0-py3-none-manylinux_2_28_aarch64.whl",
+		]);
+		expect(first.map((path) => readFileSync(path))).toEqual(second.map((path) => readFileSync(path)));
 	});
 
 	it("refuses a path that would break its list of files", async () => {
-		await expect(buildWheel("x64", { ...FILES, "a,b": "" })).rejects.toThrow("Rename althing_runtime/a,b");
+		await expect(buildWheels("x64", { ...FILES, "a,b": "" })).rejects.toThrow("Rename althing_runtime/a,b");
 	});
 });
 

@@ -8,7 +8,10 @@ from pathlib import Path
 
 def main() -> None:
     """Replaces this process with the command line, so that it receives the signals and sets the exit code."""
-    command = str(Path(__file__).absolute().with_name("bin") / "althing")
+    directory = Path(__file__).absolute().parent
+    if not (directory / "runtime" / "node").exists():
+        sys.exit("The althing command needs Node.js. Install the althing_runtime wheel that came with this wheel.")
+    command = str(directory / "bin" / "althing")
     # Python ignores these two, and a new program would inherit that.
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     signal.signal(signal.SIGXFSZ, signal.SIG_DFL)

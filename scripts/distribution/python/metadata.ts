@@ -1,6 +1,6 @@
 /** Writes the wheel's METADATA (https://packaging.python.org/specifications/core-metadata/) from the SDK's project file. */
 
-const DESCRIPTION = `Althing is a peer-to-peer federated learning node. This wheel installs the \`althing\` command, with its runtime, and the Python SDK \`althing_node\`. It needs neither Node.js nor a network.
+const DESCRIPTION = `Althing is a peer-to-peer federated learning node. This wheel installs the \`althing\` command and the Python SDK \`althing_node\`. The command also needs the wheel \`althing_runtime\`, which contains Node.js. Neither needs a network.
 
 The manual is installed in \`althing_runtime/docs\`. Althing is licensed under Apache-2.0. The bundled runtime and libraries keep their own licenses, which THIRD-PARTY-NOTICES.txt gives.
 `;
@@ -37,6 +37,19 @@ export function formatMetadata(project: string, version: string, licenseFiles: r
 		"Description-Content-Type: text/markdown",
 	];
 	return `${fields.join("\n")}\n\n${DESCRIPTION}`;
+}
+
+/** Returns the METADATA of the wheel that contains only Node.js. The parameters are those of {@link formatMetadata}. */
+export function formatRuntimeMetadata(version: string, licenseFiles: readonly string[]): string {
+	const fields = [
+		"Metadata-Version: 2.4",
+		"Name: althing-runtime",
+		`Version: ${version}`,
+		"Summary: The Node.js that runs the althing command",
+		"License: MIT, with bundled components under their own licenses",
+		...licenseFiles.map((path) => `License-File: ${path}`),
+	];
+	return `${fields.join("\n")}\n`;
 }
 
 /**

@@ -65,7 +65,7 @@ class Environment {
 }
 
 /** @param folder a new folder, whose path is short enough for a Unix socket */
-export async function tryWheel(wheel: string, folder: string): Promise<void> {
+export async function tryWheel(wheels: readonly string[], folder: string): Promise<void> {
 	mkdirSync(folder);
 	const environment = new Environment(folder);
 	await run("python3", ["-I", "-m", "venv", environment.prefix]);
@@ -74,14 +74,14 @@ export async function tryWheel(wheel: string, folder: string): Promise<void> {
 
 	const startedMs = performance.now();
 	const formatElapsed = () => `${Math.round((performance.now() - startedMs) / 1000)} s`;
-	await environment.pip("install", "--no-index", wheel);
+	await environment.pip("install", "--no-index", ...wheels);
 	const installed = formatElapsed();
 	await environment.run("althing", "train", "patients.csv", "--label", "diagnosis", "--epsilon", "2");
 	console.log(`wheel: installed after ${installed}, and a first model after ${formatElapsed()}`);
 
 	await assert.rejects(environment.run("althing", "--no-such-option"), { code: 2 });
 	await callNode(environment);
-	await installBesideSdk(environment, wheel);
+	await installBesideSdk(environment, wheels);
 	assert.deepEqual(environment.listOurFiles(), [], "files that pip has left behind");
 	assert.ok(existsSync(join(folder, ".althing/keystore")));
 }
@@ -112,7 +112,7 @@ async function callNode(environment: Environment): Promise<void> {
 }
 
 /** Installs and removes the SDK's own distribution and the wheel, each while the other is there. Leaves neither. */
-async function installBesideSdk(environment: Environment, wheel: string): Promise<void> {
+async function installBesideSdk(environment: Environment, wheels: readonly string[]): Promise<void> {
 	// Building it takes its build backend from an index, so pip needs this process's settings.
 	const installSdk = () =>
 		run(environment.locate("python"), ["-I", "-m", "pip", "install", "--no-deps", join(ROOT, "sdk/python")]);
@@ -120,12 +120,12 @@ async function installBesideSdk(environment: Environment, wheel: string): Promis
 
 	await installSdk();
 	assert.match(await locateSdk(), /site-packages\/althing_node\//);
-	await environment.pip("uninstall", "--yes", "althing");
+	await environment.pip("uninstall", "--yes", "althing", "althing-runtime");
 	assert.match(await locateSdk(), /site-packages\/althing_node\//);
 
-	await environment.pip("install", "--no-index", "--no-compile", wheel);
+	await environment.pip("install", "--no-index", "--no-compile", ...wheels);
 	await environment.pip("uninstall", "--yes", "althing-node");
 	assert.match(await locateSdk(), /site-packages\/althing_runtime\//);
 	assert.equal(await environment.run("althing", "--version"), VERSION);
-	await environment.pip("uninstall", "--yes", "althing");
+	await environment.pip("uninstall", "--yes", "althing", "althing-runtime");
 }
