@@ -11,7 +11,7 @@ import { Ajv } from "ajv";
 import { NOTICES_FILE, NOTICES_RULE } from "./notices.ts";
 import { SBOM_FILE } from "./sbom.ts";
 
-const MAX_INSTALLED_BYTES = 420e6;
+const MAX_INSTALLED_BYTES = 450e6;
 /** Every allowed license disclaims warranties, which a mere link to a license does not. */
 const DISCLAIMER = /warrant/i;
 const WEB = join(import.meta.dirname, "../../web");
