@@ -178,10 +178,10 @@ describe("the review of an installation", () => {
 		expect(() => reviewInstallation(modules)).toThrow(complaint);
 	});
 
-	it("refuses more than 420 MB", () => {
+	it("refuses more than 450 MB", () => {
 		const modules = installation();
 		write(join(modules, "large"), "");
-		truncateSync(join(modules, "large"), 420e6);
+		truncateSync(join(modules, "large"), 450e6);
 		expect(() => reviewInstallation(modules)).toThrow("The installation takes");
 	});
 });

@@ -120,12 +120,12 @@ async function installBesideSdk(environment: Environment, wheels: readonly strin
 
 	await installSdk();
 	assert.match(await locateSdk(), /site-packages\/althing_node\//);
-	await environment.pip("uninstall", "--yes", "althing", "althing-runtime");
+	await environment.pip("uninstall", "--yes", "althing-runtime", "althing");
 	assert.match(await locateSdk(), /site-packages\/althing_node\//);
 
 	await environment.pip("install", "--no-index", "--no-compile", ...wheels);
 	await environment.pip("uninstall", "--yes", "althing-node");
 	assert.match(await locateSdk(), /site-packages\/althing_runtime\//);
 	assert.equal(await environment.run("althing", "--version"), VERSION);
-	await environment.pip("uninstall", "--yes", "althing", "althing-runtime");
+	await environment.pip("uninstall", "--yes", "althing-runtime", "althing");
 }
