@@ -137,8 +137,12 @@ export class RoundCharges {
 	 * to the new train/test split, in which a record that it contains may be on the other side.
 	 * @throws AlthingError `data.changed`
 	 */
-	requireSameSplit({ jobId, spec }: ChargedJob, round: number, output: Noised<unknown>): void {
-		const { source, pays } = this.#held.get(output) ?? {};
+	requireSameSplit(job: ChargedJob, round: number, output: Noised<unknown>): void {
+		this.#requireSameSplit(job, round, this.#held.get(output));
+	}
+
+	#requireSameSplit({ jobId, spec }: ChargedJob, round: number, held: HeldContribution | undefined): void {
+		const { source, pays } = held ?? {};
 		if (source === undefined || pays !== undefined || traitsOf(spec).promise === undefined) return;
 		const now = this.#options.datasets?.get(spec.data.set, jobId) ?? source;
 		if (now.addedAt !== source.addedAt && splitIdOf(now) !== splitIdOf(source))
@@ -289,7 +293,12 @@ export class RoundCharges {
 		this.#requireNew(job, round, contribution);
 		this.#latest.set(jobId, { round, contribution });
 		const { approvals, budgets } = this.#options;
-		const pay = () => budgets.charge(charged, () => this.#requireWithinLimit(job, round, charged));
+		const pay = () =>
+			budgets.charge(charged, () => {
+				// The dataset may have been replaced while the charge was being priced.
+				this.#requireSameSplit(job, round, contribution);
+				this.#requireWithinLimit(job, round, charged);
+			});
 		const receipt = await (approvals?.withinShare(job, charged, pay) ?? pay()).catch((error) => {
 			if (before === undefined) this.#latest.delete(jobId);
 			else this.#latest.set(jobId, before);

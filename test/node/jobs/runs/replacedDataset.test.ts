@@ -150,6 +150,27 @@ it.for([
 	},
 );
 
+it("charges no round whose dataset is replaced while its charge is being priced", SLOW, async () => {
+	const files = [0, 1, 2].map(() => writeExport("monday"));
+	const { all, replace, start } = await openNodes("federated_learning", files);
+	const { jobs, budgets } = all.nodes[1]!;
+	const charge = budgets.charge.bind(budgets);
+	let replaced: Promise<void> | undefined;
+	vi.spyOn(budgets, "charge").mockImplementation(async (requests, requireRoom) => {
+		if (requests[0]!.round === 2) replaced ??= replace("again.csv", writeExport("tuesday").csv);
+		await replaced;
+		return charge(requests, requireRoom);
+	});
+
+	const job = await start(describePrivateJob(files[0]!.schema, { samplingRate: 0.5 }));
+	await vi.waitFor(async () => {
+		expect((await jobs.show({ job })).reason).toContain("was replaced during that round");
+	}, WAIT);
+	expect(budgets.ledger.chargesOf(job, 2)).toEqual([]);
+	await jobs.resume({ job });
+	await all.answersOf(job);
+});
+
 it("charges a cycle of correlated noise again, because its records may be used twice", SLOW, async () => {
 	const files = [0, 1, 2].map(() => writeExport("monday"));
 	const { all, replace, beforeRound, start } = await openNodes("federated_learning", files);
