@@ -8,6 +8,9 @@ import { type Captions, percentText, signedText } from "./captions.ts";
 import { type Effect, type Explanation, gridOf } from "./effects.ts";
 import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";
 
+/** The model holds counts for ranges of values, and not the values themselves. */
+const ESTIMATE_NOTE =
+	"Importances, the average record's score and the shares of records are estimates from grouped values.";
 const RANGE_NOTE =
 	"A numeric column's range can be much wider than its actual values, if the range was declared or was estimated with privacy noise. The lowest or highest effect may therefore be at a value that does not occur in the data.";
 /** The curve of a network or a spline ends at its outer quantiles, but its predictions keep changing beyond them. */
@@ -63,6 +66,7 @@ export function cardSection(
 	const hasNumbers = captions.columns.some(({ kind }) => kind === "number");
 	const sentences = [
 		`A column's importance is the average amount by which it raises or lowers ${captions.score}.`,
+		...(hasNumbers && captions.model.kind === "boosted_splines" ? [ESTIMATE_NOTE] : []),
 		...readingNotes(captions),
 		...(hasNumbers && ["network", "boosted_splines"].includes(captions.model.kind) ? [TAILS_NOTE] : []),
 		...(hasNumbers ? [RANGE_NOTE] : []),
