@@ -205,7 +205,7 @@ class TestTraining(unittest.TestCase):
 
         numpy.testing.assert_allclose(updated(True), updated(False), atol=1e-6)
         # PyTorch 2.16 no longer exports this function, but programs that use earlier releases pass its modules.
-        updated(True, torch.jit.script)
+        updated(True, torch.jit._script.script)
 
     def test_refuses_normalization_that_uses_the_batch(self):
         without_statistics = nn.Sequential(nn.BatchNorm1d(6, track_running_stats=False), nn.Linear(6, 2)).eval()
