@@ -78,7 +78,9 @@ describe("the event hub", () => {
 		});
 		await vi.advanceTimersByTimeAsync(60_000);
 		await written;
-		expect(String(stream.read(stream.readableLength))).toBe("retry: 1000\n\n: keep-alive\n\n: keep-alive\n\n");
+		expect(String(stream.read(stream.readableLength))).toBe(
+			"retry: 1000\n\n: keep-alive\n\n: keep-alive\n\n",
+		);
 		expect(vi.getTimerCount()).toBe(0);
 	});
 
