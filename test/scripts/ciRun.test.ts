@@ -20,6 +20,7 @@ const COMMANDS = [
 function runCi(failing: string) {
 	const root = temporaryFolder();
 	cpSync(join(import.meta.dirname, "../../.ci/run"), join(root, ".ci/run"));
+	writeFileSync(join(root, ".python-version"), "3\n");
 	const npm = `[ "$1" != run ] || shift 2\necho "ran $1"\n[ "$1" != "${failing}" ]`;
 	for (const [name, body] of Object.entries({ npm, python3: "true" }))
 		writeFileSync(join(root, name), `#!/bin/sh\n${body}\n`, { mode: 0o755 });
