@@ -1,5 +1,6 @@
 /** Builds an earlier commit of this repository, with the dependencies in its own lock file. */
 import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join, relative } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -26,14 +27,18 @@ export async function programOf(checkout: string): Promise<string> {
 	return join(checkout, relative(ROOT, builtProgram("althing.mjs")));
 }
 
-/** Returns the `althing.mjs` of a commit. The build is kept in reports/release/earlier. */
+/** Returns the `althing.mjs` of a commit. The build is kept in reports/release/earlier until the dependencies change. */
 export async function buildCommit(commit: string): Promise<string> {
 	const hash = execFileSync("git", ["rev-parse", "--verify", `${commit}^{commit}`], {
 		cwd: ROOT,
 		encoding: "utf8",
 	});
+	// A kept checkout may link to the packages that are installed here.
+	const lockHash = createHash("sha256")
+		.update(readFileSync(join(ROOT, "package-lock.json")))
+		.digest("hex");
 	const parent = join(ROOT, "reports/release/earlier");
-	const checkout = join(parent, hash.slice(0, 12));
+	const checkout = join(parent, `${hash.slice(0, 12)}-${lockHash.slice(0, 12)}`);
 
 	if (!existsSync(checkout)) {
 		// An interrupted run must not leave a partial checkout under the final name.
