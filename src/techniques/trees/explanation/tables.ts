@@ -10,7 +10,7 @@ import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";
 
 /** The model holds counts for ranges of values, and not the values themselves. */
 const ESTIMATE_NOTE =
-	"Importances, the average record's score and the shares of records are estimates from grouped values.";
+	"The importances and the average score are approximate, because they are computed from a histogram of each numeric column instead of from the records. The same holds for the share of records at each value.";
 const RANGE_NOTE =
 	"A numeric column's range can be much wider than its actual values, if the range was declared or was estimated with privacy noise. The lowest or highest effect may therefore be at a value that does not occur in the data.";
 /** The curve of a network or a spline ends at its outer quantiles, but its predictions keep changing beyond them. */

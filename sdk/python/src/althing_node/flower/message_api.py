@@ -81,7 +81,11 @@ def intercept_starts(serve: Callable[..., Any]) -> Iterator[None]:
 
 
 def send_and_receive(grid: Any, messages: Iterable[Any], timeout: float) -> Any:
-    """Stands in for the function with which newer versions poll a grid. That one reads replies that may be sealed."""
+    """Sends messages through the grid and returns the replies without reading them.
+
+    This replaces the function of the same name in newer Flower releases, which inspects each reply. Under secure
+    aggregation, an individual reply cannot be read.
+    """
     return grid.send_and_receive(messages, timeout=timeout)
 
 
