@@ -5,6 +5,8 @@ import { findHigh, findLow, measureSizes, sumWeights } from "./ranges.ts";
 
 /** The outer knots lie within this many times the distance between the inner ones, so that outliers cannot stretch them. */
 const MAX_REACH = 30;
+/** Adding this share of a float32's magnitude gives between 0.625 and 1.25 steps, which round to the next float32. */
+const NEXT_FLOAT32 = 0.625 * 2 ** -23;
 
 /** Groups consecutive ranges into at most `most` bins of similar size. A frequent value gets a bin of its own. */
 export function groupRanges(ranges: readonly Range[], most: number, smallestCell: number): Range[][] {
@@ -32,7 +34,7 @@ export function findEdge(below: readonly Range[], bin: readonly Range[]): number
 	const [high, low] = [findHigh(last), findLow(bin[0]!)];
 	if (low > high) return Math.fround((high + low) / 2) > high ? Math.fround((high + low) / 2) : low;
 	// A range that starts with an exact value excludes it.
-	return last.steps === 0 ? Math.fround(high + Math.max(Math.abs(high) * 2 ** -23, 1e-30)) : low;
+	return last.steps === 0 ? Math.fround(high + Math.max(Math.abs(high) * NEXT_FLOAT32, 1e-30)) : low;
 }
 
 /** Returns the first range, from one end, up to which the smallest cell is reached. */

@@ -49,7 +49,9 @@ export const rangeStage: Stage<StateAt<"ranges">> = {
 	compute(site, state) {
 		const samples = listSamples(site.setting);
 		return concatenate(
-			listParts(site.setting, state).map((parts, i) => weighParts(site, samples[i]!, parts)),
+			listParts(site.setting, state).map((parts, i) =>
+				weighParts(site, samples[i]!, parts, state.ranges[i]!),
+			),
 		);
 	},
 
@@ -75,16 +77,25 @@ function listParts(setting: FitSetting, { pass, ranges }: StateAt<"ranges">): Ra
 	);
 }
 
-function weighParts(site: SiteRows, sample: Sample, parts: readonly Range[]): Float64Array {
+/** @param known the sample's ranges so far. Those that are not divided keep their values, so that none is counted twice */
+function weighParts(
+	site: SiteRows,
+	sample: Sample,
+	parts: readonly Range[],
+	known: readonly Range[],
+): Float64Array {
 	const weights = new Float64Array(parts.length);
 	if (parts.length === 0) return weights;
 	const { labels, events } = site.records;
-	const locate = createLocator(parts);
+	const [locate, locateKnown] = [createLocator(parts), createLocator(known)];
+	const open = new Set(chooseOpen(known, countBins(site.setting), site.setting.smallestCell));
+	const isSettled = known.map((range) => !open.has(range));
 	const isFeature = typeof sample === "number";
 	for (const row of isFeature ? site.listFitted(FINAL) : site.listTraining()) {
 		if (sample === "event times" && !events![row]) continue;
-		const index = locate(isFeature ? site.readCode(row, sample) : labels[row]!);
-		if (index >= 0) weights[index]! += site.weights[row]!;
+		const value = isFeature ? site.readCode(row, sample) : labels[row]!;
+		const index = locate(value);
+		if (index >= 0 && !isSettled[locateKnown(value)]) weights[index]! += site.weights[row]!;
 	}
 	return weights;
 }
