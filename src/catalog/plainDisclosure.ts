@@ -34,7 +34,10 @@ const TOPICS: readonly Topic[] = [
 	},
 	{ text: "identifying details of your records", items: "agreeing_passes false_matches" },
 	{ text: "whether a named person meets the job's condition", items: "cohort_membership" },
-	{ text: "one person's values by seeing which studies your node flags", atWorst: "flagged_study" },
+	{
+		text: "a person's values by crafting studies to see which ones your node holds for review",
+		atWorst: "flagged_study",
+	},
 	{ text: "your individual contribution", items: "own_contribution update_projections" },
 	{ text: "measurements of your contribution", items: "update_norm update_distances median_digits" },
 	{

@@ -170,7 +170,7 @@ describe("a brief", () => {
 			],
 			[
 				"At worst",
-				"Participants could infer the values of some individual records and your organization's own totals. All members could infer one person's values by seeing which studies your node flags.",
+				"Participants could infer the values of some individual records and your organization's own totals. All members could infer a person's values by crafting studies to see which ones your node holds for review.",
 			],
 			["Cost", expect.any(String)],
 			[
