@@ -27,7 +27,7 @@ export class Curves implements CurveService {
 		const { id, name } = detail;
 		const hasTrainer = Object(detail.spec.model).kind === "trainer";
 		if (!hasTrainer && !detail.localMetrics) {
-			const notes = ["Only a job with a custom trainer has figures of this organization's own records."];
+			const notes = ["Metrics on this organization's own records are available only for a job with a custom trainer."];
 			return { job: id, name, rounds: curveRounds(detail, [], first), notes };
 		}
 

@@ -245,7 +245,7 @@ function trainerLimits(spec: ModelSpec): string[] {
 	const code = `${model.code}${model.arguments === undefined ? "" : ` with the arguments \`${argumentsText(model.arguments)}\``}`;
 	if (privacy.mechanism === "none" || privacy.unit === "client")
 		return [
-			`Each organization trained with its own process, running code ${code}.`,
+			`Each organization ran the training code ${code} in a process of its own.`,
 			...(model.buffers === undefined ? [] : [BUFFERS_LIMIT]),
 		];
 	return [

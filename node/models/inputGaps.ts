@@ -118,7 +118,7 @@ function describeUnlisted(gaps: InputGaps): string {
 		.join(", ");
 	if (gaps.every(({ learned }) => learned !== undefined))
 		return `Some cells hold a category that the model has not learned (${columns}), because it was absent, rare, or hidden by privacy noise in training. Noise can hide even a common category. The model treats all such categories of a column in the same way. Check their spelling. If it is correct, train again and list the column's categories with --categories, or in the schema if you wrote one.`;
-	return `Some cells hold a category that the schema does not list (${columns}). This is expected in such a column, and the model may have learned the categories that were common in training. It cannot distinguish categories that are new, rare, or hidden by privacy noise, so check whether the codes have changed since training.`;
+	return `Some cells hold a category that the schema does not list (${columns}). This is expected, because the schema allows unlisted values there, and the model may have learned the categories that were common in training. It cannot distinguish categories that are new, rare, or hidden by privacy noise, so check whether the codes have changed since training.`;
 }
 
 function describeGaps(gaps: InputGaps, rows: number): string {

@@ -84,7 +84,7 @@ export const STATE_METRICS: Readonly<Record<string, StateMetric>> = {
 		(use) => use.epsilonRemaining,
 	),
 	althing_budget_used_ratio: perAccount(
-		"Epsilon spent, as a fraction of the limit minus delegated epsilon.",
+		"The fraction of the account's budget that is spent. Epsilon that is reserved for child accounts is left out of that budget.",
 		(use) => use.usedRatio,
 	),
 	althing_budget_expiry_timestamp_seconds: perAccount(

@@ -37,7 +37,7 @@ export const coverage = z
 		fewestContributors: count
 			.optional()
 			.describe(
-				"The smallest number of members that contributed records to one analysis, if that is fewer than all covered members.",
+				"The smallest number of members that contributed records to one analysis, if that is fewer than the number of members that the result covers.",
 			),
 	})
 	.describe("Whose records the answer or the model covers. Absent for a job of one organization.");

@@ -40,7 +40,7 @@ export async function checkServicePorts(dataDirectory: string): Promise<Check[]>
 			name: "service's ports",
 			state: "warning",
 			detail: `This node is configured with port ${port}, which the system service uses by default. Only one of them can listen on it.`,
-			remedy: `Unless the service uses another port, change ${key} in this node's node.yaml, and restart the node.`,
+			remedy: `Change ${key} in this node's node.yaml, and restart the node. You can ignore this warning if the system service is configured with another port.`,
 		}));
 }
 

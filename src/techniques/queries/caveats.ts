@@ -58,7 +58,7 @@ export function boundedPersons(
 	const message =
 		query.kind === "sum"
 			? `Each person's total of ${query.column} counts as at most ${bounds.rowsPerPerson * sumScale(query)} in absolute value. If there are larger totals, the sum is biased and its interval does not show it.`
-			: `The answer describes ${boundedRowsText(bounds)}, drawn at random. If persons have more, it differs from the answer on all rows, and the intervals show neither that bias nor the variation between draws.`;
+			: `The answer describes ${boundedRowsText(bounds)}, drawn at random. If some persons have more rows, it differs from the answer on all rows, and the intervals show neither that bias nor the variation between draws.`;
 	return { code: "query.bounded_rows", message };
 }
 

@@ -211,7 +211,7 @@ it("names the older side of a version mismatch", () => {
 		softwareVersion: `althing ${protocolVersion}`,
 	});
 	const finding = helloFinding(new VersionMismatch(at(9), at(4)));
-	expect(finding).toMatchObject(failed("version", "this node is older", "network needs no change"));
+	expect(finding).toMatchObject(failed("version", "This node is older", "network needs no change"));
 });
 
 it.each(["ECONNREFUSED", "ETIMEDOUT"])("points to the proxy settings after a direct %s", (systemCode) => {

@@ -99,7 +99,7 @@ it("names the older side of a version mismatch", async () => {
 	const older = await rogueStream(await startRogue("b"), a, names.control);
 	const refusal = string(await firstFrame(older, helloFrame({ protocolVersion: PROTOCOL_VERSION - 1 })));
 	expect(refusal).toContain("network.version_mismatch");
-	expect(refusal).toContain("this node is older");
+	expect(refusal).toContain("This node is older");
 });
 
 // Spec: VER-3

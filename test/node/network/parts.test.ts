@@ -88,8 +88,8 @@ describe("hello", () => {
 	// Spec: VER-1
 	it("passes between equals and tells the older side otherwise", () => {
 		expect(code({})).toBe("abc");
-		expect(code({ protocolVersion: 1 })).toMatch(/^network.version_mismatch.*the peer is older/);
-		expect(code({ protocolVersion: 3 })).toMatch(/^network.version_mismatch.*this node is older/);
+		expect(code({ protocolVersion: 1 })).toMatch(/^network.version_mismatch.*The peer is older/);
+		expect(code({ protocolVersion: 3 })).toMatch(/^network.version_mismatch.*This node is older/);
 		expect(code({ federation: "other" })).toMatch(/^network.other_federation/);
 		expect(code({ charterVersion: -1 })).toMatch(/^network.malformed/);
 	});

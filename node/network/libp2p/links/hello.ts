@@ -128,9 +128,9 @@ export class VersionMismatch extends AlthingError {
 /** Names the older side. */
 export function mismatchText(theirs: SpokenVersion, ours: SpokenVersion): string {
 	const peerIsOlder = theirs.protocolVersion < ours.protocolVersion;
-	const older = peerIsOlder ? "the peer is older" : "this node is older";
+	const older = peerIsOlder ? "The peer is older" : "This node is older";
 	const { softwareVersion } = peerIsOlder ? ours : theirs;
-	return `The peer speaks protocol ${rangeText(theirs)}, this node ${rangeText(ours)}: ${older} and must be upgraded to ${softwareVersion} or later.`;
+	return `The peer speaks protocol ${rangeText(theirs)}, but this node speaks ${rangeText(ours)}. ${older} and must be upgraded to ${softwareVersion} or later.`;
 }
 
 function rangeText(spoken: Spoken): string {
