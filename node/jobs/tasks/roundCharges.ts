@@ -137,10 +137,6 @@ export class RoundCharges {
 	 * to the new train/test split, in which a record that it contains may be on the other side.
 	 * @throws AlthingError `data.changed`
 	 */
-	requireSameSplit(job: ChargedJob, round: number, output: Noised<unknown>): void {
-		this.#requireSameSplit(job, round, this.#held.get(output));
-	}
-
 	#requireSameSplit({ jobId, spec }: ChargedJob, round: number, held: HeldContribution | undefined): void {
 		const { source, pays } = held ?? {};
 		if (source === undefined || pays !== undefined || traitsOf(spec).promise === undefined) return;
@@ -216,8 +212,9 @@ export class RoundCharges {
 		attempt: number,
 		output: Noised<Value>,
 	): Promise<Released<Value>> {
-		this.requireSameSplit(job, round, output);
-		const { receipt, setting } = await this.#charge(job, round, attempt, this.#held.get(output));
+		const contribution = this.#held.get(output);
+		this.#requireSameSplit(job, round, contribution);
+		const { receipt, setting } = await this.#charge(job, round, attempt, contribution);
 		return receipt.release(output, setting);
 	}
 

@@ -17,6 +17,10 @@ export class CorrelatedRounds {
 	#computing: Promise<unknown> = Promise.resolve();
 	/** The last round whose vector may have left, and that vector until a later round begins. */
 	#committed: { readonly round: number; output?: Output } = { round: -1 };
+	/** The round that was committed before that one. */
+	#earlierRound = -1;
+	/** How many charges of the committed vector have succeeded, or still may. */
+	#charges = 0;
 
 	/**
 	 * Computes a round's vector, or repeats the one that may have left. It waits for the computation before it, whose
@@ -42,12 +46,24 @@ export class CorrelatedRounds {
 	 * @throws AlthingError `budget.repeated_round` if another vector of this round or a later one may have left
 	 */
 	commit(round: number, output: Output): void {
-		if (round > this.#committed.round) this.#committed = { round, output };
+		if (round > this.#committed.round) {
+			this.#earlierRound = this.#committed.round;
+			this.#committed = { round, output };
+			this.#charges = 0;
+		}
 		if (output !== this.#committed.output)
 			throw new AlthingError(
 				"budget.repeated_round",
 				`Nothing was released for round ${round + 1}, because this node already has a contribution to round ${this.#committed.round + 1}, and correlated noise protects only one contribution per round. If the job is waiting for this node's contribution, resume the job.`,
 			);
+		this.#charges++;
+	}
+
+	/** Undoes a {@link commit} whose charge was refused. If all were, the vector has not left, and another may replace it. */
+	retract(output: Output): void {
+		if (output !== this.#committed.output) return;
+		this.#charges--;
+		if (this.#charges === 0) this.#committed = { round: this.#earlierRound };
 	}
 
 	/**

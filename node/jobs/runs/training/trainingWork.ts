@@ -147,14 +147,18 @@ export class TrainingWork {
 		const { charges } = this.#site;
 		const correlated = this.#correlatedIn(job, round);
 		if (correlated === undefined) return await charges.release(job, round, attempt, output);
-		// A vector that is refused after the commit could never be replaced by another.
-		charges.requireSameSplit(job, round, output);
 		correlated.commit(round, output);
 
 		// Masking consumes the vector that it gets.
 		const copy = structuredClone(output);
 		charges.holdCopy(output, copy);
-		return await charges.release(job, round, attempt, copy);
+		try {
+			return await charges.release(job, round, attempt, copy);
+		} catch (error) {
+			// A refused vector must be replaceable, because its dataset may be replaced before the job resumes.
+			if (isRefusal(error)) correlated.retract(output);
+			throw error;
+		}
 	}
 
 	async #contribute(
@@ -365,6 +369,11 @@ export class TrainingWork {
 		this.#unsent.forget(jobId);
 		this.#momenta.forget(jobId);
 	}
+}
+
+/** Whether a charge was refused. After any other error, such as a failed write, the ledger may have counted it. */
+function isRefusal(error: unknown): boolean {
+	return error instanceof AlthingError && (error.code === "data.changed" || error.code.startsWith("budget."));
 }
 
 function isShort(piece: VectorPiece): boolean {

@@ -24,6 +24,7 @@ function openSite(strategy = TREE) {
 			}) as unknown as Promise<CombinedSum>,
 		fail: (round: number) => rounds.contribute(round, () => Promise.reject(new Error("no data"))),
 		commit: (round: number, output: CombinedSum) => rounds.commit(round, output as never),
+		retract: (output: CombinedSum) => rounds.retract(output as never),
 	};
 }
 
@@ -62,6 +63,29 @@ describe("a round that begins again", () => {
 
 		expect(await site.compute(0, 2)).toBe(first);
 		expect(() => site.commit(0, first)).not.toThrow();
+	});
+
+	test("replaces a vector whose only charge was refused, but not the one before it", async () => {
+		const site = openSite();
+		site.commit(0, await site.compute(0, 1));
+		const refused = await site.compute(1, STALE);
+		site.commit(1, refused);
+		site.retract(refused);
+
+		const second = await site.compute(1, 2);
+		expect(second.values[0]).toBe(3);
+		expect(() => site.commit(0, second)).toThrow(REPEATED);
+		expect(() => site.commit(1, second)).not.toThrow();
+	});
+
+	test("repeats a vector if only one of its two charges was refused", async () => {
+		const site = openSite();
+		const first = await site.compute(0, 1);
+		site.commit(0, first);
+		site.commit(0, first);
+		site.retract(first);
+
+		expect(await site.compute(0, 2)).toBe(first);
 	});
 
 	test.each([0, 1])("refuses the other vector if vector %i is charged first", async (first) => {

@@ -3,6 +3,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { Budgets } from "../../../../node/budget/budgets.ts";
 import { Datasets } from "../../../../node/data/datasets.ts";
 import { LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
 import { isFree } from "../../../../src/privacy/budget/charges.ts";
@@ -150,25 +152,66 @@ it.for([
 	},
 );
 
-it("charges no round whose dataset is replaced while its charge is being priced", SLOW, async () => {
+const listPaidRounds = ({ ledger }: Budgets, job: string) =>
+	ledger
+		.history(job)
+		.filter((charge) => charge.partition === "train" && !isFree(charge))
+		.map(({ round }) => round);
+
+it.for([
+	["independent", { samplingRate: 0.5 }, [0, 1, 2, 3]],
+	["correlated", CORRELATED, [0, 2]],
+] as const)(
+	"charges no round whose dataset is replaced while its charge is being priced: %s noise",
+	SLOW,
+	async ([, privacy, paidRounds]) => {
+		const files = [0, 1, 2].map(() => writeExport("monday"));
+		const { all, replace, start } = await openNodes("federated_learning", files);
+		const { jobs, budgets } = all.nodes[1]!;
+		const charge = budgets.charge.bind(budgets);
+		let replaced: Promise<void> | undefined;
+		vi.spyOn(budgets, "charge").mockImplementation(async (requests, requireRoom) => {
+			if (requests[0]!.round === 2) replaced ??= replace("again.csv", writeExport("tuesday").csv);
+			await replaced;
+			return charge(requests, requireRoom);
+		});
+
+		const job = await start(describePrivateJob(files[0]!.schema, privacy));
+		await vi.waitFor(async () => {
+			expect((await jobs.show({ job })).reason).toContain("was replaced during that round");
+		}, WAIT);
+		expect(budgets.ledger.chargesOf(job, 2)).toEqual([]);
+		await jobs.resume({ job });
+		await vi.waitFor(async () => {
+			const { state, reason } = await jobs.show({ job });
+			expect(state, reason).toBe("completed");
+		}, WAIT);
+		expect(listPaidRounds(budgets, job)).toEqual(paidRounds);
+	},
+);
+
+it("resumes correlated noise on a dataset that was replaced while the budget was frozen", SLOW, async () => {
 	const files = [0, 1, 2].map(() => writeExport("monday"));
 	const { all, replace, start } = await openNodes("federated_learning", files);
 	const { jobs, budgets } = all.nodes[1]!;
 	const charge = budgets.charge.bind(budgets);
-	let replaced: Promise<void> | undefined;
+	let isFrozen = true;
 	vi.spyOn(budgets, "charge").mockImplementation(async (requests, requireRoom) => {
-		if (requests[0]!.round === 2) replaced ??= replace("again.csv", writeExport("tuesday").csv);
-		await replaced;
+		if (isFrozen && requests[0]!.round === 2)
+			throw new AlthingError("budget.frozen", "The budget is frozen.");
 		return charge(requests, requireRoom);
 	});
 
-	const job = await start(describePrivateJob(files[0]!.schema, { samplingRate: 0.5 }));
-	await vi.waitFor(async () => {
-		expect((await jobs.show({ job })).reason).toContain("was replaced during that round");
-	}, WAIT);
-	expect(budgets.ledger.chargesOf(job, 2)).toEqual([]);
+	const job = await start(describePrivateJob(files[0]!.schema, CORRELATED));
+	await vi.waitFor(async () => expect((await jobs.show({ job })).reason).toContain("is frozen"), WAIT);
+	await replace("again.csv", writeExport("tuesday").csv);
+	isFrozen = false;
 	await jobs.resume({ job });
-	await all.answersOf(job);
+	await vi.waitFor(async () => {
+		const { state, reason } = await jobs.show({ job });
+		expect(state, reason).toBe("completed");
+	}, WAIT);
+	expect(listPaidRounds(budgets, job)).toEqual([0, 2]);
 });
 
 it("charges a cycle of correlated noise again, because its records may be used twice", SLOW, async () => {
@@ -178,12 +221,8 @@ it("charges a cycle of correlated noise again, because its records may be used t
 
 	const job = await start(describePrivateJob(files[0]!.schema, CORRELATED));
 	await all.answersOf(job);
-	const listPaidRounds = (place: number) =>
-		all.nodes[place]!.budgets.ledger.history(job)
-			.filter((charge) => charge.partition === "train" && !isFree(charge))
-			.map(({ round }) => round);
-	expect(listPaidRounds(2)).toEqual([0]);
-	expect(listPaidRounds(1)).toEqual([0, 2]);
+	expect(listPaidRounds(all.nodes[2]!.budgets, job)).toEqual([0]);
+	expect(listPaidRounds(all.nodes[1]!.budgets, job)).toEqual([0, 2]);
 });
 
 it(
