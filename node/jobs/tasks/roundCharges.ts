@@ -169,8 +169,11 @@ export class RoundCharges {
 		// own charge.
 		if (traits.run !== "alone" && this.#charged.has(`${jobId}/${round}`)) return undefined;
 
-		const charges = this.#options.budgets.ledger.chargesOf(jobId, round);
-		const held = charges.find((one) => one.state === "held" && (traits.fixedSet || !isFree(one)));
+		// A fixed set's records are pinned. Any other job's dataset may have been replaced since the charge.
+		const { ledger } = this.#options.budgets;
+		const canPay = (one: ChargeView) =>
+			traits.fixedSet || (!isFree(one) && ledger.isOfPresentSplit(one.chargeId, spec.data.set));
+		const held = ledger.chargesOf(jobId, round).find((one) => one.state === "held" && canPay(one));
 		return held?.chargeId.slice(0, held.chargeId.lastIndexOf(`/${held.partition}`));
 	}
 

@@ -430,6 +430,15 @@ export class BudgetLedger {
 		return this.#tree.registrationOf(dataset);
 	}
 
+	/**
+	 * Whether a charge was made to a dataset's present train/test split. One that names no split counts as such.
+	 * @throws AlthingError `budget.unknown_charge`
+	 */
+	isOfPresentSplit(chargeId: string, dataset: string): boolean {
+		const { dealing } = this.#charges.require(chargeId).record;
+		return dealing === undefined || dealing === this.registration(dataset)?.dealing;
+	}
+
 	/** The registrations of all datasets, by name. */
 	get registrations(): ReadonlyMap<string, Registration> {
 		return this.#tree.registrations;

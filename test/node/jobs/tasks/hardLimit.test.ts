@@ -39,7 +39,7 @@ async function openNode(members: 2 | 3 | 4, privacy = {}) {
 		return { budgets, charges: new RoundCharges({ self: { peer: "us" }, budgets, siteStates: {} as never }) };
 	}
 	let running = start();
-	await running.budgets.openAccount("table");
+	await running.budgets.openAccount("table", { dealing: "first" });
 
 	const cache = new JobCache(2 ** 24);
 	onTestFinished(() => cache.forget("job"));
@@ -73,6 +73,8 @@ async function openNode(members: 2 | 3 | 4, privacy = {}) {
 				else sent.push(await (await compute(step))());
 			return sent;
 		},
+		replaceRecords: () => running.budgets.openAccount("table", { dealing: "second" }),
+		countCharges: (round: number) => running.budgets.ledger.chargesOf("job", round).length,
 		spent: () => running.budgets.spentBy("table", "job", traitsOf(spec).promise),
 		notice: () => describeOmittedRounds(job, running.budgets.ledger),
 	};
@@ -121,6 +123,18 @@ describe("a masked sum", () => {
 
 		expect(await node.send("restart", 0, 1, 2, 3, EVALUATION)).toEqual(Array(5).fill("records"));
 		await expectWholeEpsilon(node);
+	});
+
+	// Spec: CHG-6, CHG-13
+	it("does not use the held charge of another train/test split", async () => {
+		const node = await openNode(3);
+		await node.send(0, 1, "restart");
+		const once = node.countCharges(1);
+		await node.replaceRecords();
+
+		expect(await node.send(1, "restart", 1)).toEqual(["records", "records"]);
+		expect(node.countCharges(1)).toBe(2 * once);
+		expect(await node.send(2, 3)).toEqual(["records", "noise"]);
 	});
 
 	// Spec: CHG-13
