@@ -164,6 +164,10 @@ class TestMessageApi(Cases):
         job = self.assert_as_flower("stopping_below(2.0, FedAvg())", memory=0)
         self.assertIn(len(job.log), range(2, 11))
 
+    def test_stops_for_a_condition_that_no_trial_meets(self):
+        job = self.assert_as_flower("stopping_below(2.0, FedAvg(), floor=1.0)", memory=0)
+        self.assertIn(len(job.log), range(2, 11))
+
     def test_reacts_to_the_evaluation_through_a_restart_and_missed_rounds(self):
         self.assert_as_flower("Plateau()", memory=0, interrupted=True)
 

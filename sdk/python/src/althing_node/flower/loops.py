@@ -215,6 +215,11 @@ class Server(ABC):
         return self.has_known_base and type(self.strategy) is base and not is_patched
 
     @property
+    def has_stop_condition(self) -> bool:
+        """Whether the project passes a function that may end the loop after any round."""
+        return False
+
+    @property
     def follows_job(self) -> bool:
         """Whether the job holds all that the server's code passes, so that its run configuration does not matter."""
         return False

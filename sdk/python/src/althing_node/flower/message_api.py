@@ -118,7 +118,11 @@ class MessageServer(Server):
     @property
     def is_stock(self) -> bool:
         # Such a function is the project's code. It may have state, and its decision may depend on the model's shapes.
-        return super().is_stock and self._values.get("should_stop") is None
+        return super().is_stock and not self.has_stop_condition
+
+    @property
+    def has_stop_condition(self) -> bool:
+        return self._values.get("should_stop") is not None
 
     @property
     def follows_job(self) -> bool:

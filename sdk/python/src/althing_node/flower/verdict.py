@@ -165,6 +165,10 @@ def _can_watch(trial: Trial, traces: list[Trace], plan: Plan) -> bool:
     # Its own evaluation is too slow for a trial, and could decide what it sends.
     if server.overrides("evaluate") and server.overrides("configure_fit", "configure_evaluate"):
         return False
+    # No trial may meet the condition, and a strategy that watches learns of it a round too late. A sealed one has no
+    # other choice.
+    if server.has_stop_condition and not trial.is_sealed:
+        return False
     usual = [(kind, number) for number in range(1, rounds + 1) for kind in (TRAIN, EVALUATE)]
     expected = [key for key in usual if key[0] == TRAIN or key in plan]
     for trace in traces:

@@ -9,12 +9,12 @@ from flwr.serverapp import strategy as stock  # noqa: F401
 from flwr.serverapp.strategy import FedAdam, FedAvg, Result
 
 
-def stopping_below(target, strategy):
-    """Has `run` pass `should_stop` with the strategy."""
+def stopping_below(target, strategy, floor=0):
+    """Has `run` pass `should_stop` with the strategy. A loss below `floor` does not stop it."""
 
     def should_stop(number, result):
         metrics = result.evaluate_metrics_clientapp.get(number)
-        return metrics is not None and metrics["loss"] < target
+        return metrics is not None and floor <= metrics["loss"] < target
 
     strategy.start_options = {"should_stop": should_stop}
     return strategy
