@@ -107,6 +107,13 @@ it("requires packages only for the SDK's extras, and none of our names", () => {
 	);
 });
 
+it("is removed together with Node.js by every command in the manual", () => {
+	const page = readFileSync(join(import.meta.dirname, "../../docs/reference/installation.md"), "utf8");
+	expect(new Set(page.match(/pip uninstall [^`]*/g))).toEqual(
+		new Set(["pip uninstall althing-runtime althing"]),
+	);
+});
+
 it("refuses a wheel that is too large for PyPI", () => {
 	expect(() => requireSizeForPypi("a.whl", 99_999_999)).not.toThrow();
 	expect(() => requireSizeForPypi("a.whl", 100_000_000)).toThrow("PyPI's limit");
