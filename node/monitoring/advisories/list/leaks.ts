@@ -745,7 +745,7 @@ export const LEAKS: readonly Advisory[] = [
 		severity: "low",
 		since: "0.2.0",
 		fixed: "0.5.0",
-		fixes: ["b6f7d740", "c7993c21"],
+		fixes: ["b6f7d740", "c7993c21", "dec37f9c"],
 		subject: "a private training job during which its dataset was removed and added again with changed rows",
 		fault:
 			"more than the budget shows about a record that moved between the training and test sets, because rounds on the earlier records were charged to the new split",
