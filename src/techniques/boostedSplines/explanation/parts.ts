@@ -188,8 +188,18 @@ function findPublishedShares(
 	model: BoostedSplinesModel,
 	{ curves: [curve], tables: [table], inputs: [input] }: Terms,
 ): { readonly shares: readonly number[]; readonly locate: (code: number) => number } {
-	if (table !== undefined)
-		return { shares: table.shares, locate: (code) => findKey(table.keys, readSource(table.reads, code)) };
+	if (table !== undefined) {
+		const locate = (code: number) => findKey(table.keys, readSource(table.reads, code));
+		if (!(table.reads in CYCLE_PLACES)) return { shares: table.shares, locate };
+
+		// A cycle's table counts its rare places and the missing values together.
+		const others = table.shares.at(-1)!;
+		const missing = Math.min(others, findMissingShare(model, table.column));
+		return {
+			shares: [...table.shares.slice(0, -1), others - missing, missing],
+			locate: (code) => locate(code) + Number(Number.isNaN(code)),
+		};
+	}
 	if (input !== undefined) {
 		const bins = model.bins[input]!;
 		return { shares: bins.shares, locate: (code) => binOf(bins, readInput(model.inputs[input]!, code)) };
@@ -199,4 +209,9 @@ function findPublishedShares(
 		shares,
 		locate: (code) => (Number.isNaN(code) ? knots.length : Math.round(locateOnKnots(knots, code))),
 	};
+}
+
+function findMissingShare({ inputs, bins }: BoostedSplinesModel, column: number): number {
+	const input = inputs.findIndex((one) => one.column === column && one.reads === "value");
+	return bins[input]?.shares.at(-1) ?? 0;
 }
