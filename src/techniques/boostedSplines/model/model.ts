@@ -25,7 +25,7 @@ export interface Curve {
 	readonly scores: readonly number[];
 	/** The scores of a missing value, one for each output. */
 	readonly missing: readonly number[];
-	/** The share of the records near each knot, and last that of the missing values. A share of few records is 0. */
+	/** The estimated share of the records near each knot, and last that of the missing values. A share of few records is 0. */
 	readonly shares: readonly number[];
 	/** The codes between which nearly all values lie. The outer knots may lie beyond them. */
 	readonly range: readonly [number, number];
