@@ -31,7 +31,7 @@ export const FIT_SENTENCES = {
 			? `The term ${quoteAll(terms)} does not vary. Remove it from the formula, or set \`ridge\`.`
 			: `The terms ${quoteAll(terms)} are collinear. Remove one of them from the formula, or set \`ridge\`.`,
 	"study.collinear/knots": ({ spline }) =>
-		`There are too few distinct values to place the knots of ${spline}. Use fewer degrees of freedom, specify the knots, or use factor().`,
+		`There are too few distinct values, or too few records, to place the knots of ${spline}. Use fewer degrees of freedom, specify the knots, or use factor().`,
 	"study.separation/terms": ({ terms }) => describeSeparation(terms),
 	"study.separation/sites": ({ terms }) => `${describeSeparation(terms)} An organization may have no events.`,
 	"study.not_converged/fit": () =>
