@@ -27,7 +27,9 @@ export class Curves implements CurveService {
 		const { id, name } = detail;
 		const hasTrainer = Object(detail.spec.model).kind === "trainer";
 		if (!hasTrainer && !detail.localMetrics) {
-			const notes = ["Metrics on this organization's own records are available only for a job with a custom trainer."];
+			const notes = [
+				"Metrics on this organization's own records are available only for a job with a custom trainer.",
+			];
 			return { job: id, name, rounds: curveRounds(detail, [], first), notes };
 		}
 

@@ -234,7 +234,7 @@ function costText(spec: ResolvedSpecification, setting: BriefSetting): string {
 	const share = `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget`;
 	const rest = `leaving ${left}% before other jobs.${uncovered}`;
 	if (origin !== "measured") return `${share} (job epsilon ${epsilon}), ${rest}`;
-	const whose = `These percentages apply to the records with the most budget spent, ${percentOf(epsilonBefore)}% so far. The combined privacy cost is less than the sum of the separate costs, so repeating a training adds less than its first run did.`;
+	const whose = `These percentages apply to the records with the most budget spent, ${percentOf(epsilonBefore)}% so far. Costs are rounded up. The combined privacy cost is less than the sum of the separate costs, so repeating a training adds less than its first run did.`;
 	if (limit !== undefined)
 		return `${share}, ${rest} ${whose} The model's epsilon is ${epsilon}. It includes the measurement of the columns, which is already paid.`;
 	return `${share}, ${rest} ${whose} This training's part of the model's epsilon is ${epsilon}. The total also includes the measurement of the columns, which is already paid.`;

@@ -78,9 +78,15 @@ export function describeValidation(
 }
 
 /** Returns the warnings that each model of a comparison has for itself. */
-function describeModel({ overlap, gaps, rows }: ValidationResult, { model, data }: Described) {
+function describeModel({ overlap, gaps, rows, excluded }: ValidationResult, { model, data }: Described) {
 	const gapsText = gaps.length > 0 && "trained" in model ? gapsWarning(gaps, rows, data.description) : "";
-	return { overlap: overlap && describeOverlap(overlap, data.set), gaps: gapsText || undefined };
+	const scope = Object.values(excluded).some((count) => count > 0)
+		? " These counts include the rows that are left out of the metrics."
+		: "";
+	return {
+		overlap: overlap && describeOverlap(overlap, data.set),
+		gaps: gapsText ? gapsText + scope : undefined,
+	};
 }
 
 /** @param model the other model's ID, unless the comparison is with a column */

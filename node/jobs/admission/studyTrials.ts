@@ -401,7 +401,7 @@ function reportOf(
 			"The study is still waiting for approval because an earlier trial flagged it.",
 		acceptanceNote,
 		hasOrdinaryDifferences &&
-			"Some of the study's sums differ by a few records because of ordinary missing values.",
+			"Some of the study's sums differ by a few records because of ordinary missing values, which is not a reason to flag it.",
 		uncompared.length > 0 && `It could not be compared with ${uncompared.join(", ")}.`,
 	];
 	return {

@@ -226,7 +226,7 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 		...(isPrivate ? [`${NO_VALUE}: the noise dominates the value.`] : []),
 		...hiddenNotes(printed, context).map((note) =>
 			table.groups.length > 1
-				? `${note} A row with a hidden value has no SMD or test, because those would also reveal it.`
+				? `${note} The SMD and the test are omitted where they would reveal a hidden value.`
 				: note,
 		),
 		...(hasJoined

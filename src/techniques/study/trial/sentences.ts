@@ -46,7 +46,7 @@ function writeSentence(facts: FindingFacts, describe: typeof describeAnalysis): 
 			const relation = group?.level === 1 ? "with" : "without";
 			const second = group ? `the group ${relation} ${value(group.value)}` : part(other);
 			const which = chosen === facts.units.count ? "and" : `${chosen} of them`;
-			return `The rows of ${part(one)} and of ${second} differ by ${units}, ${which} not because of missing values.`;
+			return `The rows of ${part(one)} and of ${second} differ by ${units}, ${which} not because of missing values. Possible causes include a condition in \`where\` and a category that the schema does not list.`;
 		}
 		case "overlapping_sets":
 			return `Adding and subtracting the sums of ${listText(facts.parts.map(part))} could single out ${units}, because they cover overlapping sets of rows.`;

@@ -320,6 +320,18 @@ describe("a trained model", () => {
 		expect(await warnAbout("east", "north", "west")).toEqual([warn('has not learned (1 in "town")')]);
 	});
 
+	it("says if the counts of missing values include rows without a label", async () => {
+		const town = { kind: "category", values: ["east"] };
+		const model = buildLogisticModel("visits", { ...PLAIN, features: { scale: "unit", columns: { town } } });
+		const warnAbout = async (lastRow: string) => {
+			const path = await site.write("towns.csv", ["town,ill", "east,no", "east,yes", lastRow].join("\n"));
+			const { warnings } = await withModels({ "m-r1": model })({ path });
+			return warnings.find(({ code }) => code === "model.input_gaps")!.message;
+		};
+		expect(await warnAbout("west,")).toContain("include the rows that are left out");
+		expect(await warnAbout("west,no")).not.toContain("left out");
+	});
+
 	it("lets only an admin name a file, and only the data's owner a dataset", async () => {
 		const path = site.path("visits.csv");
 		for (const role of ["privacy_officer", "data_scientist", "auditor"])

@@ -12,7 +12,7 @@ function countRecords(records: number | undefined): string {
 }
 
 const WIDEN_ADVICE =
-	"If they are codes for a missing value, such as -99, list them under `missingValues`. If they are real values, extend the schema to include them.";
+	"If they are codes for a missing value, such as -99, list them under `missingValues`. If they are real values, the schema must include them. Write a new schema with `althing data describe`, and have each member register its file with that schema under a new name, using `althing data add`.";
 const KEPT_ADVICE =
 	"If they are real values, nothing needs to change. If they are codes for a missing value, such as -99, list them under `missingValues`. If they are errors, correct them, or exclude their records with `where`.";
 

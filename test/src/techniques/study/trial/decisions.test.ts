@@ -53,7 +53,7 @@ describe("findings", () => {
 	it("about the same rows read as one", async () => {
 		const { findings } = await tried([...pair("y ~ days"), glm("y ~ I(rank < 2)")]);
 		expect(findings).toEqual([
-			"The rows of analysis 1 (glm) and of analysis 2 (glm, where `rank > 1`) differ by 2 of your records, and not because of missing values. This also concerns analysis 3 (glm).",
+			"The rows of analysis 1 (glm) and of analysis 2 (glm, where `rank > 1`) differ by 2 of your records, and not because of missing values. Possible causes include a condition in `where` and a category that the schema does not list. This also concerns analysis 3 (glm).",
 		]);
 		expect((await tried([...pair("y ~ days"), glm("y ~ I(rank == 9)")])).findings).toHaveLength(2);
 	});
