@@ -7,6 +7,7 @@ export const UNPACKED_AT = {
 	"9350ca2f": "2026-12-28T16:00:00Z",
 	"50e6a5ce": "2026-12-31T12:00:00Z",
 	d6ae07fd: "2027-01-02T12:00:00Z",
+	e17b3432: "2027-01-08T15:00:00Z",
 };
 
 export type ReleasedCommit = keyof typeof UNPACKED_AT;
