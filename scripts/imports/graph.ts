@@ -6,7 +6,7 @@ import { join, posix } from "node:path";
 export interface Import {
 	readonly file: string;
 	readonly line: number;
-	/** A path for a relative import; otherwise the package name. */
+	/** A path for a relative or subpath import; otherwise the package name. */
 	readonly target: string;
 	readonly isPackage: boolean;
 	readonly isTypeOnly: boolean;
@@ -45,15 +45,22 @@ export function readSources(root: string, folders: readonly string[]): Source[] 
 	}));
 }
 
+/** Returns the path from the root of the source that `file` imports, or undefined for a package. */
+export function resolveSource(file: string, specifier: string): string | undefined {
+	if (specifier.startsWith("#")) return posix.normalize(specifier.slice(1));
+	if (specifier.startsWith(".")) return posix.join(posix.dirname(file), specifier);
+	return undefined;
+}
+
 export function importsOf({ file, code }: Source): Import[] {
 	return [...code.matchAll(IMPORT)].map((match) => {
 		const specifier = match[1] ?? match[2] ?? match[3] ?? match[4] ?? "";
-		const isPackage = !specifier.startsWith(".");
+		const path = resolveSource(file, specifier);
 		return {
 			file,
 			line: code.slice(0, match.index + match[0].length).split("\n").length,
-			target: isPackage ? specifier : posix.join(posix.dirname(file), specifier),
-			isPackage,
+			target: path ?? specifier,
+			isPackage: path === undefined,
 			isTypeOnly: TYPE_ONLY.test(match[0]),
 		};
 	});

@@ -4,12 +4,11 @@
  */
 import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";
+import { resolveSource } from "../imports/graph.ts";
 import { importProblem } from "../imports/kernelBoundary.ts";
 import { plantEdits } from "./edits.ts";
 import { LISTS, MISTAKES } from "./mistakes.ts";
 import { type Mistake, OUTCOMES } from "./outcomes.ts";
-
-const ROOT = new URL("../../", import.meta.url);
 
 async function probe(name: Mistake["probe"]): Promise<string> {
 	const { PROBES } = await import("./probes.ts");
@@ -23,7 +22,7 @@ async function probe(name: Mistake["probe"]): Promise<string> {
 
 function findOutcome({ name, file, wrong }: Mistake): string {
 	for (const [, path = ""] of wrong.matchAll(/from "(.+?)"/g)) {
-		const target = new URL(path, new URL(file, ROOT)).href.slice(ROOT.href.length);
+		const target = resolveSource(file, path) ?? path;
 		const problem = importProblem({ file, target, isTypeOnly: false } as never);
 		if (problem !== undefined) return `npm run imports: ${problem}`;
 	}

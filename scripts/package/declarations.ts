@@ -1,11 +1,13 @@
 /** Writes the type declarations for programs that embed a node. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { resolveSource } from "../imports/graph.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const ENTRY = "node/index.d.ts";
+const SOURCE = /["']((?:\.\.?\/|#)[^"']+)\.[jt]s["']/g;
 
 /**
  * The compiler declares every module of the daemon, but the public types refer to few. Only those are kept.
@@ -26,13 +28,16 @@ export async function writeDeclarations(folder: string): Promise<void> {
 	if (code !== 0) throw new Error("The type declarations could not be written.");
 	const needed = new Set([ENTRY]);
 	for (const file of needed) {
-		cpSync(join(all, file), join(folder, file));
-		for (const [, module] of readFileSync(join(all, file), "utf8").matchAll(
-			/["'](\.\.?\/[^"']+)\.[jt]s["']/g,
-		)) {
-			const imported = join(dirname(file), `${module}.d.ts`);
-			if (existsSync(join(all, imported))) needed.add(imported);
-		}
+		const text = readFileSync(join(all, file), "utf8").replace(SOURCE, (literal, specifier: string) => {
+			const module = resolveSource(file, specifier)!;
+			if (!existsSync(join(all, `${module}.d.ts`))) return literal;
+
+			needed.add(`${module}.d.ts`);
+			// Subpath imports lead to the sources, which the package lacks.
+			return `"./${relative(dirname(file), module)}.ts"`;
+		});
+		mkdirSync(dirname(join(folder, file)), { recursive: true });
+		writeFileSync(join(folder, file), text);
 	}
 	rmSync(all, { recursive: true });
 }

@@ -1,7 +1,9 @@
 /** Follows imports through our `index.ts` files, as the bundler does, which leaves out what the importer does not name. */
-import { dirname, join } from "node:path";
+import { join, relative } from "node:path";
+import { resolveSource } from "../imports/graph.ts";
 
-const NAMED = /^(import|export) \{([^}]*)\} from "(\.[^"]*)"/gm;
+const ROOT = join(import.meta.dirname, "../..");
+const NAMED = /^(import|export) \{([^}]*)\} from "([.#][^"]*)"/gm;
 
 /** Returns the values that a module takes from other files by name. */
 function listNamed(id: string, code: string) {
@@ -15,7 +17,7 @@ function listNamed(id: string, code: string) {
 				return {
 					name,
 					exported: keyword === "export" ? alias : undefined,
-					from: join(dirname(id), specifier!),
+					from: join(ROOT, resolveSource(relative(ROOT, id), specifier!)!),
 				};
 			}),
 	);

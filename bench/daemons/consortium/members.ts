@@ -4,12 +4,12 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { stringify } from "yaml";
-import { addDataset } from "../../../node/cli/data/addDataset.ts";
-import { freePort } from "../../../node/network/freePort.ts";
-import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
-import { DATA_FOLDER } from "../../../testnet/dataSlices.ts";
-import { foundFederation, linkedUp } from "../../../testnet/founding.ts";
-import { createReporter } from "../../../testnet/reporter.ts";
+import { addDataset } from "#node/cli/data/addDataset.ts";
+import { freePort } from "#node/network/freePort.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { DATA_FOLDER } from "#testnet/dataSlices.ts";
+import { foundFederation, linkedUp } from "#testnet/founding.ts";
+import { createReporter } from "#testnet/reporter.ts";
 import type { DefaultFleet } from "../defaultFleet.ts";
 
 /** The records of each dataset at each member, whatever the consortium's size. */

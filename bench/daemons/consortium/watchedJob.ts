@@ -1,9 +1,9 @@
 /** Runs a job in the consortium, and notes its rounds and failed attempts at every member. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { JsonObject } from "../../../node/api/common.ts";
-import type { JobDetail } from "../../../node/api/jobs/jobs.ts";
-import { within } from "../../../testnet/deadline.ts";
-import { type EventFeed, endOf, roundReport } from "../../../testnet/eventFeed.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { JsonObject } from "#node/api/common.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
+import { within } from "#testnet/deadline.ts";
+import { type EventFeed, endOf, roundReport } from "#testnet/eventFeed.ts";
 import { cpuSecondsOf } from "../../processes.ts";
 import { type DefaultFleet, pidsOf } from "../defaultFleet.ts";
 

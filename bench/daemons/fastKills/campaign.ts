@@ -1,9 +1,9 @@
 /** Runs private training jobs one after another, and kills nodes while they are in fast sessions. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Daemon } from "../../../testnet/daemon.ts";
-import { until } from "../../../testnet/deadline.ts";
-import { linkedUp } from "../../../testnet/founding.ts";
+import type { Daemon } from "#testnet/daemon.ts";
+import { until } from "#testnet/deadline.ts";
+import { linkedUp } from "#testnet/founding.ts";
 import { endOf } from "../crashes.ts";
 import { type FleetSetting, fleetJob } from "../fleetOfJobs.ts";
 import { resumeHalted } from "../resumeHalted.ts";

@@ -1,16 +1,16 @@
 /** What a stopped node's journal, ledger and signed bundles show about its training rounds. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { decodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
-import { ENTRY_KIND } from "../../../node/store/auditLog/tiles.ts";
-import { TAG_BYTES } from "../../../protocols/aggregation/cohort/cohort.ts";
-import type { Bundle } from "../../../protocols/aggregation/wire/messages.ts";
-import type { RoundResult } from "../../../protocols/training/index.ts";
-import { decodeWriteAhead, type TrainingWriteAhead } from "../../../protocols/training/writeAhead.ts";
-import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import { parseEntry } from "../../../src/privacy/budget/records.ts";
-import type { Organization } from "../../../testnet/organizations.ts";
+import { decodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { BUDGET_KIND } from "#node/budget/ledgerRecords.ts";
+import { ENTRY_KIND } from "#node/store/auditLog/tiles.ts";
+import { TAG_BYTES } from "#protocols/aggregation/cohort/cohort.ts";
+import type { Bundle } from "#protocols/aggregation/wire/messages.ts";
+import type { RoundResult } from "#protocols/training/index.ts";
+import { decodeWriteAhead, type TrainingWriteAhead } from "#protocols/training/writeAhead.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { parseEntry } from "#src/privacy/budget/records.ts";
+import type { Organization } from "#testnet/organizations.ts";
 import { journalOf } from "../statementsInJournal.ts";
 
 const TRAINING_KIND = "training/";

@@ -1,8 +1,8 @@
 /** Kills nodes during fast rounds, and checks that each round has one result, no mask repeats and no charge is lost. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { resultHash } from "../../../protocols/training/index.ts";
-import type { Daemon } from "../../../testnet/daemon.ts";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { resultHash } from "#protocols/training/index.ts";
+import type { Daemon } from "#testnet/daemon.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import type { Bench, Table } from "../../bench.ts";
 import { withDaemons } from "../builtDaemons.ts";
 import { DATA, startFleet } from "../fleetOfJobs.ts";

@@ -3,8 +3,8 @@
  * including setup.
  */
 import assert from "node:assert/strict";
-import { gaussian, poissonSampled, selfComposed } from "../../../src/privacy/accounting/events.ts";
-import { tightAnswer } from "../../../src/privacy/budget/statement.ts";
+import { gaussian, poissonSampled, selfComposed } from "#src/privacy/accounting/events.ts";
+import { tightAnswer } from "#src/privacy/budget/statement.ts";
 import { readSetting, say } from "./measurement.ts";
 
 type Setting = Record<

@@ -1,6 +1,6 @@
 /** Measures what a job costs its daemons: CPU, disk and memory. */
 import { globSync, lstatSync } from "node:fs";
-import type { Daemon } from "../../../testnet/daemon.ts";
+import type { Daemon } from "#testnet/daemon.ts";
 import { cpuSecondsOf, memoryOf, peakMBOf } from "../../processes.ts";
 import type { Figures } from "../runner.ts";
 

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
-import { EventFeed, endOf } from "../../../testnet/eventFeed.ts";
+import { EventFeed, endOf } from "#testnet/eventFeed.ts";
 import { withDaemons } from "../../daemons/builtDaemons.ts";
 import { DATA, fleetJob, startFleet } from "../../daemons/fleetOfJobs.ts";
 import { readSetting, say } from "./measurement.ts";

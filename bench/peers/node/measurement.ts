@@ -1,6 +1,6 @@
 /** The protocol between the sandboxed scripts in this folder and the benchmark that runs them. */
 import { networkInterfaces } from "node:os";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Bench, OptionValue } from "../../bench.ts";
 import { DEVICE } from "../links.ts";
 

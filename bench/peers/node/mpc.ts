@@ -3,10 +3,10 @@
  * a vector.
  */
 import assert from "node:assert/strict";
-import { FIELDS } from "../../../crypto/mpc/fields/field.ts";
-import { thresholdAmong } from "../../../crypto/mpc/fields/setKeys.ts";
-import { CircuitBuilder } from "../../../src/techniques/mpc/circuitBuilder.ts";
-import { openedFrom } from "../../../src/techniques/mpc/execution/openings.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
+import { thresholdAmong } from "#crypto/mpc/fields/setKeys.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
+import { openedFrom } from "#src/techniques/mpc/execution/openings.ts";
 import { computeInOneProcess } from "../../computing/partiesInOneProcess.ts";
 import { readSetting, say } from "./measurement.ts";
 

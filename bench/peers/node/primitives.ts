@@ -7,12 +7,7 @@ import { createCipheriv, diffieHellman, generateKeyPairSync, randomBytes } from 
 import { once } from "node:events";
 import { fsyncSync, openSync, writeSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
-import {
-	BLIND_BYTES,
-	multiplyPoints,
-	POINT_BYTES,
-	pointsOfHashes,
-} from "../../../crypto/psi/x25519Points.ts";
+import { BLIND_BYTES, multiplyPoints, POINT_BYTES, pointsOfHashes } from "#crypto/psi/x25519Points.ts";
 import { readSetting, say } from "./measurement.ts";
 
 const TRIALS = 40;

@@ -1,8 +1,8 @@
 /** Starts the daemons of the sandboxed scripts. */
 import { writeFile } from "node:fs/promises";
 import { stringify } from "yaml";
-import type { JsonObject } from "../../../node/api/common.ts";
-import type { Daemon } from "../../../testnet/daemon.ts";
+import type { JsonObject } from "#node/api/common.ts";
+import type { Daemon } from "#testnet/daemon.ts";
 import { addressOf } from "../links.ts";
 
 const FIRST_PORT = 4001;

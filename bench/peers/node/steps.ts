@@ -4,9 +4,9 @@
  */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { initialParameters } from "../../../src/learning/model.ts";
-import { createTrainer } from "../../../src/learning/trainer.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { initialParameters } from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
 import { median } from "../../bench.ts";
 import { CLIPPING_NORM, MODELS, type ModelName, prepareSteps } from "../dpsgdStep.ts";
 import { readSetting, say } from "./measurement.ts";

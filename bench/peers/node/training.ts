@@ -1,15 +1,15 @@
 /** Trains one job on built daemons at default settings, at the emulated sites or on loopback. */
 import assert from "node:assert/strict";
 import { homedir } from "node:os";
-import type { JsonObject } from "../../../node/api/common.ts";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
-import { Daemon } from "../../../testnet/daemon.ts";
-import { recordFiles, sliceDataset } from "../../../testnet/dataSlices.ts";
-import { until } from "../../../testnet/deadline.ts";
-import { EventFeed, endOf, roundReport } from "../../../testnet/eventFeed.ts";
-import { foundFederation, linkedUp } from "../../../testnet/founding.ts";
-import { foundOrganizations } from "../../../testnet/organizations.ts";
-import { createReporter } from "../../../testnet/reporter.ts";
+import type { JsonObject } from "#node/api/common.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
+import { Daemon } from "#testnet/daemon.ts";
+import { recordFiles, sliceDataset } from "#testnet/dataSlices.ts";
+import { until } from "#testnet/deadline.ts";
+import { EventFeed, endOf, roundReport } from "#testnet/eventFeed.ts";
+import { foundFederation, linkedUp } from "#testnet/founding.ts";
+import { foundOrganizations } from "#testnet/organizations.ts";
+import { createReporter } from "#testnet/reporter.ts";
 import { checkTestnet } from "../federatedJobs.ts";
 import { atSite } from "../links.ts";
 import { Costs } from "./costs.ts";

@@ -1,5 +1,5 @@
 /** Workloads without a daemon: training steps, privacy accounting, MPC multiplication and PSI. */
-import { calibrateNoiseMultiplier } from "../../../src/privacy/accounting/calibration.ts";
+import { calibrateNoiseMultiplier } from "#src/privacy/accounting/calibration.ts";
 import { amount } from "../../results/results.ts";
 import { CLIPPING_NORM, NOISE_MULTIPLIER } from "../dpsgdStep.ts";
 import { psiFolder } from "../installation.ts";

@@ -1,5 +1,5 @@
 /** Sustained training among five organizations at default settings, behind emulated links and on loopback. */
-import type { JsonObject } from "../../../node/api/common.ts";
+import type { JsonObject } from "#node/api/common.ts";
 import { type FederatedJob, FLARE_POLL_SECONDS, readJobFile, shareJob } from "../federatedJobs.ts";
 import { roundLimit, SITES } from "../limits.ts";
 import type { Links } from "../links.ts";

@@ -2,9 +2,9 @@
  * Federated training among five organizations. Every system is measured externally, with the same clock and
  * /proc.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
-import { MIN_ROUNDS_FOR_SCRIPT } from "../../../testnet/scenario.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
+import { MIN_ROUNDS_FOR_SCRIPT } from "#testnet/scenario.ts";
 import { median } from "../../bench.ts";
 import { cpuSecondsOf, launchedIn, type Memory, memoryOf } from "../../processes.ts";
 import {

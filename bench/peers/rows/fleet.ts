@@ -1,6 +1,6 @@
 /** Compares nodes that run many jobs, and idle nodes. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { cpuSecondsOf, innerPid, launchedIn, memoryOf, withDescendants } from "../../processes.ts";
 import { CORES, roundLimit, SITES } from "../limits.ts";
 import { ALTHING, type Figures } from "../runner.ts";

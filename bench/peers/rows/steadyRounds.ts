@@ -1,6 +1,6 @@
 /** Times a job's rounds from outside its sandbox, in the same way for every system. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { sumOf } from "../../../src/statistics/sumOf.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { median } from "../../bench.ts";
 import { SITES } from "../limits.ts";
 import { askLinks, type LinkCounters, type Links } from "../links.ts";

@@ -1,5 +1,5 @@
 /** The rounds of a large model behind emulated links. */
-import type { JsonObject } from "../../../node/api/common.ts";
+import type { JsonObject } from "#node/api/common.ts";
 import { hiddenLayers, largeJobFile, parametersOf } from "../../daemons/large.ts";
 import { shareRecords } from "../federatedJobs.ts";
 import type { Links } from "../links.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
-import { checkOut, ROOT } from "../../../scripts/releases/earlierBuild.ts";
+import { checkOut, ROOT } from "#scripts/releases/earlierBuild.ts";
 import { type Bench, median } from "../../bench.ts";
 import type { Step } from "./timer.ts";
 import { ROWS, WORKLOAD_NAMES } from "./workloads.ts";

@@ -1,5 +1,5 @@
 /** A process that runs one step of a workload for each message of kernel.ts. Its arguments are the workload and a folder. */
-import { disableTelemetry } from "../../../src/learning/engine/telemetry.ts";
+import { disableTelemetry } from "#src/learning/engine/telemetry.ts";
 import { prepareWorkload } from "./workloads.ts";
 
 /** A step's CPU milliseconds, or the end of a run. */

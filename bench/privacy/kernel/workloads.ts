@@ -1,18 +1,18 @@
 /** One participant's work on the default paths. It may use only what the compared commit offers too. */
 import { join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
-import { schemaFrom } from "../../../node/data/declarations.ts";
-import { runMapTask } from "../../../node/data/streaming/mapTasks.ts";
-import { DataStreams } from "../../../node/data/streaming/streams.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import type { Dataset, Floats } from "../../../src/data/dataset.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { JobCache } from "../../../src/jobs/jobCache.ts";
-import type { SumPlan, SumTasks } from "../../../src/jobs/sumRounds.ts";
-import { unseal } from "../../../src/privacy/kernel/sealing.ts";
-import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
-import { plannedJob } from "../../../src/techniques/training/job/plannedJob.ts";
+import { schemaFrom } from "#node/data/declarations.ts";
+import { runMapTask } from "#node/data/streaming/mapTasks.ts";
+import { DataStreams } from "#node/data/streaming/streams.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { techniqueOf } from "#src/catalog/techniques.ts";
+import type { Dataset, Floats } from "#src/data/dataset.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import type { SumPlan, SumTasks } from "#src/jobs/sumRounds.ts";
+import { unseal } from "#src/privacy/kernel/sealing.ts";
+import { parseQuerySpec } from "#src/techniques/queries/spec.ts";
+import { plannedJob } from "#src/techniques/training/job/plannedJob.ts";
 
 /** Starts a run, which yields the CPU milliseconds of each of its steps. */
 type Workload = () => AsyncGenerator<number>;

@@ -1,5 +1,5 @@
 /** A simulated cohort, and the different models that an analyst fits to it. */
-import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 
 export const SITES = 3;
 export const TERMS = 10;

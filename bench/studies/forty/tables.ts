@@ -1,7 +1,7 @@
 /** The four public tables: their schemas, and which organization holds each row. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { JsonObject } from "../../../node/api/common.ts";
+import type { JsonObject } from "#node/api/common.ts";
 
 export const HOSPITALS = 3;
 

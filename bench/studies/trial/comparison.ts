@@ -1,6 +1,6 @@
 /** Compares the trial's study with R's results on the pooled table. */
 import { readFile } from "node:fs/promises";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type {
 	AnalysisAnswer,
 	Fit,
@@ -9,7 +9,7 @@ import type {
 	StudyAnswer,
 	TableOne,
 	TableOneRow,
-} from "../../../src/techniques/study/contract/answer.ts";
+} from "#src/techniques/study/contract/answer.ts";
 import { trialFile } from "./hospitals.ts";
 
 /** A quantity's name in pooled.json, and its value. `null` stands for R's `NA`. */

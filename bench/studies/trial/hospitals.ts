@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { gunzipSync } from "node:zlib";
 import { stringify } from "yaml";
-import { freePort } from "../../../node/network/freePort.ts";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
-import type { Daemon } from "../../../testnet/daemon.ts";
-import type { RecordFile } from "../../../testnet/dataSlices.ts";
-import { foundFederation, linkedUp } from "../../../testnet/founding.ts";
-import { createReporter } from "../../../testnet/reporter.ts";
+import { freePort } from "#node/network/freePort.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
+import type { Daemon } from "#testnet/daemon.ts";
+import type { RecordFile } from "#testnet/dataSlices.ts";
+import { foundFederation, linkedUp } from "#testnet/founding.ts";
+import { createReporter } from "#testnet/reporter.ts";
 
 /** The hospital of each of ten consecutive rows. pooled.R has the same split. */
 const HOSPITAL_OF_ROW = [0, 0, 0, 0, 1, 1, 1, 2, 2, 3];

@@ -1,8 +1,8 @@
 /** Measures the two default models on real daemons, at three sites of unequal size. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { hasCode } from "../../../crypto/error.ts";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
+import { hasCode } from "#crypto/error.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
 import type { Bench } from "../../bench.ts";
 import { withFederation } from "../../daemons/federated.ts";
 import { describeRun, record } from "../../results/results.ts";

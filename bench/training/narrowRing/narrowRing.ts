@@ -1,15 +1,11 @@
 /** Trains ResNet-18 through the encoding of a trainer's own loop, with the narrow ring and with the full one. */
-import { packedSize } from "../../../crypto/masking/ringPacking.ts";
-import { addInto, reduce } from "../../../protocols/aggregation/tasks/pieces.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import {
-	applyLoopRound,
-	loopContribution,
-	loopRing,
-} from "../../../src/techniques/training/ownLoop/loopRound.ts";
-import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../src/techniques/training/release/globalState.ts";
-import { planScaledRound } from "../../../src/techniques/training/release/narrow/scales.ts";
+import { packedSize } from "#crypto/masking/ringPacking.ts";
+import { addInto, reduce } from "#protocols/aggregation/tasks/pieces.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { applyLoopRound, loopContribution, loopRing } from "#src/techniques/training/ownLoop/loopRound.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
+import { planScaledRound } from "#src/techniques/training/release/narrow/scales.ts";
 import type { Bench, Table } from "../../bench.ts";
 import { type Resnet, startResnet } from "./resnetProcess.ts";
 

@@ -1,8 +1,8 @@
 /** The client of resnet.py. */
 import { spawn } from "node:child_process";
 import { join } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sizeOf } from "../../../src/learning/shapes.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sizeOf } from "#src/learning/shapes.ts";
 
 export interface LocalTraining {
 	/** The site's range of the training images. */

@@ -1,7 +1,7 @@
 /** The README's table of crashed cars, at any size. test/journeys/tables/README.md has its source. */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 
 const FILE = new URL("../../../test/journeys/tables/nassCDS.csv.gz", import.meta.url);
 export const README_ROWS = 26_217;

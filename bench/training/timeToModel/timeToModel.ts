@@ -2,7 +2,7 @@
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
 import { type Bench, median, type Table } from "../../bench.ts";
 import { listTopFunctions } from "../../cpuProfiles.ts";
 import { amount, type Cells, describeRun, record } from "../../results/results.ts";

@@ -1,6 +1,6 @@
 /** Tells whether a dataset's jobs have only measured models, so that its records may join a training dataset. */
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { isValidationStudy } from "../../../src/techniques/study/performance/validationStudy.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { isValidationStudy } from "#src/techniques/study/performance/validationStudy.ts";
 import { isOverHere } from "../../api/jobs/jobEnds.ts";
 import type { EndedValidation } from "../../data/accounts/unusedAccounts.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";

@@ -1,5 +1,5 @@
 /** Finds the dataset on which this organization evaluates a model. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 
 /**

@@ -3,17 +3,13 @@
  * evaluation runs as a differentially private job.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Rival } from "../../../src/analysis/comparison/localComparison.ts";
-import {
-	derivationKeysOf,
-	describedColumns,
-	effectiveSchema,
-} from "../../../src/data/derivation/effectiveSchema.ts";
-import { evaluationKeys } from "../../../src/data/derivation/narrowing.ts";
-import { type DatasetSchema, labelNamesOf } from "../../../src/data/schema.ts";
-import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
-import { refuseSurvivalLabel } from "../../../src/techniques/evaluation/measurableLabel.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Rival } from "#src/analysis/comparison/localComparison.ts";
+import { derivationKeysOf, describedColumns, effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { evaluationKeys } from "#src/data/derivation/narrowing.ts";
+import { type DatasetSchema, labelNamesOf } from "#src/data/schema.ts";
+import { checkedGroups } from "#src/techniques/evaluation/groups.ts";
+import { refuseSurvivalLabel } from "#src/techniques/evaluation/measurableLabel.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type {
 	EvaluationService,

@@ -1,14 +1,14 @@
 /** What a federated validation expects of the file that each member names for it. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { StoredModel } from "../../../src/analysis/validation/packedModel.ts";
-import { columnsNamed } from "../../../src/data/columnOrder.ts";
-import { listLabelColumns, registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
-import { buildFitModel } from "../../../src/techniques/study/models/fitModel.ts";
-import { explainUnfitSchema } from "../../../src/techniques/study/performance/validationStudy.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { StoredModel } from "#src/analysis/validation/packedModel.ts";
+import { columnsNamed } from "#src/data/columnOrder.ts";
+import { listLabelColumns, registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { Proposal } from "#src/techniques/queries/proposal.ts";
+import { buildFitModel } from "#src/techniques/study/models/fitModel.ts";
+import { explainUnfitSchema } from "#src/techniques/study/performance/validationStudy.ts";
 
 /**
  * Returns the model's schema under a new name, which is very likely free at every member.

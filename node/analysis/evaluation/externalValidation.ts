@@ -1,7 +1,7 @@
 /** Validates published coefficients or a column of scores on all rows of a file or a dataset. The figures stay at the node. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { buildSourceKeys, requireOneModel } from "../../../src/analysis/validation/externalModel.ts";
-import { describeTask } from "../../../src/analysis/validation/scorer.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { buildSourceKeys, requireOneModel } from "#src/analysis/validation/externalModel.ts";
+import { describeTask } from "#src/analysis/validation/scorer.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { ExternalValidationRequest } from "../../api/jobs/federatedValidation.ts";

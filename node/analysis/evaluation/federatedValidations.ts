@@ -1,19 +1,16 @@
 /** Builds and proposes the study that validates a model at every member that agrees. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { buildSourceKeys, requireOneModel } from "../../../src/analysis/validation/externalModel.ts";
-import { packModel, type StoredModel } from "../../../src/analysis/validation/packedModel.ts";
-import { deriveSubgroups } from "../../../src/analysis/validation/subgroupColumn.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { DerivedColumn } from "../../../src/data/features/derivationKeys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isSameShape } from "../../../src/jobs/keys/describedRecords.ts";
-import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
-import {
-	MAX_PACKED_MODEL_BYTES,
-	type StudyPredictions,
-} from "../../../src/techniques/study/contract/predictions.ts";
-import type { SourceSpec } from "../../../src/techniques/study/performance/sources/keys.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { buildSourceKeys, requireOneModel } from "#src/analysis/validation/externalModel.ts";
+import { packModel, type StoredModel } from "#src/analysis/validation/packedModel.ts";
+import { deriveSubgroups } from "#src/analysis/validation/subgroupColumn.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { DerivedColumn } from "#src/data/features/derivationKeys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { isSameShape } from "#src/jobs/keys/describedRecords.ts";
+import type { Proposal } from "#src/techniques/queries/proposal.ts";
+import { MAX_PACKED_MODEL_BYTES, type StudyPredictions } from "#src/techniques/study/contract/predictions.ts";
+import type { SourceSpec } from "#src/techniques/study/performance/sources/keys.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type {
@@ -213,7 +210,7 @@ export class FederatedValidations implements FederatedValidationService {
 		const testSetsOf = set === data.set ? await this.#listTrainers(found) : undefined;
 		const isSecondFit = testSetsOf !== undefined && found.hasTestedFit;
 		// It loads the model formats, which a daemon should not need in order to start.
-		const { describeStoredModel } = await import("../../../src/analysis/validation/modelOutputs.ts");
+		const { describeStoredModel } = await import("#src/analysis/validation/modelOutputs.ts");
 		const { schema, ...described } = await describeStoredModel(
 			model,
 			horizons,

@@ -1,7 +1,7 @@
 /** Answers `model.evaluate` for a study's fit. A study has no test set, so this is a validation on all records. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { describeTask } from "../../../src/analysis/validation/scorer.ts";
-import { selectMeasures } from "../../../src/analysis/validation/testBlocks.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { describeTask } from "#src/analysis/validation/scorer.ts";
+import { selectMeasures } from "#src/analysis/validation/testBlocks.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { LocalEvaluation, LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";

@@ -4,18 +4,14 @@
  */
 
 import { stat } from "node:fs/promises";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { SizedJob } from "../../../src/analysis/forecast/releasedResult.ts";
-import {
-	type SimulatedJob,
-	statedRecords,
-	unsimulatedKey,
-} from "../../../src/analysis/simulation/simulatedJob.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { isSameValue } from "../../../src/data/schemaDifferences.ts";
-import { isSameShape } from "../../../src/jobs/keys/describedRecords.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { SizedJob } from "#src/analysis/forecast/releasedResult.ts";
+import { type SimulatedJob, statedRecords, unsimulatedKey } from "#src/analysis/simulation/simulatedJob.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { isSameValue } from "#src/data/schemaDifferences.ts";
+import { isSameShape } from "#src/jobs/keys/describedRecords.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 import type { Caller } from "../../api/call.ts";
 import type { JobPlanRequest } from "../../api/jobs/jobs.ts";
 import type { Datasets } from "../../data/datasets.ts";

@@ -4,12 +4,12 @@ import {
 	forecastFromCeiling,
 	forecastFromEarlier,
 	forecastOnPublic,
-} from "../../../src/analysis/forecast/forecast.ts";
+} from "#src/analysis/forecast/forecast.ts";
 import {
 	type ReleasePrecision,
 	releasePrecision,
 	type SizedJob,
-} from "../../../src/analysis/forecast/releasedResult.ts";
+} from "#src/analysis/forecast/releasedResult.ts";
 import { loadCatalogDataset, loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
 import { type Release, sharpest } from "./releases.ts";
 

@@ -3,16 +3,12 @@
  * job specification and looked up when the job is shown, so it has no effect on proposing or running the job.
  */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { type SizedJob, verdictOn } from "../../../src/analysis/forecast/releasedResult.ts";
-import { maxTrainingRecords } from "../../../src/analysis/simulation/partition.ts";
-import {
-	simulatedJob,
-	statedRecords,
-	unsimulatedKey,
-} from "../../../src/analysis/simulation/simulatedJob.ts";
-import { specificationHash } from "../../../src/catalog/specification.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { type SizedJob, verdictOn } from "#src/analysis/forecast/releasedResult.ts";
+import { maxTrainingRecords } from "#src/analysis/simulation/partition.ts";
+import { simulatedJob, statedRecords, unsimulatedKey } from "#src/analysis/simulation/simulatedJob.ts";
+import { specificationHash } from "#src/catalog/specification.ts";
 import type { CallContext } from "../../api/call.ts";
 import { type ForecastView, forecast as forecastSchema } from "../../api/jobs/forecast.ts";
 import type { ForecastService } from "../../api/jobs/jobService.ts";

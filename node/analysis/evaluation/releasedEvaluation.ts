@@ -4,7 +4,7 @@
  * So the answer reads no records, and repeats what the model's job has released.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Role } from "../../api/common.ts";
 import type { LocalEvaluation, LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
 import type { LoadedModel } from "../../models/recordedModels.ts";

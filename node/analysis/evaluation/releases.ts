@@ -3,12 +3,12 @@
  * costs no budget.
  */
 
-import { type ReleasePrecision, releasedResult } from "../../../src/analysis/forecast/releasedResult.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import type { Estimated } from "../../../src/learning/measures/shares.ts";
-import type { TestMetrics } from "../../../src/learning/measures/testMetrics.ts";
-import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
+import { type ReleasePrecision, releasedResult } from "#src/analysis/forecast/releasedResult.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import type { Estimated } from "#src/learning/measures/shares.ts";
+import type { TestMetrics } from "#src/learning/measures/testMetrics.ts";
+import { informative } from "#src/techniques/training/evaluation/metricText.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 import type { CompletedJob } from "../../jobs/knownJobs.ts";

@@ -1,11 +1,11 @@
 /** Validates a model on all rows of a file or a dataset. It registers nothing, and opens or charges no budget. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { describeTask } from "../../../src/analysis/validation/scorer.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { listOpenCategories } from "../../../src/data/features/codeNames.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isSameShape } from "../../../src/jobs/keys/describedRecords.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { describeTask } from "#src/analysis/validation/scorer.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { listOpenCategories } from "#src/data/features/codeNames.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { isSameShape } from "#src/jobs/keys/describedRecords.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";

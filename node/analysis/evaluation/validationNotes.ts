@@ -1,10 +1,10 @@
 /** The warnings and notes that go with a validation. */
 
-import type { MeasuredComparison } from "../../../src/analysis/validation/measureRecords.ts";
-import { MAY_HAVE_SEEN } from "../../../src/analysis/validation/scoreColumn.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { judged } from "../../../src/learning/measures/comparison.ts";
-import { MIN_CLASS_UNITS } from "../../../src/learning/performance/paired/gains.ts";
+import type { MeasuredComparison } from "#src/analysis/validation/measureRecords.ts";
+import { MAY_HAVE_SEEN } from "#src/analysis/validation/scoreColumn.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { judged } from "#src/learning/measures/comparison.ts";
+import { MIN_CLASS_UNITS } from "#src/learning/performance/paired/gains.ts";
 import type { Comparison } from "../../api/jobs/performance.ts";
 import type { Validation } from "../../api/jobs/validation.ts";
 import type { TrainingOverlap } from "../../data/streaming/trainingOverlap.ts";

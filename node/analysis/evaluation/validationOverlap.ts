@@ -1,7 +1,7 @@
 /** Compares the dataset of a federated validation with this organization's training data, from their stored sketches. */
-import { hasCode } from "../../../crypto/error.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+import { hasCode } from "#crypto/error.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { ownsData } from "../../api/roles.ts";

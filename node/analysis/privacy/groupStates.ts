@@ -1,9 +1,9 @@
 /** Extracts the state of group budget accounts for forecasts of budget exhaustion. */
-import type { Account } from "../../../src/privacy/budget/account.ts";
-import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import { partitionsOf } from "../../../src/privacy/budget/units.ts";
-import type { GroupState } from "../../../src/privacy/planning/groupForecast.ts";
+import type { Account } from "#src/privacy/budget/account.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { partitionsOf } from "#src/privacy/budget/units.ts";
+import type { GroupState } from "#src/privacy/planning/groupForecast.ts";
 
 /**
  * Yields the state of each group account that these charges count against.

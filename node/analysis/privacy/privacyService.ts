@@ -3,23 +3,23 @@
  * does the computation. Nothing here charges a budget.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { described } from "../../../src/jobs/keys/describedRecords.ts";
-import { roundEvent } from "../../../src/privacy/accounting/calibration.ts";
-import { selfComposed } from "../../../src/privacy/accounting/events.ts";
-import { periodEndsAt } from "../../../src/privacy/budget/account.ts";
-import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
-import { isChargedTo, newestDelivery } from "../../../src/privacy/budget/deliveries.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
-import { partitionsOf, withUnit } from "../../../src/privacy/budget/units.ts";
-import type { Strategy } from "../../../src/privacy/planning/allocation.ts";
-import type { BudgetState } from "../../../src/privacy/planning/forecast.ts";
-import { isAutomatic } from "../../../src/techniques/training/job/automaticChoice.ts";
-import { fillFittingDefaults } from "../../../src/techniques/training/job/fittingDefaults.ts";
-import { type ResolvedJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { LocalData } from "../../../src/techniques/training/local/localData.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { described } from "#src/jobs/keys/describedRecords.ts";
+import { roundEvent } from "#src/privacy/accounting/calibration.ts";
+import { selfComposed } from "#src/privacy/accounting/events.ts";
+import { periodEndsAt } from "#src/privacy/budget/account.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
+import { isChargedTo, newestDelivery } from "#src/privacy/budget/deliveries.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import { partitionsOf, withUnit } from "#src/privacy/budget/units.ts";
+import type { Strategy } from "#src/privacy/planning/allocation.ts";
+import type { BudgetState } from "#src/privacy/planning/forecast.ts";
+import { isAutomatic } from "#src/techniques/training/job/automaticChoice.ts";
+import { fillFittingDefaults } from "#src/techniques/training/job/fittingDefaults.ts";
+import { type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { PrivacyService } from "../../api/data/privacy.ts";

@@ -1,19 +1,19 @@
 /** Task and result types of the privacy worker. Both are plain data. */
 
-import type { TrainingAudit } from "../../../src/analysis/privacyAudit/trainingAudit.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import type { TrainerOptions } from "../../../src/learning/trainer.ts";
-import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
-import type { Allocation, AllocationRequest } from "../../../src/privacy/planning/allocation.ts";
-import type { BudgetState, Forecast } from "../../../src/privacy/planning/forecast.ts";
-import type { GroupState } from "../../../src/privacy/planning/groupForecast.ts";
+import type { TrainingAudit } from "#src/analysis/privacyAudit/trainingAudit.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { TrainerOptions } from "#src/learning/trainer.ts";
+import type { PrivacyEvent } from "#src/privacy/accounting/events.ts";
+import type { Allocation, AllocationRequest } from "#src/privacy/planning/allocation.ts";
+import type { BudgetState, Forecast } from "#src/privacy/planning/forecast.ts";
+import type { GroupState } from "#src/privacy/planning/groupForecast.ts";
 import type {
 	Optimization,
 	OptimizationRequest,
 	TrainingSetting,
-} from "../../../src/privacy/planning/optimizeNoise.ts";
-import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { LocalData } from "../../../src/techniques/training/local/localData.ts";
+} from "#src/privacy/planning/optimizeNoise.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
 
 export type PrivacyTask =
 	| { readonly kind: "plan"; readonly request: Omit<AllocationRequest, "loss"> }

@@ -1,19 +1,19 @@
 /** Worker thread for privacy accounting and canary audits, which are too slow for the main thread. */
 
-import { mislabelledCanaries } from "../../../src/analysis/privacyAudit/canaries.ts";
-import { auditTraining, claimOf } from "../../../src/analysis/privacyAudit/trainingAudit.ts";
-import { createTrainer } from "../../../src/learning/trainer.ts";
-import { allocate } from "../../../src/privacy/planning/allocation.ts";
+import { mislabelledCanaries } from "#src/analysis/privacyAudit/canaries.ts";
+import { auditTraining, claimOf } from "#src/analysis/privacyAudit/trainingAudit.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { allocate } from "#src/privacy/planning/allocation.ts";
 import {
 	type BudgetState,
 	costOfMore,
 	type Forecast,
 	forecast,
 	largestJob,
-} from "../../../src/privacy/planning/forecast.ts";
-import { timeLeftInGroup } from "../../../src/privacy/planning/groupForecast.ts";
-import { optimizeNoise, paretoFrontier } from "../../../src/privacy/planning/optimizeNoise.ts";
-import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
+} from "#src/privacy/planning/forecast.ts";
+import { timeLeftInGroup } from "#src/privacy/planning/groupForecast.ts";
+import { optimizeNoise, paretoFrontier } from "#src/privacy/planning/optimizeNoise.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import { serveTasks } from "../../workers/serveTasks.ts";
 import type { PrivacyResult, PrivacyResults, PrivacyTask } from "./privacyTasks.ts";
 

@@ -4,8 +4,8 @@
  */
 import { appendFileSync, readFileSync } from "node:fs";
 import { z } from "zod";
-import type { TrialResult } from "../../../src/analysis/sweeps/sweep.ts";
-import type { TrialTask } from "../../../src/analysis/sweeps/trialMeter.ts";
+import type { TrialResult } from "#src/analysis/sweeps/sweep.ts";
+import type { TrialTask } from "#src/analysis/sweeps/trialMeter.ts";
 
 const lineSchema = z.object({
 	key: z.string(),

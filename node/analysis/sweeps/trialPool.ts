@@ -1,12 +1,12 @@
 /** Runs trials on a pool of worker threads, skipping those already in the trial log. */
 import { createHash } from "node:crypto";
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { TrialResult } from "../../../src/analysis/sweeps/sweep.ts";
-import type { TrialTask } from "../../../src/analysis/sweeps/trialMeter.ts";
-import { sharedFloats } from "../../../src/data/collect.ts";
-import type { Dataset } from "../../../src/data/dataset.ts";
-import { disableTelemetry } from "../../../src/learning/engine/telemetry.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { TrialResult } from "#src/analysis/sweeps/sweep.ts";
+import type { TrialTask } from "#src/analysis/sweeps/trialMeter.ts";
+import { sharedFloats } from "#src/data/collect.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { disableTelemetry } from "#src/learning/engine/telemetry.ts";
 import { VERSION } from "../../version.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
 import type { TrialLog } from "./trialLog.ts";

@@ -1,10 +1,10 @@
 /** Task and result types of the tuning worker. Both are plain data. */
 
-import type { BackendName } from "../../../src/learning/trainer.ts";
-import type { Noised } from "../../../src/privacy/kernel/opaque.ts";
-import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type { LocalData } from "../../../src/techniques/training/local/localData.ts";
-import type { Tuned, Tuning, TuningPlan } from "../../../src/techniques/training/tuning.ts";
+import type { BackendName } from "#src/learning/trainer.ts";
+import type { Noised } from "#src/privacy/kernel/opaque.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
+import type { Tuned, Tuning, TuningPlan } from "#src/techniques/training/tuning.ts";
 
 export type TuningTask =
 	| { readonly kind: "plan"; readonly spec: ResolvedJobSpec; readonly tuning: Tuning; readonly rows: number }

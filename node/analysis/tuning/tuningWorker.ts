@@ -1,6 +1,6 @@
 /** Worker thread that calibrates and runs differentially private hyperparameter tuning. */
 
-import { planTuning, rehearse, runTuning } from "../../../src/techniques/training/tuning.ts";
+import { planTuning, rehearse, runTuning } from "#src/techniques/training/tuning.ts";
 import { serveTasks } from "../../workers/serveTasks.ts";
 import type { TuningResult, TuningTask } from "./tuningTasks.ts";
 

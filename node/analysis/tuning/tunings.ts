@@ -5,22 +5,17 @@
  */
 
 import { setTimeout } from "node:timers/promises";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { blankLike } from "../../../src/data/blankRecords.ts";
-import { isEffective } from "../../../src/data/schema.ts";
-import { checkSpecification } from "../../../src/jobs/specification.ts";
-import type { BackendName } from "../../../src/learning/trainer.ts";
-import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
-import type { Receipt } from "../../../src/privacy/kernel/release.ts";
-import { resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import {
-	type Tuned,
-	type Tuning,
-	type TuningPlan,
-	tuningSchema,
-} from "../../../src/techniques/training/tuning.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { blankLike } from "#src/data/blankRecords.ts";
+import { isEffective } from "#src/data/schema.ts";
+import { checkSpecification } from "#src/jobs/specification.ts";
+import type { BackendName } from "#src/learning/trainer.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import type { Receipt } from "#src/privacy/kernel/release.ts";
+import { resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { type Tuned, type Tuning, type TuningPlan, tuningSchema } from "#src/techniques/training/tuning.ts";
 import { actorOf, type CallContext, tokenHolderOf } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { TuningService, TuningView } from "../../api/data/tuning.ts";

@@ -1,9 +1,9 @@
 /** Predicts every row of an uploaded file, with the code and the result of `althing model predict --csv`. */
 import { deserialize } from "node:v8";
-import { hasCode } from "../../../crypto/error.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
-import { type DatasetSchema, labelNamesOf } from "../../../src/data/schema.ts";
+import { hasCode } from "#crypto/error.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { featureComputation } from "#src/data/derivation/modelInputs.ts";
+import { type DatasetSchema, labelNamesOf } from "#src/data/schema.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JobService } from "../../api/jobs/jobService.ts";
 import type { ModelDetail, ModelService, PredictedRow } from "../../api/jobs/models.ts";

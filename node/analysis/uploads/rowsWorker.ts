@@ -1,7 +1,7 @@
 /** The thread that reads an uploaded file for a prediction, as `althing model predict` reads one. */
 import { serialize } from "node:v8";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { uninterruptedUntilEnding } from "../../../src/uninterrupted.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { uninterruptedUntilEnding } from "#src/uninterrupted.ts";
 import { splitIntoCalls } from "../../models/predictionFiles/predictionCalls.ts";
 import { type CheckedRows, type RowsFile, withCheckedRows } from "../../models/predictionFiles/rowsFile.ts";
 import type { RowsOptions } from "../../models/predictionFiles/tableFile.ts";

@@ -1,5 +1,5 @@
 /** The thread that measures an uploaded Parquet file or workbook before it is read. */
-import { uninterruptedUntilEnding } from "../../../src/uninterrupted.ts";
+import { uninterruptedUntilEnding } from "#src/uninterrupted.ts";
 import { serveTasks } from "../../workers/serveTasks.ts";
 import { type PackedTable, tableExceeds } from "./unpackedSize.ts";
 

@@ -2,7 +2,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { describeLargeUpload, MAX_UPLOAD_BYTES } from "../../api/jobs/uploadLimits.ts";
 import type { UploadedFile } from "../../api/jobs/uploads.ts";
 import { type FileKind, fileKind } from "../../data/files/fileKind.ts";

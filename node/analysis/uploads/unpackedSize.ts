@@ -1,6 +1,6 @@
 /** Measures how large a compressed file becomes, without holding its contents in memory. */
 import { createGunzip } from "node:zlib";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { EngineLimits } from "../../data/sources/engine/engineMemory.ts";
 import { sqlName } from "../../data/sources/engine/sql.ts";
 

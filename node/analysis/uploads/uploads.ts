@@ -2,9 +2,9 @@
  * Applies a model to a file that the caller sends. The result depends only on the model and on the caller's own rows, so
  * every role that may predict may have it. The file is never registered.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { featureComputation } from "#src/data/derivation/modelInputs.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import type { CallContext } from "../../api/call.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import type {

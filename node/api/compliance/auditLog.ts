@@ -6,8 +6,8 @@
  *
  * Reads return only durable data, so a crash never rolls back an entry, size or root that a reader has seen.
  */
-import type { Entry, EntryType, NewEntry } from "../../../src/audit/entry.ts";
-import type { EntryFilter } from "../../../src/audit/entryFilter.ts";
+import type { Entry, EntryType, NewEntry } from "#src/audit/entry.ts";
+import type { EntryFilter } from "#src/audit/entryFilter.ts";
 
 export interface AuditLog {
 	/** Number of entries. */

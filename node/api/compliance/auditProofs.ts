@@ -1,7 +1,7 @@
 /** Checkpoints, witnesses and proofs of the audit log. */
 
 import { z } from "zod";
-import { alarmReason } from "../../../src/audit/entryTypes/checkpoints.ts";
+import { alarmReason } from "#src/audit/entryTypes/checkpoints.ts";
 import type { CallContext } from "../call.ts";
 import type { CheckView } from "./automaticChecks.ts";
 

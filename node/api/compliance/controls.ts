@@ -1,10 +1,10 @@
 /** Compliance controls. src/compliance/assessment.ts documents the fields of an assessment. */
 
 import { z } from "zod";
-import { CONTROL_STATES, LAWS } from "../../../src/audit/declarations/laws.ts";
-import { agreementSchema, documentSchema } from "../../../src/audit/declarations/organization.ts";
-import type { FactsOf } from "../../../src/audit/entry.ts";
-import type { Assessment, AttestationResult, EntryRange } from "../../../src/compliance/assessment.ts";
+import { CONTROL_STATES, LAWS } from "#src/audit/declarations/laws.ts";
+import { agreementSchema, documentSchema } from "#src/audit/declarations/organization.ts";
+import type { FactsOf } from "#src/audit/entry.ts";
+import type { Assessment, AttestationResult, EntryRange } from "#src/compliance/assessment.ts";
 import type { CallContext } from "../call.ts";
 import { RECORD_KINDS } from "./recordKinds.ts";
 

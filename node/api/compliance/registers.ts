@@ -1,10 +1,10 @@
 /** The compliance registers: processing statements, data subject requests, and erasure. */
 
 import { z } from "zod";
-import type { Statement } from "../../../src/audit/declarations/statement.ts";
-import type { FactsOf } from "../../../src/audit/entry.ts";
-import { type AffectedJob, affectedJobSchema } from "../../../src/compliance/registers/erasure.ts";
-import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
+import type { Statement } from "#src/audit/declarations/statement.ts";
+import type { FactsOf } from "#src/audit/entry.ts";
+import { type AffectedJob, affectedJobSchema } from "#src/compliance/registers/erasure.ts";
+import type { RequestRecord } from "#src/compliance/registers/requests.ts";
 import type { CallContext } from "../call.ts";
 import type { JobDetail, JobSummary } from "../jobs/jobs.ts";
 

@@ -1,8 +1,8 @@
 /** Compliance reports, generated from the audit log. */
 
 import { z } from "zod";
-import type { AssessmentRequest } from "../../../src/compliance/assessment.ts";
-import { CSV_TABLES, REPORT_FORMATS } from "../../../src/compliance/reporting/formats.ts";
+import type { AssessmentRequest } from "#src/compliance/assessment.ts";
+import { CSV_TABLES, REPORT_FORMATS } from "#src/compliance/reporting/formats.ts";
 import type { CallContext } from "../call.ts";
 
 export const fileChoice = z.object({

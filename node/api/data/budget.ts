@@ -1,8 +1,8 @@
 /** Privacy budgets: accounts, charges, reports and audits. */
 
 import { z } from "zod";
-import { shownSchema } from "../../../src/privacy/budget/proof/proof.ts";
-import { openingSchema, statementSchema } from "../../../src/privacy/budget/proof/statement.ts";
+import { shownSchema } from "#src/privacy/budget/proof/proof.ts";
+import { openingSchema, statementSchema } from "#src/privacy/budget/proof/statement.ts";
 import {
 	accountKindSchema,
 	accountUnitSchema,
@@ -10,7 +10,7 @@ import {
 	compositionSchema,
 	partitionSchema,
 	privacyUnitSchema,
-} from "../../../src/privacy/budget/records.ts";
+} from "#src/privacy/budget/records.ts";
 import type { CallContext } from "../call.ts";
 import { recovery } from "./recovery.ts";
 

@@ -1,9 +1,9 @@
 /** Registered datasets. */
 
 import { z } from "zod";
-import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
-import { TIME_UNITS } from "../../../src/data/features/durations.ts";
-import { schemaSourcesSchema } from "../../../src/data/fieldSources.ts";
+import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
+import { TIME_UNITS } from "#src/data/features/durations.ts";
+import { schemaSourcesSchema } from "#src/data/fieldSources.ts";
 import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import { count, jsonObject, shortName, time } from "../common.ts";

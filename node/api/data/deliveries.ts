@@ -1,6 +1,6 @@
 /** The deliveries of a dataset that grows. */
 import { z } from "zod";
-import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
 import { count, jsonObject, shortName, time } from "../common.ts";
 import { summary } from "./summary.ts";
 

@@ -1,7 +1,7 @@
 /** How a delimited text file or a worksheet is read. It is public configuration, like the schema. */
 import { z } from "zod";
-import { ENCODINGS } from "../../../src/data/encodingNames.ts";
-import { layoutSchema } from "../../../src/data/features/columnFormat.ts";
+import { ENCODINGS } from "#src/data/encodingNames.ts";
+import { layoutSchema } from "#src/data/features/columnFormat.ts";
 
 export const fileFormat = z.object({
 	/** The file's text encoding. It is absent for a worksheet, as is `separator`. */

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { MAX_SITES_PER_PERSON } from "../../../src/jobs/keys/privacyUnit.ts";
+import { MAX_SITES_PER_PERSON } from "#src/jobs/keys/privacyUnit.ts";
 import type { CallContext } from "../call.ts";
 import { jsonObject, shortName, time } from "../common.ts";
 import { allocationStrategies } from "./allocationStrategies.ts";

@@ -1,6 +1,6 @@
 /** The parameters and the result of `data.draft`. */
 import { z } from "zod";
-import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
 import { jsonObject, shortName } from "../common.ts";
 
 const column = z.string().min(1);

@@ -6,8 +6,8 @@
  */
 
 import { STATUS_CODES } from "node:http";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ProblemDocument } from "../call.ts";
 import { DiskFull, isDiskFull } from "../diskFull.ts";
 import type { Reply } from "./reply.ts";

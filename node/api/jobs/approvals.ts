@@ -1,7 +1,7 @@
 /** Standing approvals, under which the jobs of one project start without a further decision. */
 
 import { z } from "zod";
-import { APPROVAL_STATES } from "../../../src/audit/approvalBook.ts";
+import { APPROVAL_STATES } from "#src/audit/approvalBook.ts";
 import type { CallContext } from "../call.ts";
 import { count, peerId, time } from "../common.ts";
 import { jobSummary } from "./jobs.ts";

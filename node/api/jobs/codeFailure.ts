@@ -1,5 +1,5 @@
 /** The failure of a trainer's code, and how much of it each role may read. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Caller } from "../call.ts";
 
 const SHOWN_LINES = 20;

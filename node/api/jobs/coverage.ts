@@ -1,6 +1,6 @@
 /** The RPC schema of whose records a job's result covers (src/jobs/results/coverage.ts). */
 import { z } from "zod";
-import { GAPS } from "../../../src/jobs/results/coverage.ts";
+import { GAPS } from "#src/jobs/results/coverage.ts";
 import { count, peerId } from "../common.ts";
 
 const member = z.object({

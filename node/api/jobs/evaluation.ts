@@ -1,11 +1,11 @@
 /** Model evaluation, both local and federated. */
 
 import { z } from "zod";
-import { expressionKey } from "../../../src/data/features/derivationKeys.ts";
-import { statedRecordCap } from "../../../src/jobs/keys/recordCap.ts";
-import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
-import { evaluationPrivacySchema } from "../../../src/techniques/evaluation/request.ts";
-import { columnName } from "../../../src/techniques/queries/spec.ts";
+import { expressionKey } from "#src/data/features/derivationKeys.ts";
+import { statedRecordCap } from "#src/jobs/keys/recordCap.ts";
+import { groupsSchema } from "#src/techniques/evaluation/groups.ts";
+import { evaluationPrivacySchema } from "#src/techniques/evaluation/request.ts";
+import { columnName } from "#src/techniques/queries/spec.ts";
 import type { CallContext } from "../call.ts";
 import type { JobSummary } from "./jobs.ts";
 import { analysisChoice } from "./models.ts";

@@ -1,11 +1,11 @@
 /** The validation of a model at every member that agrees, and of a model that no job has made. */
 import { z } from "zod";
-import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
-import { expressionKey, horizonsKey } from "../../../src/data/features/derivationKeys.ts";
-import { unitKeys } from "../../../src/jobs/keys/privacyUnit.ts";
-import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
-import { columnName } from "../../../src/techniques/queries/spec.ts";
-import { coefficientsKey, scoreTypeKey } from "../../../src/techniques/study/performance/sources/keys.ts";
+import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
+import { expressionKey, horizonsKey } from "#src/data/features/derivationKeys.ts";
+import { unitKeys } from "#src/jobs/keys/privacyUnit.ts";
+import { groupsSchema } from "#src/techniques/evaluation/groups.ts";
+import { columnName } from "#src/techniques/queries/spec.ts";
+import { coefficientsKey, scoreTypeKey } from "#src/techniques/study/performance/sources/keys.ts";
 import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import type { FileFit } from "./fileFit.ts";

@@ -1,6 +1,6 @@
 /** How a member's file differs from a job's schema, and the mapping that would read it. Both stay on the member's node. */
 import { z } from "zod";
-import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
 import { jsonObject, shortName } from "../common.ts";
 
 const range = z.object({ low: z.number(), median: z.number(), high: z.number() });

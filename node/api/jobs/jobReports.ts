@@ -1,6 +1,6 @@
 /** A finished job's figures, and its report as a file. */
 import { z } from "zod";
-import { JOB_REPORT_FORMATS } from "../../../src/jobs/results/reportFormats.ts";
+import { JOB_REPORT_FORMATS } from "#src/jobs/results/reportFormats.ts";
 import type { CallContext } from "../call.ts";
 import type { JobDetail } from "./jobs.ts";
 import type { Validation } from "./validation.ts";

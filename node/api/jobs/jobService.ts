@@ -1,6 +1,6 @@
 /** The services behind the `job.*` methods. */
 
-import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
+import type { KeyReport } from "#src/techniques/psi/report/schema.ts";
 import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import type { JobCheck, JobStatus } from "./jobStatus.ts";

@@ -1,8 +1,8 @@
 /** A job's live status, and the result of checking a job file. */
 
 import { z } from "zod";
-import { STEPS } from "../../../protocols/wait.ts";
-import { derivation } from "../../../src/audit/entryTypes/facts.ts";
+import { STEPS } from "#protocols/wait.ts";
+import { derivation } from "#src/audit/entryTypes/facts.ts";
 import { jsonObject, peerId } from "../common.ts";
 import { schemaFit } from "../data/offers.ts";
 import { brokenLink } from "../federation/links.ts";

@@ -1,12 +1,9 @@
 /** Jobs, their rounds and their plans. */
 
 import { z } from "zod";
-import {
-	disclosureCorrectionSchema,
-	statedDisclosureSchema,
-} from "../../../src/audit/statedDisclosureSchema.ts";
-import { MAX_RECORD_CAP } from "../../../src/jobs/keys/recordCap.ts";
-import { accountUnitSchema, privacyUnitSchema } from "../../../src/privacy/budget/records.ts";
+import { disclosureCorrectionSchema, statedDisclosureSchema } from "#src/audit/statedDisclosureSchema.ts";
+import { MAX_RECORD_CAP } from "#src/jobs/keys/recordCap.ts";
+import { accountUnitSchema, privacyUnitSchema } from "#src/privacy/budget/records.ts";
 import { count, jsonObject, peerId, time, upgradeNeeded } from "../common.ts";
 import { deliveryRange } from "../data/deliveries.ts";
 import { coverage } from "./coverage.ts";

@@ -1,10 +1,10 @@
 /** Parameters and results of the methods behind `althing train FILE --federation` and `althing job approve --file`. */
 
 import { z } from "zod";
-import { statementSchema } from "../../../src/audit/declarations/statement.ts";
-import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
-import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
-import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
+import { statementSchema } from "#src/audit/declarations/statement.ts";
+import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
+import { MAX_ROWS_PER_PERSON } from "#src/jobs/keys/personLimits.ts";
+import { MODEL_KINDS } from "#src/learning/modelKinds.ts";
 import type { CallContext } from "../call.ts";
 import { jsonObject, shortName } from "../common.ts";
 import { deliveryRange, extended } from "../data/deliveries.ts";

@@ -1,6 +1,6 @@
 /** The privacy cost of all that a model contains. */
 import { z } from "zod";
-import { COST_GAPS, COST_PART_KINDS, COST_STATUSES } from "../../../src/learning/formats/modelCost.ts";
+import { COST_GAPS, COST_PART_KINDS, COST_STATUSES } from "#src/learning/formats/modelCost.ts";
 
 const nonnegative = z.number().nonnegative();
 

@@ -1,5 +1,5 @@
 /** Model file formats. Kept apart from the schemas so that the CLI starts without loading them. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 export const modelFormats = ["onnx", "tfjs", "safetensors", "xgboost"] as const;
 export const networkFormats = ["onnx", "tfjs", "safetensors"] as const;

@@ -1,7 +1,7 @@
 /** A model's measured performance, alone and beside that of another model. */
 import { z } from "zod";
-import { VERDICTS } from "../../../src/learning/measures/comparison.ts";
-import { COMPARED_MEASURES, MEASURES } from "../../../src/learning/performance/report.ts";
+import { VERDICTS } from "#src/learning/measures/comparison.ts";
+import { COMPARED_MEASURES, MEASURES } from "#src/learning/performance/report.ts";
 import { count } from "../common.ts";
 
 const estimate = z.object({

@@ -1,6 +1,6 @@
 /** Parameters and results of the single steps of a training on a file. trainings.ts has the whole. */
 import { z } from "zod";
-import { encodingSchema, layoutSchema } from "../../../src/data/features/columnFormat.ts";
+import { encodingSchema, layoutSchema } from "#src/data/features/columnFormat.ts";
 import { jsonObject, shortName } from "../common.ts";
 
 export const trainOpenRequest = z.strictObject({

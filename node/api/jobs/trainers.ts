@@ -1,8 +1,8 @@
 /** Custom trainers: the organization's own training code, run as a separate process. */
 
 import { z } from "zod";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { JobCode } from "../../../src/jobs/traits.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { JobCode } from "#src/jobs/traits.ts";
 import type { CallContext } from "../call.ts";
 import { count, type JsonObject, jsonObject, shortName, time } from "../common.ts";
 import type { TrialRound } from "./trialRound.ts";

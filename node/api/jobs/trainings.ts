@@ -1,12 +1,12 @@
 /** Parameters and results of `train.plan`, `train.start` and `train.continue`, which every client of a default training uses. */
 
 import { z } from "zod";
-import { statementSchema } from "../../../src/audit/declarations/statement.ts";
-import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
-import { horizonsKey } from "../../../src/data/features/derivationKeys.ts";
-import { imageColumn, textColumn } from "../../../src/data/features/embeddedColumns.ts";
-import { rowsPerPerson, sitesPerPerson } from "../../../src/jobs/keys/privacyUnit.ts";
-import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
+import { statementSchema } from "#src/audit/declarations/statement.ts";
+import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
+import { horizonsKey } from "#src/data/features/derivationKeys.ts";
+import { imageColumn, textColumn } from "#src/data/features/embeddedColumns.ts";
+import { rowsPerPerson, sitesPerPerson } from "#src/jobs/keys/privacyUnit.ts";
+import { MODEL_KINDS } from "#src/learning/modelKinds.ts";
 import type { CallContext } from "../call.ts";
 import { count, jsonObject, shortName } from "../common.ts";
 import { fileFormat } from "../data/fileFormat.ts";

@@ -1,6 +1,6 @@
 /** The use of a model on a file that the caller sends. No parameter names a path or a dataset of the node. */
 import { z } from "zod";
-import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
+import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
 import type { CallContext } from "../call.ts";
 import { count } from "../common.ts";
 import { modelWarnings } from "./models.ts";

@@ -1,9 +1,9 @@
 /** The validation of a model on all rows of a file or a dataset. */
 import { z } from "zod";
-import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
-import { expressionKey, horizonsKey } from "../../../src/data/features/derivationKeys.ts";
-import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
-import { columnName } from "../../../src/techniques/queries/spec.ts";
+import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
+import { expressionKey, horizonsKey } from "#src/data/features/derivationKeys.ts";
+import { groupsSchema } from "#src/techniques/evaluation/groups.ts";
+import { columnName } from "#src/techniques/queries/spec.ts";
 import { count, jsonObject } from "../common.ts";
 import { analysisChoice } from "./models.ts";
 import { OWN_MODEL } from "./ownModel.ts";

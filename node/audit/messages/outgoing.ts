@@ -2,9 +2,9 @@
  * Records the messages sent to one member in the audit log, and answers that member's reconciliation
  * requests.
  */
-import { hashOf, rememberedHash } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { hashOf, rememberedHash } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import {
 	type Answer,
 	digestOf,
@@ -12,11 +12,11 @@ import {
 	messageHash,
 	messagesIn,
 	type Question,
-} from "../../../protocols/audit/reconciliation/messages.ts";
-import { Sender } from "../../../protocols/audit/reconciliation/sender.ts";
-import { encodeEntry } from "../../../src/audit/entry.ts";
-import { inclusionProof } from "../../../src/audit/tree/proofs.ts";
-import { roundedCount } from "../../../src/data/roundedCount.ts";
+} from "#protocols/audit/reconciliation/messages.ts";
+import { Sender } from "#protocols/audit/reconciliation/sender.ts";
+import { encodeEntry } from "#src/audit/entry.ts";
+import { inclusionProof } from "#src/audit/tree/proofs.ts";
+import { roundedCount } from "#src/data/roundedCount.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { MAX_INLINE_BYTES } from "../../network/libp2p/wire/frames.ts";
 import type { Packet } from "../../network/port.ts";

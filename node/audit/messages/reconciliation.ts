@@ -2,19 +2,19 @@
  * Message reconciliation: wraps the network that jobs use, and runs protocols/audit/reconciliation with each
  * member.
  */
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { isJobId } from "../../../protocols/agreement/index.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { isJobId } from "#protocols/agreement/index.ts";
 import {
 	type Answer,
 	decodeAnswer,
 	decodeQuestion,
 	MAX_HASHES,
 	type Question,
-} from "../../../protocols/audit/reconciliation/messages.ts";
-import { type Finding, Receiver } from "../../../protocols/audit/reconciliation/receiver.ts";
-import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
+} from "#protocols/audit/reconciliation/messages.ts";
+import { type Finding, Receiver } from "#protocols/audit/reconciliation/receiver.ts";
+import type { TreeHead } from "#src/audit/tree/frontier.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { Logger } from "../../logging/logger.ts";

@@ -1,8 +1,8 @@
 /** Presents alarms about inconsistent logs, and the doctor's checks of witnessing. */
 
-import { logKeyOf, noteOf } from "../../../protocols/audit/witnessing/keys.ts";
-import type { Alarm } from "../../../protocols/audit/witnessing/messages.ts";
-import { formatVerifierKey } from "../../../src/audit/notes/signedNote.ts";
+import { logKeyOf, noteOf } from "#protocols/audit/witnessing/keys.ts";
+import type { Alarm } from "#protocols/audit/witnessing/messages.ts";
+import { formatVerifierKey } from "#src/audit/notes/signedNote.ts";
 import type { AlarmView, WitnessingView } from "../../api/compliance/auditProofs.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
 

@@ -3,15 +3,15 @@
  * daily.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { logKeyOf, noteOf, witnessKeyOf } from "../../../protocols/audit/witnessing/keys.ts";
-import type { CosignedHead, MemberKeys } from "../../../protocols/audit/witnessing/messages.ts";
-import { writeBundleHeader } from "../../../src/audit/bundle/bundleHeader.ts";
-import { formatEntryProof } from "../../../src/audit/bundle/entryProof.ts";
-import type { Entry } from "../../../src/audit/entry.ts";
-import { ambiguity, membersNamed } from "../../../src/audit/memberNames.ts";
-import { formatPolicy } from "../../../src/audit/notes/policy.ts";
-import { inclusionProof } from "../../../src/audit/tree/proofs.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { logKeyOf, noteOf, witnessKeyOf } from "#protocols/audit/witnessing/keys.ts";
+import type { CosignedHead, MemberKeys } from "#protocols/audit/witnessing/messages.ts";
+import { writeBundleHeader } from "#src/audit/bundle/bundleHeader.ts";
+import { formatEntryProof } from "#src/audit/bundle/entryProof.ts";
+import type { Entry } from "#src/audit/entry.ts";
+import { ambiguity, membersNamed } from "#src/audit/memberNames.ts";
+import { formatPolicy } from "#src/audit/notes/policy.ts";
+import { inclusionProof } from "#src/audit/tree/proofs.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type {

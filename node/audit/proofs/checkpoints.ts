@@ -5,10 +5,10 @@
 
 import { EventEmitter, once } from "node:events";
 import { z } from "zod";
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { deriveAuditKeys, noteOf } from "../../../protocols/audit/witnessing/keys.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { deriveAuditKeys, noteOf } from "#protocols/audit/witnessing/keys.ts";
 import {
 	type Alarm,
 	type ConsistencyProof,
@@ -17,14 +17,14 @@ import {
 	decodeWitnessRecord,
 	recordName,
 	type WitnessMessage,
-} from "../../../protocols/audit/witnessing/messages.ts";
-import type { ProofTask, WitnessingState, WitnessOutput } from "../../../protocols/audit/witnessing/state.ts";
-import { requiredCosignatures, Witnessing } from "../../../protocols/audit/witnessing/witnessing.ts";
-import type { Fault } from "../../../protocols/contract.ts";
-import type { Electorate } from "../../../protocols/decision/index.ts";
-import type { CharterChain } from "../../../protocols/federation/index.ts";
-import { electorateOf } from "../../../protocols/federation/index.ts";
-import { consistencyProof } from "../../../src/audit/tree/proofs.ts";
+} from "#protocols/audit/witnessing/messages.ts";
+import type { ProofTask, WitnessingState, WitnessOutput } from "#protocols/audit/witnessing/state.ts";
+import { requiredCosignatures, Witnessing } from "#protocols/audit/witnessing/witnessing.ts";
+import type { Fault } from "#protocols/contract.ts";
+import type { Electorate } from "#protocols/decision/index.ts";
+import type { CharterChain } from "#protocols/federation/index.ts";
+import { electorateOf } from "#protocols/federation/index.ts";
+import { consistencyProof } from "#src/audit/tree/proofs.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { MachineDriver } from "../../machineDriver.ts";

@@ -3,14 +3,14 @@
  * signed.
  */
 import { setImmediate } from "node:timers/promises";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { leafHash } from "../../../crypto/primitives/merkle.ts";
-import { openCheckpoint } from "../../../src/audit/bundle/trust.ts";
-import { parseCheckpoint } from "../../../src/audit/notes/checkpoint.ts";
-import { parseNote, type VerifierKey } from "../../../src/audit/notes/signedNote.ts";
-import { Frontier, rootOfSubtrees, type TreeHead } from "../../../src/audit/tree/frontier.ts";
-import { frontierAt } from "../../../src/audit/tree/proofs.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { leafHash } from "#crypto/primitives/merkle.ts";
+import { openCheckpoint } from "#src/audit/bundle/trust.ts";
+import { parseCheckpoint } from "#src/audit/notes/checkpoint.ts";
+import { parseNote, type VerifierKey } from "#src/audit/notes/signedNote.ts";
+import { Frontier, rootOfSubtrees, type TreeHead } from "#src/audit/tree/frontier.ts";
+import { frontierAt } from "#src/audit/tree/proofs.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { VerificationView } from "../../api/compliance/auditProofs.ts";
 import type { OnProgress } from "../checkWatch.ts";

@@ -2,7 +2,7 @@
  * Chooses what the daily verification of a long log reads: the new entries, and the next part of the older ones. A disk
  * can damage what was verified before, so every entry has its turn again about once a month.
  */
-import type { FactsOf } from "../../../src/audit/entry.ts";
+import type { FactsOf } from "#src/audit/entry.ts";
 import { TILE_ENTRIES } from "../../store/auditLog/tiles.ts";
 
 const DAYS_PER_TURN = 30;

@@ -5,9 +5,9 @@
  * That finds what a full audit finds, because every rule compares the records of one job, and the changes to the
  * accounts, which the checkpoint keeps whole.
  */
-import { decodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { parseEntry } from "../../../src/privacy/budget/records.ts";
+import { decodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { parseEntry } from "#src/privacy/budget/records.ts";
 import type { JournalRecord } from "../../store/journal.ts";
 import type { ArchivePosition } from "../../store/journalArchive.ts";
 import { idsInEvidence } from "../executed.ts";

@@ -1,8 +1,8 @@
 /** Runs the ledger's audits on a worker thread, one at a time, keeps their checkpoint and logs their results. */
 import { setTimeout as delay } from "node:timers/promises";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { AuditReport } from "../../../src/privacy/budget/audit.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { AuditReport } from "#src/privacy/budget/audit.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import { NO_TIME_LIMIT_MS } from "../../api/untimedMethods.ts";
 import type { CheckWatch, OnProgress } from "../../audit/checkWatch.ts";

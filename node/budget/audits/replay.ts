@@ -2,10 +2,10 @@
  * One pass of the ledger's audit over the journal, from its start or from a checkpoint. It does no I/O: it yields what it
  * wants to read, and its caller resumes it with that block.
  */
-import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type AuditReport, auditLedger, type Executed } from "../../../src/privacy/budget/audit.ts";
-import { type LedgerEntry, parseEntry } from "../../../src/privacy/budget/records.ts";
+import { decodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { type AuditReport, auditLedger, type Executed } from "#src/privacy/budget/audit.ts";
+import { type LedgerEntry, parseEntry } from "#src/privacy/budget/records.ts";
 import type { JournalRecord } from "../../store/journal.ts";
 import type { ArchivePosition, Block } from "../../store/journalArchive.ts";
 import { ExecutedReader, marksRestore } from "../executed.ts";

@@ -4,28 +4,28 @@
  */
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { htmlOf } from "../../../src/analysis/presentation/html.ts";
-import type { Report } from "../../../src/analysis/presentation/report.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { htmlOf } from "#src/analysis/presentation/html.ts";
+import type { Report } from "#src/analysis/presentation/report.ts";
 import {
 	benchmarkReport,
 	paretoReport,
 	sensitivityReport,
 	tuningReport,
-} from "../../../src/analysis/presentation/reports.ts";
-import { caveatsOf, sourceText } from "../../../src/analysis/presentation/wording.ts";
-import { sizedFor } from "../../../src/analysis/simulation/simulatedJob.ts";
-import { type Curve, curveOf } from "../../../src/analysis/sweeps/curve.ts";
-import { paretoOf } from "../../../src/analysis/sweeps/pareto.ts";
-import { sensitivityOf } from "../../../src/analysis/sweeps/sensitivity.ts";
-import { jobAt, privacyOf } from "../../../src/analysis/sweeps/setting.ts";
-import type { Space } from "../../../src/analysis/sweeps/space.ts";
-import type { Sweep } from "../../../src/analysis/sweeps/sweep.ts";
-import { tuneFor } from "../../../src/analysis/sweeps/target.ts";
-import { tunedFile } from "../../../src/analysis/sweeps/tunedFile.ts";
-import { parseAnyJob } from "../../../src/catalog/specification.ts";
-import { SERIES } from "../../../src/charts/colors.ts";
-import { quotePath } from "../../../src/shell.ts";
+} from "#src/analysis/presentation/reports.ts";
+import { caveatsOf, sourceText } from "#src/analysis/presentation/wording.ts";
+import { sizedFor } from "#src/analysis/simulation/simulatedJob.ts";
+import { type Curve, curveOf } from "#src/analysis/sweeps/curve.ts";
+import { paretoOf } from "#src/analysis/sweeps/pareto.ts";
+import { sensitivityOf } from "#src/analysis/sweeps/sensitivity.ts";
+import { jobAt, privacyOf } from "#src/analysis/sweeps/setting.ts";
+import type { Space } from "#src/analysis/sweeps/space.ts";
+import type { Sweep } from "#src/analysis/sweeps/sweep.ts";
+import { tuneFor } from "#src/analysis/sweeps/target.ts";
+import { tunedFile } from "#src/analysis/sweeps/tunedFile.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
+import { SERIES } from "#src/charts/colors.ts";
+import { quotePath } from "#src/shell.ts";
 import { TrialLog } from "../../analysis/sweeps/trialLog.ts";
 import { createTrialPool } from "../../analysis/sweeps/trialPool.ts";
 import { exitCodes } from "../common/exitCodes.ts";

@@ -3,8 +3,8 @@
  * light.
  */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import type { Domain } from "../../../src/analysis/sweeps/space.ts";
-import type { Effort, Score } from "../../../src/analysis/sweeps/sweep.ts";
+import type { Domain } from "#src/analysis/sweeps/space.ts";
+import type { Effort, Score } from "#src/analysis/sweeps/sweep.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
 
 export interface StudyOptions {

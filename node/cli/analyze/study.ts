@@ -6,34 +6,34 @@
 import { stat } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { minSafeSurvivors } from "../../../crypto/aggregation/limits.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { rulesSchema } from "../../../protocols/federation/index.ts";
-import type { Conditions } from "../../../src/analysis/presentation/report.ts";
-import { maxTrainingRecords, requirePartitionable } from "../../../src/analysis/simulation/partition.ts";
+import { minSafeSurvivors } from "#crypto/aggregation/limits.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { rulesSchema } from "#protocols/federation/index.ts";
+import type { Conditions } from "#src/analysis/presentation/report.ts";
+import { maxTrainingRecords, requirePartitionable } from "#src/analysis/simulation/partition.ts";
 import {
 	type SimulatedJob,
 	simulatedJob,
 	statedRecords,
 	unsimulated,
 	unsimulatedKey,
-} from "../../../src/analysis/simulation/simulatedJob.ts";
-import { syntheticRecords } from "../../../src/analysis/simulation/syntheticRecords.ts";
-import { privacyOf } from "../../../src/analysis/sweeps/setting.ts";
-import { type Domain, type Space, spaceOf } from "../../../src/analysis/sweeps/space.ts";
-import type { Score } from "../../../src/analysis/sweeps/sweep.ts";
-import { parseAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import type { Dataset } from "../../../src/data/dataset.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import { readSpecification } from "../../../src/jobs/specification.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+} from "#src/analysis/simulation/simulatedJob.ts";
+import { syntheticRecords } from "#src/analysis/simulation/syntheticRecords.ts";
+import { privacyOf } from "#src/analysis/sweeps/setting.ts";
+import { type Domain, type Space, spaceOf } from "#src/analysis/sweeps/space.ts";
+import type { Score } from "#src/analysis/sweeps/sweep.ts";
+import { parseAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { techniqueOf } from "#src/catalog/techniques.ts";
+import { catalog } from "#src/data/catalog.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { sharedSchema } from "#src/data/formats/statedFormats.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { readSpecification } from "#src/jobs/specification.ts";
+import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
 import { loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";

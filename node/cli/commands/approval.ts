@@ -1,8 +1,8 @@
 /** `althing approval`: approves the jobs of a project in advance. */
 
 import { type Command, Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
-import { shareText } from "../../../src/audit/approvalBook.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { shareText } from "#src/audit/approvalBook.ts";
 import type { ApprovalDetail, ApprovalView } from "../../api/jobs/approvals.ts";
 import { parseDelta, parseInteger, parsePositive, repeated } from "../common/arguments.ts";
 import { takingJobNames } from "../common/names.ts";

@@ -1,7 +1,7 @@
 /** `althing audit tail` and `althing audit show`: print audit log entries. */
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ParamsOf, ResultOf } from "../../rpc/methods/index.ts";
 import { parseInteger, parseTime } from "../common/arguments.ts";
 import type { Bind, Session } from "../common/session.ts";

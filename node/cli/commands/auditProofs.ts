@@ -1,7 +1,7 @@
 /** `althing audit export|prove|policy|checkpoint|witnesses`: audit log evidence for external auditors. */
 import type { Command } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
-import { quotePath } from "../../../src/shell.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { quotePath } from "#src/shell.ts";
 import type { CheckpointView, WitnessingView } from "../../api/compliance/auditProofs.ts";
 import { progressOf } from "../analyze/progress.ts";
 import { parseInteger } from "../common/arguments.ts";
@@ -91,8 +91,8 @@ export function registerAuditProofs(audit: Command, bind: Bind): void {
 async function exportBundle({ client, out }: Session, options: ExportOptions): Promise<void> {
 	const { output = "audit.bundle", from = 0, known = [] } = options;
 	requireNew(output, options.force);
-	const { parseCheckpoint } = await import("../../../src/audit/notes/checkpoint.ts");
-	const { parseNote } = await import("../../../src/audit/notes/signedNote.ts");
+	const { parseCheckpoint } = await import("#src/audit/notes/checkpoint.ts");
+	const { parseNote } = await import("#src/audit/notes/signedNote.ts");
 	const knownSizes = (await Promise.all(known.map(readInput))).map(
 		(note) => parseCheckpoint(parseNote(note).text).size,
 	);

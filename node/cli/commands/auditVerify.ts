@@ -1,7 +1,7 @@
 /** `althing audit verify`: verifies an exported file offline, or a node's stored log. */
 import { createReadStream } from "node:fs";
 import type { Command } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { parseTime } from "../common/arguments.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";
@@ -55,8 +55,8 @@ async function verifyFile(
 	policyPath: string,
 	{ known = [], cosignedSince, partial }: VerifyOptions,
 ): Promise<void> {
-	const { parsePolicy } = await import("../../../src/audit/notes/policy.ts");
-	const { verifyExport } = await import("../../../src/audit/bundle/verify.ts");
+	const { parsePolicy } = await import("#src/audit/notes/policy.ts");
+	const { verifyExport } = await import("#src/audit/bundle/verify.ts");
 	const policy = parsePolicy(Buffer.concat(await Array.fromAsync(piecesOf(policyPath))));
 	const found = await verifyExport(piecesOf(path), {
 		policy,

@@ -1,10 +1,10 @@
 /** `althing budget`: shows and manages the accounts of the privacy budget ledger. */
 
 import { type Command, Option } from "commander";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
-import { shortList } from "../../../src/data/shortList.ts";
-import { unitNotes } from "../../../src/privacy/budget/unitText.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { EXACT_TEXT } from "#src/audit/statedDisclosure.ts";
+import { shortList } from "#src/data/shortList.ts";
+import { unitNotes } from "#src/privacy/budget/unitText.ts";
 import type { Budget, BudgetAccount } from "../../api/data/budget.ts";
 import { listIncompleteReports } from "../../recovery/reportGaps.ts";
 import type { RpcClient } from "../../rpc/client.ts";

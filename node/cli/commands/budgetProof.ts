@@ -3,11 +3,11 @@
  */
 
 import type { Command } from "commander";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { BudgetProof } from "../../../src/privacy/budget/proof/proof.ts";
-import { unitNotes } from "../../../src/privacy/budget/unitText.ts";
-import { quotePath } from "../../../src/shell.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { BudgetProof } from "#src/privacy/budget/proof/proof.ts";
+import { unitNotes } from "#src/privacy/budget/unitText.ts";
+import { quotePath } from "#src/shell.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { readObjectFile } from "../common/inputFile.ts";
@@ -44,9 +44,7 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 				...(ceiling === undefined ? {} : { ceiling }),
 			};
 			const { openings, ...stated } = await (await client()).call("budget.state", params);
-			const { budgetProofSchema, proveWithinLimit } = await import(
-				"../../../src/privacy/budget/proof/proof.ts"
-			);
+			const { budgetProofSchema, proveWithinLimit } = await import("#src/privacy/budget/proof/proof.ts");
 			const unproven = budgetProofSchema.parse({ kind: "althing-budget-proof/1", ...stated, proofs: [] });
 			const proof = { ...unproven, proofs: proveWithinLimit(unproven.statement, openings) };
 			const output = options.output ?? `${account.replaceAll("/", "-")}.proof.json`;
@@ -71,10 +69,8 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 			.command("verify <file>")
 			.description("verify a budget proof offline; exit code 1 if it is invalid"),
 		async ({ out }, [path = ""]) => {
-			const { budgetProofFlaw, budgetProofSchema } = await import(
-				"../../../src/privacy/budget/proof/proof.ts"
-			);
-			const { fingerprintOf } = await import("../../../src/privacy/budget/proof/statement.ts");
+			const { budgetProofFlaw, budgetProofSchema } = await import("#src/privacy/budget/proof/proof.ts");
+			const { fingerprintOf } = await import("#src/privacy/budget/proof/statement.ts");
 			const read = budgetProofSchema.safeParse(await readObjectFile(path));
 			if (!read.success) {
 				const [issue] = read.error.issues;

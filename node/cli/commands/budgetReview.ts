@@ -1,7 +1,7 @@
 /** `althing budget report|clock|audit`: reports charges and reconciles them with the journal. */
 
 import { type Command, Option } from "commander";
-import { unitText } from "../../../src/privacy/budget/unitText.ts";
+import { unitText } from "#src/privacy/budget/unitText.ts";
 import type { BudgetAudit, BudgetReport } from "../../api/data/budget.ts";
 import { parseTime } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";

@@ -2,10 +2,10 @@
 
 import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { hasCode } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { summarizeSources } from "../../../src/data/sourceText.ts";
-import { quoteForShell, quotePath } from "../../../src/shell.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { summarizeSources } from "#src/data/sourceText.ts";
+import { quoteForShell, quotePath } from "#src/shell.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
 import { describeHeldRecords } from "../../api/data/heldSchema.ts";
 import { headerLineOption, parseInteger, repeated } from "../common/arguments.ts";

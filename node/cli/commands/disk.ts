@@ -1,6 +1,6 @@
 /** `althing disk`: shows what uses the data directory's disk, and removes the data of ended jobs. */
 import { type Command, InvalidArgumentError } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { DiskUse, FreedSpace, JobOnDisk } from "../../api/operations/disk.ts";
 import { DISK_CALL_MS, type DiskKind } from "../../api/operations/diskKinds.ts";
 import { parseInteger } from "../common/arguments.ts";

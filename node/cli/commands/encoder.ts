@@ -1,6 +1,6 @@
 /** `althing encoder`: manages the pretrained encoders in the data directory. It works whether or not the node runs. */
 import type { Command } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { InstalledEncoder } from "../../encoders/installed.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";

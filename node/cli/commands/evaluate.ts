@@ -1,8 +1,8 @@
 /** `althing model evaluate`: evaluates a model on a file, on the local test set or across the federation. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { evaluationResult } from "../../../src/techniques/evaluation/presentation.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { evaluationResult } from "#src/techniques/evaluation/presentation.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import { parseInteger, parsePositive, repeated, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";

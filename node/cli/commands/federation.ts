@@ -1,7 +1,7 @@
 /** `althing federation`: creates a federation and manages its membership. */
 
 import { type Command, InvalidArgumentError } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { PRESET_NAMES, PRESETS } from "../../federation/rules/presets.ts";
 import { termsOf } from "../../federation/rules/terms.ts";
 import { parseInteger, parsePositive, repeated } from "../common/arguments.ts";

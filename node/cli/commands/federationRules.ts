@@ -1,8 +1,8 @@
 /** `althing federation rules` and `amend`: show and change the charter's rules. */
 
 import { type Command, Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Rules } from "../../../protocols/federation/charter/rules.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Rules } from "#protocols/federation/charter/rules.ts";
 import type { AmendmentPreview } from "../../api/federation/membership.ts";
 import { draftMarks } from "../../federation/rules/marking.ts";
 import { PRESET_NAMES, PRESETS, type PresetName } from "../../federation/rules/presets.ts";

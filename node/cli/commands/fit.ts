@@ -1,9 +1,9 @@
 /** `althing fit`: fits one regression model across the federation, as a study with one analysis. */
 
 import { type Command, Option } from "commander";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { unitText } from "../../../src/privacy/budget/unitText.ts";
-import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { unitText } from "#src/privacy/budget/unitText.ts";
+import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import {

@@ -1,8 +1,8 @@
 /** `althing inbox`: shows the requests that need this organization's decision. */
 
 import type { Command } from "commander";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { KeyReport } from "#src/techniques/psi/report/schema.ts";
 import type { InboxDetail, InboxForecast, InboxItem, LocalTrial } from "../../api/operations/inbox.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import {

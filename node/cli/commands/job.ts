@@ -2,8 +2,8 @@
 
 import { resolve } from "node:path";
 import { type Command, Option } from "commander";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { awaitedText } from "../../../src/jobs/awaitedText.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { awaitedText } from "#src/jobs/awaitedText.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { BundleFile } from "../../api/jobs/trainers.ts";
 import type { RpcClient } from "../../rpc/client.ts";

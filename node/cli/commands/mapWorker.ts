@@ -1,6 +1,6 @@
 /** `althing map-worker`: what a Ray worker runs for the node. */
 import type { Command } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Bind } from "../common/session.ts";
 
 export function registerMapWorker(program: Command, bind: Bind): void {

@@ -3,13 +3,9 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { formatEpsilon } from "../../../src/learning/formats/modelCost.ts";
-import { quotePath } from "../../../src/shell.ts";
-import {
-	metricsText,
-	modelCaveat,
-	scoreText,
-} from "../../../src/techniques/training/evaluation/metricText.ts";
+import { formatEpsilon } from "#src/learning/formats/modelCost.ts";
+import { quotePath } from "#src/shell.ts";
+import { metricsText, modelCaveat, scoreText } from "#src/techniques/training/evaluation/metricText.ts";
 import { modelFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelDetail, ModelFormat } from "../../api/jobs/models.ts";
 import { parsePositive } from "../common/arguments.ts";

@@ -1,8 +1,8 @@
 /** `althing psi`: builds a private set intersection job from flags, submits it and prints the result. */
 
 import { type Command, Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
-import { ambiguity, distinctName, membersNamed, withLink } from "../../../src/audit/memberNames.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { ambiguity, distinctName, membersNamed, withLink } from "#src/audit/memberNames.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";

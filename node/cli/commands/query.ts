@@ -1,20 +1,20 @@
 /** `althing query`: runs differentially private queries on one dataset or across the federation. */
 
 import { Argument, type Command } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { PersonBounds } from "../../../src/jobs/keys/privacyUnit.ts";
-import { warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { PersonBounds } from "#src/jobs/keys/privacyUnit.ts";
+import { warningsIn } from "#src/jobs/results/answerWarnings.ts";
 import {
 	bucketNamesOf,
 	hasHashedCategory,
 	withBucketNames,
 	withBucketsNote,
-} from "../../../src/jobs/results/bucketNames.ts";
-import type { ResultView } from "../../../src/jobs/results/presentation.ts";
-import { unitText } from "../../../src/privacy/budget/unitText.ts";
-import { roundedExact, roundedSpread } from "../../../src/statistics/presentation/digits.ts";
-import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
+} from "#src/jobs/results/bucketNames.ts";
+import type { ResultView } from "#src/jobs/results/presentation.ts";
+import { unitText } from "#src/privacy/budget/unitText.ts";
+import { roundedExact, roundedSpread } from "#src/statistics/presentation/digits.ts";
+import type { QueryAnswer } from "#src/techniques/queries/answer.ts";
 import type { LocalAnswer } from "../../api/data/queries.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import {
@@ -220,7 +220,7 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 		);
 		const answer = await withPassProgress(client, out, {}, asked);
 		// It loads the schemas, which the command line starts without.
-		const { queryResult } = await import("../../../src/techniques/queries/presentation.ts");
+		const { queryResult } = await import("#src/techniques/queries/presentation.ts");
 		out.result(answer, ({ answer: found, charged }) =>
 			[
 				resultText(named(queryResult(found as unknown as QueryAnswer)), out),

@@ -1,6 +1,6 @@
 /** `althing testnet`, which passes its arguments to the testnet, and `althing job rehearse`, which runs a job on one. */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { JOB_REPORT_FORMATS } from "../../../src/jobs/results/reportFormats.ts";
+import { JOB_REPORT_FORMATS } from "#src/jobs/results/reportFormats.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import type { LaunchTestnet } from "../jobs/mockRun.ts";

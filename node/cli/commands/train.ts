@@ -122,7 +122,7 @@ async function chooseEncoders(session: Session, flags: EmbeddingFlags) {
 
 /** Normalizes `--person` and splits `--features`, in which a name with a comma is quoted as in CSV. */
 async function namedColumns({ person, features }: Pick<TrainOptions, "person" | "features">) {
-	const { normalText } = await import("../../../src/data/features/text.ts");
+	const { normalText } = await import("#src/data/features/text.ts");
 	const { rowsOf } = await import("../../data/files/separator.ts");
 	return {
 		...(person === undefined ? {} : { person: normalText(person) }),

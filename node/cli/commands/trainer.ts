@@ -2,7 +2,7 @@
 import type { FileHandle } from "node:fs/promises";
 import { join, resolve, sep } from "node:path";
 import type { Command } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { MAX_TOKEN_DAYS } from "../../api/endingSoon.ts";
 import type { TrainerView } from "../../api/jobs/trainers.ts";
 import { requireNew, unwritable, writeTogether } from "../common/outputFiles.ts";

@@ -4,7 +4,7 @@
 
 import { setTimeout as wait } from "node:timers/promises";
 import type { Command } from "commander";
-import { estimateText } from "../../../src/techniques/training/evaluation/metricText.ts";
+import { estimateText } from "#src/techniques/training/evaluation/metricText.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { TuningView } from "../../api/data/tuning.ts";
 import { type TargetOptions, withTargetOptions } from "../analyze/options.ts";

@@ -1,6 +1,6 @@
 /** `althing vertical`: inference with boosted trees from vertical federated learning. */
 import type { Command } from "commander";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { figure, table } from "../common/text.ts";

@@ -1,7 +1,7 @@
 /** Writes commands for the user to paste, so that they reach the same node as the running command. */
 import { userInfo } from "node:os";
 import { basename, resolve } from "node:path";
-import { quoteForShell } from "../../../src/shell.ts";
+import { quoteForShell } from "#src/shell.ts";
 import { findDefaultDataDirectory, isRoot } from "./service.ts";
 import { hasSudoUser } from "./sudoUser.ts";
 

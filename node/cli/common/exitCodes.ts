@@ -16,7 +16,7 @@
  *
  * `althing start` uses the daemon's codes instead (`node/lifecycle/exitCodes.ts`).
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 export const exitCodes = {
 	ok: 0,

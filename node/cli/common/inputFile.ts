@@ -1,7 +1,7 @@
 /** Reads the YAML and JSON files passed to a command. Errors include the line and column. */
 import { readFile } from "node:fs/promises";
-import { AlthingError } from "../../../crypto/error.ts";
-import { decodedText } from "../../../src/data/textEncoding.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { decodedText } from "#src/data/textEncoding.ts";
 import { unreadableFile } from "../../data/files/unreadableFile.ts";
 
 export { unreadableFile };
@@ -31,6 +31,6 @@ async function readStandardInput(): Promise<Buffer> {
 
 /** Reads a YAML (or JSON) file that holds one mapping. Throws `usage.invalid_file` naming line and column. */
 export async function readObjectFile(path: string): Promise<Record<string, unknown>> {
-	const { ANY_MAPPING, readYaml } = await import("../../../src/yaml/read.ts");
+	const { ANY_MAPPING, readYaml } = await import("#src/yaml/read.ts");
 	return readYaml(await readInput(path), ANY_MAPPING, { file: path, code: "usage.invalid_file" }).data;
 }

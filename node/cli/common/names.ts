@@ -1,7 +1,7 @@
 /** Resolves the names that people give in place of the ids of jobs and requests. */
 
 import type { Command } from "commander";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";

@@ -1,6 +1,6 @@
 /** Command output: tables by default, JSON with `--json`. */
 import { createColors } from "picocolors";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { printable } from "./text.ts";
 
 type Colors = ReturnType<typeof createColors>;

@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, rmSync } from "node:fs";
 import { type FileHandle, mkdir, open, rename, stat, writeFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { withCleanup } from "./scratchFolder.ts";
 import { giveFolderToSudoUser, giveToSudoUser, hasSudoUser } from "./sudoUser.ts";
 

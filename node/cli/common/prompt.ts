@@ -1,6 +1,6 @@
 /** Questions on a terminal. */
 import { createInterface } from "node:readline/promises";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Output } from "./output.ts";
 
 /** Shows a prompt and resolves with the answer, which is empty if the user only presses Enter. */

@@ -5,7 +5,7 @@
 
 import { closeSync, constants, existsSync, openSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { isAbsolute, join, resolve } from "node:path";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import type { TrainChoices } from "../../api/jobs/trainings.ts";
 import { asOwnerOfSync } from "../../lifecycle/directoryOwner.ts";
 import { LOCK_FILE } from "../../lifecycle/instanceLock.ts";

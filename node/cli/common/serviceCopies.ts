@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { chmod, chown, mkdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { isHeld, listHeldCopies, listWithCatalogs } from "../../lifecycle/serviceCopies.ts";
 import { IMAGE_TABLE } from "./imageTable.ts";
 import { writePrivate } from "./outputFiles.ts";

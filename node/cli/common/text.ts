@@ -1,6 +1,6 @@
 /** Terminal formatting: escaped cells, aligned tables and short numbers. */
-import { type CsvValue, csvLine } from "../../../src/csv.ts";
-import { UNPRINTABLE } from "../../../src/shell.ts";
+import { type CsvValue, csvLine } from "#src/csv.ts";
+import { UNPRINTABLE } from "#src/shell.ts";
 
 /**
  * Replaces control characters with `?`. Names come from other organizations, and an escape sequence in one
@@ -105,4 +105,4 @@ export function shortId(id: string): string {
 	return id.slice(0, 12);
 }
 
-export { shortPeer } from "../../../src/audit/memberNames.ts";
+export { shortPeer } from "#src/audit/memberNames.ts";

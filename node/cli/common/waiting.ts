@@ -1,7 +1,7 @@
 /** Lets a command wait for other organizations, and say whom it is waiting for. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { parsePositive } from "./arguments.ts";
 import type { Output } from "./output.ts";
 import { printable } from "./text.ts";

@@ -4,16 +4,10 @@
  */
 
 import { Argument, type Command, Option } from "commander";
-import {
-	LAWS,
-	type Law,
-	REQUEST_OUTCOMES,
-	RIGHTS,
-	type Right,
-} from "../../../src/audit/declarations/laws.ts";
-import type { Statement } from "../../../src/audit/declarations/statement.ts";
-import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
-import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
+import { LAWS, type Law, REQUEST_OUTCOMES, RIGHTS, type Right } from "#src/audit/declarations/laws.ts";
+import type { Statement } from "#src/audit/declarations/statement.ts";
+import type { AffectedJob } from "#src/compliance/registers/erasure.ts";
+import type { RequestRecord } from "#src/compliance/registers/requests.ts";
 import {
 	descentText,
 	listText,
@@ -21,7 +15,7 @@ import {
 	STATEMENT_LABELS,
 	statedText,
 	words,
-} from "../../../src/compliance/registers/wording.ts";
+} from "#src/compliance/registers/wording.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, shortId, table } from "../common/text.ts";

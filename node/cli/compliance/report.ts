@@ -5,15 +5,15 @@
 import { open, readFile, stat } from "node:fs/promises";
 import { extname } from "node:path";
 import { type Command, Option } from "commander";
-import { LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
-import type { Scope } from "../../../src/compliance/assessment.ts";
+import { LAWS, type Law } from "#src/audit/declarations/laws.ts";
+import type { Scope } from "#src/compliance/assessment.ts";
 import {
 	CSV_TABLES,
 	type CsvTable,
 	FILE_TYPES,
 	REPORT_FORMATS,
 	type ReportFormat,
-} from "../../../src/compliance/reporting/formats.ts";
+} from "#src/compliance/reporting/formats.ts";
 import type { VerifiedReport } from "../../compliance/reporting/verifyReport.ts";
 import { parseInteger, parseTime } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
@@ -126,7 +126,7 @@ async function verify(
 	const { output, force } = options;
 	if (output !== undefined) await requireOtherFile(output, [reportPath, bundlePath, options.policy]);
 
-	const { parsePolicy } = await import("../../../src/audit/notes/policy.ts");
+	const { parsePolicy } = await import("#src/audit/notes/policy.ts");
 	const { verifyReport } = await import("../../compliance/reporting/verifyReport.ts");
 	const policy = parsePolicy(Buffer.from(await readInput(options.policy)));
 	const file = await readFile(reportPath).catch((cause) => Promise.reject(unreadableFile(reportPath, cause)));

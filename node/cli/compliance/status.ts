@@ -1,8 +1,8 @@
 /** `althing compliance status|records`: prints the state of the controls and the records behind them. */
 import { Argument, type Command, Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
-import { LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
-import type { Scope } from "../../../src/compliance/assessment.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { LAWS, type Law } from "#src/audit/declarations/laws.ts";
+import type { Scope } from "#src/compliance/assessment.ts";
 import { RECORD_KINDS, type RecordKind } from "../../api/compliance/recordKinds.ts";
 import { parseTime } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";

@@ -1,7 +1,7 @@
 /** Formats compliance assessments for the terminal. */
 
-import { CONTROL_STATES } from "../../../src/audit/declarations/laws.ts";
-import { actorText } from "../../../src/compliance/actorText.ts";
+import { CONTROL_STATES } from "#src/audit/declarations/laws.ts";
+import { actorText } from "#src/compliance/actorText.ts";
 import {
 	type Assessment,
 	type AttestationResult,
@@ -9,8 +9,8 @@ import {
 	type ControlResult,
 	type LawResult,
 	stateText,
-} from "../../../src/compliance/assessment.ts";
-import { counted } from "../../../src/compliance/sentences.ts";
+} from "#src/compliance/assessment.ts";
+import { counted } from "#src/compliance/sentences.ts";
 import { fields, printable, table, timeText } from "../common/text.ts";
 
 type Heading = (text: string) => string;

@@ -1,6 +1,6 @@
 /** Registers a dataset from the command line. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { catalog } from "../../../src/data/catalog.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { catalog } from "#src/data/catalog.ts";
 import { type JsonObject, shortName } from "../../api/common.ts";
 import { withPerson } from "../../training/read/schemaPerson.ts";
 import type { Session } from "../common/session.ts";

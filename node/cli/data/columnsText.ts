@@ -1,10 +1,10 @@
 /** Lists a dataset's columns with the bounds and categories of its public schema. */
 
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { columnsOf, type FeatureColumn, withNames } from "../../../src/data/features/featureColumns.ts";
-import { listFields } from "../../../src/data/fieldSources.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { explainNoisyBounds } from "../../../src/data/sourceText.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { columnsOf, type FeatureColumn, withNames } from "#src/data/features/featureColumns.ts";
+import { listFields } from "#src/data/fieldSources.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { explainNoisyBounds } from "#src/data/sourceText.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { printable, table } from "../common/text.ts";
 

@@ -2,8 +2,8 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { quoteForShell } from "../../../src/shell.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { quoteForShell } from "#src/shell.ts";
 import { CONFIG_FILE } from "../../api/paths.ts";
 import { openIn } from "../../data/describing/proposal.ts";
 import type { RemoteSettings } from "../../data/sources/remoteSettings.ts";

@@ -2,15 +2,15 @@
 
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	type EmbeddedColumn,
 	type EmbeddedEntry,
 	encoderNameSchema,
 	HASHED_WORDS_WIDTH,
 	NEWEST_RULES,
-} from "../../../src/data/features/embeddedColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
+} from "#src/data/features/embeddedColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
 import { CONFIG_FILE } from "../../api/paths.ts";
 import { loadConfig } from "../../config/loadConfig.ts";
 import type { ModelFiles } from "../../encoders/adding.ts";

@@ -86,7 +86,7 @@ async function mappingOf(
 	if (typeof flag !== "string") return flag === false ? { mapping: {} } : {};
 	const { mappingParam } = await import("./mappingFile.ts");
 	const { records = {}, path, stated: earlier = {} } = await node.call("data.show", { name });
-	const { overriding } = await import("../../../src/data/formats/statedFormats.ts");
+	const { overriding } = await import("#src/data/formats/statedFormats.ts");
 	// The dataset's missing-value codes carry over.
 	const stated = overriding(earlier, table.stated ?? {});
 	// Without the key, the files would inherit the latest delivery's mapping.

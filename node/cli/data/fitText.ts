@@ -1,7 +1,7 @@
 /** Shows how a file differs from a job's schema, and writes the suggested mapping as a file to edit. */
 import { stringify } from "yaml";
-import { shortList } from "../../../src/data/shortList.ts";
-import { formatOption } from "../../../src/shell.ts";
+import { shortList } from "#src/data/shortList.ts";
+import { formatOption } from "#src/shell.ts";
 import type { FileFit, Mismatch } from "../../api/jobs/fileFit.ts";
 import { nameConversion } from "../../training/match/conversionName.ts";
 import { printable, table } from "../common/text.ts";

@@ -1,8 +1,8 @@
 /** The cell format flags, shared by every command that reads a data file. */
 
 import { type Command, Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
 import { repeated, sheetOption } from "../common/arguments.ts";
 
 /** The values of each flag as typed, such as `comma` or `weight=comma`. */
@@ -89,10 +89,8 @@ export function withInputOptions(command: Command): Command {
  */
 export async function statedByFlags(flags: FormatFlags): Promise<StatedFormats> {
 	// Imported lazily, so that other commands start without loading these modules.
-	const { columnFormatSchema, statedFormatsSchema } = await import(
-		"../../../src/data/features/columnFormat.ts"
-	);
-	const { overriding } = await import("../../../src/data/formats/statedFormats.ts");
+	const { columnFormatSchema, statedFormatsSchema } = await import("#src/data/features/columnFormat.ts");
+	const { overriding } = await import("#src/data/formats/statedFormats.ts");
 
 	const ofFile = statedFormatsSchema.safeParse({ encoding: flags.encoding, layout: flags.layout });
 	const [issue] = ofFile.error?.issues ?? [];

@@ -1,5 +1,5 @@
 /** The formats in which the node reads a dataset's files and their cells. */
-import { encodingTitle } from "../../../src/data/encodingNames.ts";
+import { encodingTitle } from "#src/data/encodingNames.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { FileFormat } from "../../api/data/fileFormat.ts";
 import { table } from "../common/text.ts";

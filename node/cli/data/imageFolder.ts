@@ -4,7 +4,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { shortList } from "../../../src/data/shortList.ts";
+import { shortList } from "#src/data/shortList.ts";
 import { IMAGE_FAULTS } from "../../encoders/imageFaults.ts";
 import type { Output } from "../common/output.ts";
 import { writeInPlace } from "../common/outputFiles.ts";

@@ -1,8 +1,8 @@
 /** Finds the images of a folder, and tells them from the files that people keep beside them. */
 import { open, readdir, stat } from "node:fs/promises";
 import { join, relative, sep } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { shortList } from "#src/data/shortList.ts";
 import { ImageError, type ImageFault } from "../../encoders/imageFaults.ts";
 import {
 	BARE_NAME,

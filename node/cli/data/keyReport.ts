@@ -1,6 +1,6 @@
 /** Shows an operator how a job reads the organization's own keys, before anything is sent. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { KeyReport } from "#src/techniques/psi/report/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Session } from "../common/session.ts";
 import { printable, table } from "../common/text.ts";
@@ -39,7 +39,7 @@ export async function fetchKeyReport(
 /** Whether a job may compare keys. Jobs that join records by key declare how many records they need. */
 async function mayCompareKeys({ technique, data }: JsonObject): Promise<boolean> {
 	if ((data as JsonObject | undefined)?.records !== undefined) return true;
-	const { ALL_TECHNIQUES } = await import("../../../src/catalog/techniques.ts");
+	const { ALL_TECHNIQUES } = await import("#src/catalog/techniques.ts");
 	return ALL_TECHNIQUES.some(({ name, alwaysComparesKeys }) => alwaysComparesKeys && name === technique);
 }
 

@@ -2,8 +2,8 @@
 
 import { existsSync } from "node:fs";
 import { stringify } from "yaml";
-import { isBeyondLimit } from "../../../src/data/features/numberTexts.ts";
-import { normalText } from "../../../src/data/features/text.ts";
+import { isBeyondLimit } from "#src/data/features/numberTexts.ts";
+import { normalText } from "#src/data/features/text.ts";
 import type { FileLook } from "../../data/describing/fileLook.ts";
 import { FILL, type SchemaChoice } from "../../data/describing/proposal.ts";
 

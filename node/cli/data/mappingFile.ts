@@ -1,8 +1,8 @@
 /** Reads and checks a mapping before it is used, so that errors name line and column. */
-import { mappingShapeFor } from "../../../src/data/mapping/check.ts";
-import type { Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { readYaml } from "../../../src/yaml/read.ts";
+import { mappingShapeFor } from "#src/data/mapping/check.ts";
+import type { Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { readYaml } from "#src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { mappingFrom, schemaFrom } from "../../data/declarations.ts";
 import { readInput } from "../common/inputFile.ts";

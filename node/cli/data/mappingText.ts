@@ -1,5 +1,5 @@
 /** Formats a dataset's mapping for the terminal. */
-import { type ColumnMapping, entriesOf, ignoredBy, mappingShape } from "../../../src/data/mapping/keys.ts";
+import { type ColumnMapping, entriesOf, ignoredBy, mappingShape } from "#src/data/mapping/keys.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { printable, table } from "../common/text.ts";
 

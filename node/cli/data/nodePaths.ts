@@ -1,5 +1,5 @@
 /** Reads a path that the node has named. The node is less trusted than root, and could name any of root's files. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { isRoot } from "../common/service.ts";
 import type { Session } from "../common/session.ts";

@@ -1,8 +1,8 @@
 /** Offers the mapping that the node suggests for a file: by questions on a terminal, and otherwise by a flag or a file. */
 import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { formatOption, quotePath } from "../../../src/shell.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { formatOption, quotePath } from "#src/shell.ts";
 import type { FileFit, FitChoices, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { listLikelyAnswers } from "../../training/match/likelyAnswers.ts";

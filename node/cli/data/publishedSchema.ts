@@ -1,6 +1,6 @@
 /** The schemas that other members publish, for `althing data show` and `althing data add --schema-from`. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { registeredSchemaShape } from "../../../src/data/schema.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { peerNamed } from "../../federation/roster.ts";
 import type { RpcClient } from "../../rpc/client.ts";

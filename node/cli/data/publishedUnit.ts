@@ -1,6 +1,6 @@
 /** The unit of privacy of a dataset whose schema another member chose. */
-import { mappingShape } from "../../../src/data/mapping/keys.ts";
-import { registeredSchemaShape } from "../../../src/data/schema.ts";
+import { mappingShape } from "#src/data/mapping/keys.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { formatPersonKey } from "../../data/describing/repeatedIds.ts";

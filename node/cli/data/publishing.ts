@@ -1,6 +1,6 @@
 /** `althing data publish` and `unpublish`. */
 import type { Command } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";

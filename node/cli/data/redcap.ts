@@ -4,16 +4,16 @@ import { createReadStream } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import { parse } from "yaml";
-import { AlthingError } from "../../../crypto/error.ts";
-import { columnsNamed } from "../../../src/data/columnOrder.ts";
-import { isCodePage } from "../../../src/data/encodingNames.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { MIDDLE } from "../../../src/data/features/middles.ts";
-import { CYCLES } from "../../../src/data/features/timestamps.ts";
-import type { Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { decodedText, encodingOf } from "../../../src/data/textEncoding.ts";
-import { formatOption, quotePath } from "../../../src/shell.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { columnsNamed } from "#src/data/columnOrder.ts";
+import { isCodePage } from "#src/data/encodingNames.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import { MIDDLE } from "#src/data/features/middles.ts";
+import { CYCLES } from "#src/data/features/timestamps.ts";
+import type { Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { decodedText, encodingOf } from "#src/data/textEncoding.ts";
+import { formatOption, quotePath } from "#src/shell.ts";
 import {
 	type ColumnChoice,
 	FILL,

@@ -1,6 +1,6 @@
 /** Looks up the schema of a dataset on the node. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { SchemaRequest } from "../../api/data/offers.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 

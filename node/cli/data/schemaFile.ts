@@ -1,9 +1,9 @@
 /** Reads and checks a dataset's schema before it is sent, so that errors name line and column. */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { withMiddles } from "../../../src/data/features/middles.ts";
-import { type DatasetSchema, registeredSchemaShape } from "../../../src/data/schema.ts";
-import { readYaml } from "../../../src/yaml/read.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { withMiddles } from "#src/data/features/middles.ts";
+import { type DatasetSchema, registeredSchemaShape } from "#src/data/schema.ts";
+import { readYaml } from "#src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { FILL, openIn, openText } from "../../data/describing/proposal.ts";
 import { readInput } from "../common/inputFile.ts";

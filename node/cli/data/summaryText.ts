@@ -1,6 +1,6 @@
 /** The exact counts of a dataset or a delivery, which only the person who adds it may see. */
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { shortList } from "#src/data/shortList.ts";
 import type { Summary } from "../../api/data/summary.ts";
 import { printable, table } from "../common/text.ts";
 

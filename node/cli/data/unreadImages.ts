@@ -1,5 +1,5 @@
 /** Names the formats of images that are not read, by a file's ending, and says how to convert them. */
-import { quotePath } from "../../../src/shell.ts";
+import { quotePath } from "#src/shell.ts";
 
 interface UnreadFormat {
 	readonly name: string;

@@ -1,5 +1,5 @@
 /** `althing federation abandon`. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import { type Abandoned, abandonFederation } from "../../backup/abandon.ts";
 import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { confirmOnTerminal } from "../common/prompt.ts";

@@ -1,5 +1,5 @@
 /** Formats a federation and its pending requests. */
-import type { Rules } from "../../../protocols/federation/charter/rules.ts";
+import type { Rules } from "#protocols/federation/charter/rules.ts";
 import type { FederationView, PendingRequest } from "../../api/federation/membership.ts";
 import { AWAITED_BY_KEY } from "../../federation/awaitedByKey.ts";
 import { listJoinWarnings, type Roster } from "../../federation/joinWarnings.ts";

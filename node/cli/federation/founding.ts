@@ -1,8 +1,8 @@
 /** `althing federation create` and `invite`. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { federationName, organizationName } from "../../../protocols/federation/charter/declaration.ts";
-import type { Rules } from "../../../protocols/federation/charter/rules.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { federationName, organizationName } from "#protocols/federation/charter/declaration.ts";
+import type { Rules } from "#protocols/federation/charter/rules.ts";
 import { PRESET_NAMES, PRESETS, type PresetName } from "../../federation/rules/presets.ts";
 import { amendedRules, foundingRules } from "../../federation/rules/rulesFile.ts";
 import { formatCommand } from "../common/commandLine.ts";

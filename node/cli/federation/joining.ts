@@ -1,12 +1,8 @@
 /** `althing federation join`. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Rules } from "../../../protocols/federation/charter/rules.ts";
-import {
-	extractTicketBody,
-	parseTicket,
-	requireUsable,
-} from "../../../protocols/federation/charter/ticket.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Rules } from "#protocols/federation/charter/rules.ts";
+import { extractTicketBody, parseTicket, requireUsable } from "#protocols/federation/charter/ticket.ts";
 import type { JoinOutcome } from "../../api/federation/membership.ts";
 import { changedRules } from "../../federation/changedRules.ts";
 import { HOW_TO_CONFIRM } from "../../federation/confirmation.ts";

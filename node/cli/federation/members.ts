@@ -1,5 +1,5 @@
 /** Waits for this node's admission, and for the other members. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { FederationView } from "../../api/federation/membership.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Session } from "../common/session.ts";

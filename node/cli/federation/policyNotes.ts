@@ -1,7 +1,7 @@
 /** Tells an operator where the node's own policy is at odds with a federation's rules. It changes neither. */
 
 import { z } from "zod";
-import type { Rules } from "../../../protocols/federation/charter/rules.ts";
+import type { Rules } from "#protocols/federation/charter/rules.ts";
 import { allowsExactResults } from "../../federation/rules/terms.ts";
 import { formatCommand } from "../common/commandLine.ts";
 import type { Session } from "../common/session.ts";

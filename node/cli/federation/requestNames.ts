@@ -1,5 +1,5 @@
 /** The names of requests to change the charter: an organization that asks to join, `expel NAME`, or `amendment`. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { FederationView } from "../../api/federation/membership.ts";
 import { idNamed, isWholeId, looksLikeId, type Named } from "../common/names.ts";
 import type { Session } from "../common/session.ts";

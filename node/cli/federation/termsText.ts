@@ -1,5 +1,5 @@
 /** Formats presets, and the terms that follow from a federation's rules. */
-import type { Rules } from "../../../protocols/federation/charter/rules.ts";
+import type { Rules } from "#protocols/federation/charter/rules.ts";
 import { PRESET_NAMES, PRESETS } from "../../federation/rules/presets.ts";
 import { termsOf } from "../../federation/rules/terms.ts";
 import { fields } from "../common/text.ts";

@@ -1,5 +1,5 @@
 /** What `althing job abort` says about the processes that train for the job. */
-import { isMapping } from "../../../src/yaml/schemaForms.ts";
+import { isMapping } from "#src/yaml/schemaForms.ts";
 import type { JsonObject } from "../../api/common.ts";
 
 /** Returns undefined for a job without a trainer. */

@@ -1,6 +1,6 @@
 /** Waits for a job's answer, and says whom the job is waiting for. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";

@@ -2,8 +2,8 @@
 import { isUtf8 } from "node:buffer";
 import { lstat, readdir, readFile } from "node:fs/promises";
 import { join, normalize, sep } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { formatOption } from "../../../src/shell.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { formatOption } from "#src/shell.ts";
 import type { BundleFile } from "../../api/jobs/trainers.ts";
 import { type Bundle, badBundle, bundleOf, notText, requireRoom, SCRIPT } from "../../trainers/bundle.ts";
 import { printable, table } from "../common/text.ts";

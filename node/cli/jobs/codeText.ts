@@ -1,6 +1,6 @@
 /** Shows the code of a request in the terminal. The node has already made its control characters visible. */
 
-import { type CodeLine, linesOfDifference, linesOfFile, rowsOf } from "../../../src/jobs/codeLines.ts";
+import { type CodeLine, linesOfDifference, linesOfFile, rowsOf } from "#src/jobs/codeLines.ts";
 import type { CodeReview } from "../../api/jobs/trainers.ts";
 import type { Output } from "../common/output.ts";
 import { table } from "../common/text.ts";

@@ -1,12 +1,12 @@
 /** The forms of `--where` and `--by` whose meaning depends on a dataset's columns. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { readableColumns } from "../../../src/data/derivation/compile.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
-import { isDated } from "../../../src/data/features/featureColumns.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { checkValue } from "../../../src/yaml/issues.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { readableColumns } from "#src/data/derivation/compile.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { derivationKeys } from "#src/data/features/derivationKeys.ts";
+import { isDated } from "#src/data/features/featureColumns.ts";
+import { caseless } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { checkValue } from "#src/yaml/issues.ts";
 import { type CohortOptions, cohortKeysOf, derivedColumnOf } from "../../training/derivationArguments.ts";
 import { asExpression, shortConditionOf } from "../../training/shortConditions.ts";
 import type { ListedDimension } from "./queryArguments.ts";

@@ -4,7 +4,7 @@ import {
 	errorText,
 	informative,
 	lossText,
-} from "../../../src/techniques/training/evaluation/metricText.ts";
+} from "#src/techniques/training/evaluation/metricText.ts";
 import type { CurveRound, JobCurve, ScalarValue } from "../../api/jobs/curves.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { HeldOutMetrics } from "../../api/jobs/metrics.ts";

@@ -5,8 +5,8 @@ import {
 	exactStated,
 	type StatedDisclosure,
 	type StatedItem,
-} from "../../../src/audit/statedDisclosure.ts";
-import { type StatedUnit, unitText } from "../../../src/privacy/budget/unitText.ts";
+} from "#src/audit/statedDisclosure.ts";
+import { type StatedUnit, unitText } from "#src/privacy/budget/unitText.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
 import { fields, figure, printable } from "../common/text.ts";

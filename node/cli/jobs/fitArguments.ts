@@ -1,5 +1,5 @@
 /** Converts the options of `althing fit` into a study with one analysis. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { type CohortOptions, cohortKeysOf } from "../../training/derivationArguments.ts";
 import { type BoundOptions, unitKeysOf } from "./queryArguments.ts";

@@ -1,7 +1,7 @@
 /** Writes the next step after a refusal of `althing fit` as another such command. */
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { JobKeys, NextStep } from "../../../src/techniques/study/contract/finding.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { JobKeys, NextStep } from "#src/techniques/study/contract/finding.ts";
 import { formatCommand } from "../common/commandLine.ts";
 import { printable } from "../common/text.ts";
 import { type FitOptions, fitSpecOf } from "./fitArguments.ts";

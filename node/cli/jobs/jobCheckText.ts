@@ -1,6 +1,6 @@
 /** Formats the result of `althing job check` for a terminal. */
 
-import { capitalized } from "../../../src/jobs/results/presentation.ts";
+import { capitalized } from "#src/jobs/results/presentation.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { Output } from "../common/output.ts";
 import { fields, printable } from "../common/text.ts";

@@ -3,15 +3,15 @@
  * column.
  */
 
-import { withLink } from "../../../src/audit/memberNames.ts";
-import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
-import { parseAnyJob } from "../../../src/catalog/specification.ts";
-import { omitUnwrittenDefaults } from "../../../src/catalog/unsetValues.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import { columnOrderWarning, type DatasetSchema } from "../../../src/data/schema.ts";
-import { readSpecification } from "../../../src/jobs/specification.ts";
-import { queryReleaseSchema } from "../../../src/techniques/queries/release.ts";
-import { tuningSchema } from "../../../src/techniques/training/tuning.ts";
+import { withLink } from "#src/audit/memberNames.ts";
+import { parseOpenJob } from "#src/catalog/protocolChoice.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
+import { omitUnwrittenDefaults } from "#src/catalog/unsetValues.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { columnOrderWarning, type DatasetSchema } from "#src/data/schema.ts";
+import { readSpecification } from "#src/jobs/specification.ts";
+import { queryReleaseSchema } from "#src/techniques/queries/release.ts";
+import { tuningSchema } from "#src/techniques/training/tuning.ts";
 import { textWithPeerIds } from "../../federation/namesInJobFiles.ts";
 import { addStepToError, readWrittenJob } from "../../jobs/status/nextSteps.ts";
 import { readInput } from "../common/inputFile.ts";

@@ -1,12 +1,12 @@
 /** Renders a job for a terminal: what it asks for, who participates, its result and its rounds. */
 
-import { distinctName } from "../../../src/audit/memberNames.ts";
-import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
-import { awaitedText } from "../../../src/jobs/awaitedText.ts";
-import { describeProgress } from "../../../src/jobs/progress.ts";
-import { inWords } from "../../../src/jobs/results/presentation.ts";
-import { listCostFacts } from "../../../src/learning/formats/modelCost.ts";
-import { unitText } from "../../../src/privacy/budget/unitText.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
+import { EXACT_TEXT } from "#src/audit/statedDisclosure.ts";
+import { awaitedText } from "#src/jobs/awaitedText.ts";
+import { describeProgress } from "#src/jobs/progress.ts";
+import { inWords } from "#src/jobs/results/presentation.ts";
+import { listCostFacts } from "#src/learning/formats/modelCost.ts";
+import { unitText } from "#src/privacy/budget/unitText.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { JobList } from "../../api/jobs/jobList.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";

@@ -1,8 +1,8 @@
 /** The report of a job on mock rows, marked as such in every format and on every part that may be copied out of it. */
 
-import type { Block, Document } from "../../../src/documents/blocks.ts";
-import { htmlOf } from "../../../src/documents/html.ts";
-import type { JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
+import type { Block, Document } from "#src/documents/blocks.ts";
+import { htmlOf } from "#src/documents/html.ts";
+import type { JobReportFormat } from "#src/jobs/results/reportFormats.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { typeset } from "../../jobs/reporting/typeset.ts";
 import type { RpcClient } from "../../rpc/client.ts";

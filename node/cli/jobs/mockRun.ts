@@ -1,6 +1,6 @@
 /** What the command line asks of the testnet, which is not part of the node. */
-import type { OpenJob } from "../../../src/catalog/protocolChoice.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { OpenJob } from "#src/catalog/protocolChoice.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";

@@ -1,7 +1,7 @@
 /** `althing privacy audit`: has the node attack a job's privacy claim, and prints the verdict. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { requireNoViolation } from "../../../src/analysis/privacyAudit/violation.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { requireNoViolation } from "#src/analysis/privacyAudit/violation.ts";
 import type { ResultOf } from "../../rpc/methods/index.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { jobIdOf, namedJobs } from "../common/names.ts";

@@ -1,7 +1,7 @@
 /** Converts the command-line options of a query into its specification. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { ContributionChoice } from "../../../src/jobs/keys/contributionBounds.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { ContributionChoice } from "#src/jobs/keys/contributionBounds.ts";
 
 /** The flags that bound one person's contribution. */
 export type BoundOptions = Omit<ContributionChoice, "unit">;

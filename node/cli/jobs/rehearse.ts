@@ -3,25 +3,25 @@
  * the charter and `job.check`, so it reads no record, spends no budget and asks for no approval.
  */
 
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { rulesSchema } from "../../../protocols/federation/charter/rules.ts";
-import { AUTOMATIC, anyReading, type OpenJob, protocolOf } from "../../../src/catalog/protocolChoice.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import { requirePlainColumns } from "../../../src/data/features/featureColumns.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import { described } from "../../../src/jobs/keys/describedRecords.ts";
-import { withPeerIds } from "../../../src/jobs/keys/memberKeys.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { rulesSchema } from "#protocols/federation/charter/rules.ts";
+import { AUTOMATIC, anyReading, type OpenJob, protocolOf } from "#src/catalog/protocolChoice.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { requirePlainColumns } from "#src/data/features/featureColumns.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { described } from "#src/jobs/keys/describedRecords.ts";
+import { withPeerIds } from "#src/jobs/keys/memberKeys.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 import {
 	exactTrainingSchema,
 	isExactTraining,
 	planExactJob,
-} from "../../../src/techniques/training/job/exactTraining.ts";
-import { isOpenTraining, openTrainingSchema } from "../../../src/techniques/training/job/openTraining.ts";
-import { modelChoices } from "../../../src/techniques/training/job/plannedJob.ts";
-import { isMapping } from "../../../src/yaml/schemaForms.ts";
+} from "#src/techniques/training/job/exactTraining.ts";
+import { isOpenTraining, openTrainingSchema } from "#src/techniques/training/job/openTraining.ts";
+import { modelChoices } from "#src/techniques/training/job/plannedJob.ts";
+import { isMapping } from "#src/yaml/schemaForms.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { SchemaRequest } from "../../api/data/offers.ts";
 import type { FederationView } from "../../api/federation/membership.ts";

@@ -2,13 +2,13 @@
 import { readFile } from "node:fs/promises";
 import { extname } from "node:path";
 import { type Command, Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Document } from "../../../src/documents/blocks.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Document } from "#src/documents/blocks.ts";
 import {
 	JOB_REPORT_FORMATS,
 	type JobReportFormat,
 	REPORT_MEDIA_TYPES,
-} from "../../../src/jobs/results/reportFormats.ts";
+} from "#src/jobs/results/reportFormats.ts";
 import type { ReportFile, ReportFormat } from "../../api/jobs/jobReports.ts";
 import type { Typesetting } from "../../jobs/reporting/typeset.ts";
 import { repeated } from "../common/arguments.ts";

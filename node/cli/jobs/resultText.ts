@@ -1,8 +1,8 @@
 /** Renders what a technique says about a job (src/jobs/results/presentation.ts) for a terminal. */
 
-import type { AnswerWarning } from "../../../src/jobs/results/answerWarnings.ts";
-import { withBucketNames } from "../../../src/jobs/results/bucketNames.ts";
-import { listedAnswer } from "../../../src/jobs/results/listing.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { withBucketNames } from "#src/jobs/results/bucketNames.ts";
+import { listedAnswer } from "#src/jobs/results/listing.ts";
 import {
 	cellText,
 	type LabeledValue,
@@ -10,7 +10,7 @@ import {
 	type ResultSection,
 	type ResultTable,
 	type ResultView,
-} from "../../../src/jobs/results/presentation.ts";
+} from "#src/jobs/results/presentation.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { formatCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";

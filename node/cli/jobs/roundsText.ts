@@ -1,6 +1,6 @@
 /** Formats a job's rounds and final evaluation for the terminal. */
 
-import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
+import { EXACT_TEXT } from "#src/audit/statedDisclosure.ts";
 import {
 	accuracyText,
 	errorText,
@@ -12,16 +12,16 @@ import {
 	lossText,
 	metricsText,
 	NOT_FINITE,
-} from "../../../src/techniques/training/evaluation/metricText.ts";
+} from "#src/techniques/training/evaluation/metricText.ts";
 import {
 	intervalNote,
 	labelOfJob,
 	type QualityRow,
 	qualityRows,
 	verdictsOn,
-} from "../../../src/techniques/training/evaluation/qualityText.ts";
-import { smoothed, smoothingNote } from "../../../src/techniques/training/evaluation/smoothing.ts";
-import { monitoredMetric } from "../../../src/techniques/training/job/monitoredMetric.ts";
+} from "#src/techniques/training/evaluation/qualityText.ts";
+import { smoothed, smoothingNote } from "#src/techniques/training/evaluation/smoothing.ts";
+import { monitoredMetric } from "#src/techniques/training/job/monitoredMetric.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 import { formatCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";

@@ -1,5 +1,5 @@
 /** Renders the participants that were selected for the last rounds of a job with client selection. */
-import { distinctName } from "../../../src/audit/memberNames.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { Output } from "../common/output.ts";
 import { peoplesRound, table } from "../common/text.ts";

@@ -1,6 +1,6 @@
 /** `--wait-for`, for the commands that write a federation's job themselves. */
 import { Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { repeated } from "../common/arguments.ts";
 
 export interface WaitForFlag {

@@ -7,14 +7,10 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { AlthingError } from "../../../crypto/error.ts";
-import { describeProgress, type ShownProgress } from "../../../src/jobs/progress.ts";
-import {
-	lacksInterval,
-	metricsText,
-	NO_INTERVAL,
-} from "../../../src/techniques/training/evaluation/metricText.ts";
-import { Smoother } from "../../../src/techniques/training/evaluation/smoothing.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { describeProgress, type ShownProgress } from "#src/jobs/progress.ts";
+import { lacksInterval, metricsText, NO_INTERVAL } from "#src/techniques/training/evaluation/metricText.ts";
+import { Smoother } from "#src/techniques/training/evaluation/smoothing.ts";
 import type { NodeEvent } from "../../api/call.ts";
 import {
 	GAP_EVENT,

@@ -2,11 +2,11 @@
  * Names the buckets of a model card on the terminal. The card itself is shared, and the names are read from the records
  * without noise, so it has none of them.
  */
-import { bucketOfText } from "../../../src/data/features/buckets.ts";
-import { nameUnnamedCategory, shortenUnnamed } from "../../../src/data/features/codeNames.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import { bucketOfText } from "#src/data/features/buckets.ts";
+import { nameUnnamedCategory, shortenUnnamed } from "#src/data/features/codeNames.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { shortList } from "#src/data/shortList.ts";
 import type { ModelDetail } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { printable } from "../common/text.ts";

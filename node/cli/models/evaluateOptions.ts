@@ -1,7 +1,7 @@
 /** The options of `althing model evaluate`, and what all its forms make of them. */
 import { existsSync } from "node:fs";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
 import type { ExternalModel } from "../../api/jobs/federatedValidation.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -107,8 +107,8 @@ export async function modelSchema(client: RpcClient, job: string): Promise<Datas
 export async function readExternalModel(options: ExternalOptions): Promise<ExternalModel> {
 	const { coefficients: file, scoreColumn, outcome, scoreType } = options;
 	if (file === undefined) return { scoreColumn, outcome, scoreType };
-	const { readYaml } = await import("../../../src/yaml/read.ts");
-	const { coefficientsKey } = await import("../../../src/techniques/study/performance/sources/keys.ts");
+	const { readYaml } = await import("#src/yaml/read.ts");
+	const { coefficientsKey } = await import("#src/techniques/study/performance/sources/keys.ts");
 	const { data } = readYaml(await readInput(file), coefficientsKey, { file, code: "usage.invalid_file" });
 	return { coefficients: data, outcome, scoreType };
 }

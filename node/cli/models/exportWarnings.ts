@@ -4,12 +4,12 @@
  */
 import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { columnsOf, hasRichColumns } from "../../../src/data/features/featureColumns.ts";
-import { entriesOf, type Mapping } from "../../../src/data/mapping/keys.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import { shortList } from "../../../src/data/shortList.ts";
-import { needsDerivation } from "../../../src/learning/formats/derivationJson.ts";
-import { offsetsOf } from "../../../src/learning/formats/describedRecords.ts";
+import { columnsOf, hasRichColumns } from "#src/data/features/featureColumns.ts";
+import { entriesOf, type Mapping } from "#src/data/mapping/keys.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { shortList } from "#src/data/shortList.ts";
+import { needsDerivation } from "#src/learning/formats/derivationJson.ts";
+import { offsetsOf } from "#src/learning/formats/describedRecords.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
 import { convertsFile } from "../../models/inputFormats.ts";
 import type { RpcClient } from "../../rpc/client.ts";

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Outcome, Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";

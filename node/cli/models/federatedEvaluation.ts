@@ -1,7 +1,7 @@
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { howToAmend } from "../../../src/jobs/charterRule.ts";
-import { quotePath } from "../../../src/shell.ts";
-import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { howToAmend } from "#src/jobs/charterRule.ts";
+import { quotePath } from "#src/shell.ts";
+import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FederatedValidationRequest } from "../../api/jobs/federatedValidation.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";

@@ -1,11 +1,11 @@
 /** Puts the images that rows name into the rows, because the node reads no file for a prediction. */
 import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
-import { codeOf } from "../../../src/data/features/cellCodes.ts";
-import { rulesOf } from "../../../src/data/features/embeddedColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { featureComputation } from "#src/data/derivation/modelInputs.ts";
+import { codeOf } from "#src/data/features/cellCodes.ts";
+import { rulesOf } from "#src/data/features/embeddedColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { PredictedRow } from "../../api/jobs/models.ts";
 import { IMAGE_FAULTS, ImageError } from "../../encoders/imageFaults.ts";
 import { readImage, shrinkImage } from "../../encoders/images.ts";

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ModelFormat, ModelWarnings } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { makeOutputFolder, writeTogether } from "../common/outputFiles.ts";

@@ -1,7 +1,7 @@
 /** Determines the mapping and the cell formats of a prediction input file, which need not be registered. */
-import { hasCode } from "../../../crypto/error.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { hasCode } from "#crypto/error.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { chooseInputFormats, type InputFormats } from "../../models/inputFormats.ts";
 import type { RpcClient } from "../../rpc/client.ts";

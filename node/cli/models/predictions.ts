@@ -1,12 +1,12 @@
 /** Streams a model's predictions, or its normalized inputs, for a file of records. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
-import { listOpenCategories } from "../../../src/data/features/codeNames.ts";
-import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { featureComputation } from "#src/data/derivation/modelInputs.ts";
+import { listOpenCategories } from "#src/data/features/codeNames.ts";
+import { EmbeddedCells } from "#src/data/features/embeddedCells.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { columnsOf, type FeatureColumn, wordsOf } from "#src/data/features/featureColumns.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import type { PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { cellOf, cellWriter } from "../../models/cells.ts";
 import type { InputGaps } from "../../models/inputGaps.ts";

@@ -2,7 +2,7 @@
 import { createReadStream } from "node:fs";
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { type CheckedRows, withCheckedRows } from "../../models/predictionFiles/rowsFile.ts";
 import type { RowsOptions } from "../../models/predictionFiles/tableFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";

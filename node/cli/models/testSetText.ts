@@ -1,9 +1,9 @@
 /** An exact evaluation on this organization's test set, or of a study's fit on a dataset, as text. */
-import { describeWeights, explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
-import { tabulatePerformance } from "../../../src/jobs/results/performance/tables.ts";
-import type { ResultView } from "../../../src/jobs/results/presentation.ts";
-import { sideBySideTable, TESTED_FIT_NOTE } from "../../../src/techniques/evaluation/comparisonTable.ts";
-import { evaluationResult } from "../../../src/techniques/evaluation/presentation.ts";
+import { describeWeights, explainPerformance } from "#src/jobs/results/performance/notes.ts";
+import { tabulatePerformance } from "#src/jobs/results/performance/tables.ts";
+import type { ResultView } from "#src/jobs/results/presentation.ts";
+import { sideBySideTable, TESTED_FIT_NOTE } from "#src/techniques/evaluation/comparisonTable.ts";
+import { evaluationResult } from "#src/techniques/evaluation/presentation.ts";
 import type { LocalEvaluation } from "../../api/jobs/evaluation.ts";
 import type { PerformanceReport } from "../../api/jobs/performance.ts";
 import type { Output } from "../common/output.ts";

@@ -1,10 +1,10 @@
 /** The file of a validation as the node needs it, and its result as text. */
 import { resolve } from "node:path";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { describeValidatedRows, explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
-import { tabulatePerformance } from "../../../src/jobs/results/performance/tables.ts";
-import { sideBySideTable } from "../../../src/techniques/evaluation/comparisonTable.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { describeValidatedRows, explainPerformance } from "#src/jobs/results/performance/notes.ts";
+import { tabulatePerformance } from "#src/jobs/results/performance/tables.ts";
+import { sideBySideTable } from "#src/techniques/evaluation/comparisonTable.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FitChoices } from "../../api/jobs/fileFit.ts";
 import type { ValidatedFile } from "../../api/jobs/jointTraining.ts";

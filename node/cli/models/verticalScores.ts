@@ -5,17 +5,17 @@
 
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import { collectRecords } from "../../../src/data/collect.ts";
-import { unlabelled } from "../../../src/data/columnOrder.ts";
-import { formatsFor, inputSchema } from "../../../src/data/derivation/inputSchemas.ts";
-import { featureCodesOf } from "../../../src/data/derivation/modelInputs.ts";
-import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
-import { normalizedKey } from "../../../src/data/keys/keyForms.ts";
-import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
-import { type DatasetSchema, isEffective, prepare } from "../../../src/data/schema.ts";
-import type { PartedModel } from "../../../src/jobs/partedModel.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { techniqueOf } from "#src/catalog/techniques.ts";
+import { collectRecords } from "#src/data/collect.ts";
+import { unlabelled } from "#src/data/columnOrder.ts";
+import { formatsFor, inputSchema } from "#src/data/derivation/inputSchemas.ts";
+import { featureCodesOf } from "#src/data/derivation/modelInputs.ts";
+import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
+import { normalizedKey } from "#src/data/keys/keyForms.ts";
+import { fileSchema } from "#src/data/mapping/fileSchema.ts";
+import { type DatasetSchema, isEffective, prepare } from "#src/data/schema.ts";
+import type { PartedModel } from "#src/jobs/partedModel.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { type RowsOptions, tableOpener } from "../../models/predictionFiles/tableFile.ts";
 import { unreadableFile } from "../common/inputFile.ts";

@@ -1,6 +1,6 @@
 /** The advisories' part of `althing doctor`. It never fails, because an earlier result does not keep a node from working. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { shortList } from "#src/data/shortList.ts";
 import type { AdvisoryView, ConcernedResult, Severity, Unknown } from "../../api/operations/advisories.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
 import type { Session } from "../common/session.ts";

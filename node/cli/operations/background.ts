@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { NodeStatus } from "../../api/operations/node.ts";
 import { CONFIG_FILE, LOG_FILE } from "../../api/paths.ts";
 import { prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";

@@ -1,7 +1,7 @@
 /** `althing backup`: finds a way to verify the node's files, and reports what was verified. */
 import { resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { quotePath } from "../../../src/shell.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { quotePath } from "#src/shell.ts";
 import type { CheckedFiles } from "../../api/operations/backups.ts";
 import { BACKUP_CHECK_MS } from "../../api/untimedMethods.ts";
 import { type BackupMade, backUp } from "../../backup/backup.ts";

@@ -1,8 +1,8 @@
 /** Exports a charter version together with the federation's signature. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fromHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { fromHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { charterFileName } from "../../threshold/requests/released/statements.ts";
 import { signatureFiles } from "../../threshold/signatureFiles.ts";

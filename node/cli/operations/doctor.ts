@@ -1,7 +1,7 @@
 /** `althing doctor`: runs the offline checks, then the running node's own checks. */
 import { stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { AdvisoryView } from "../../api/operations/advisories.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
 import type { ReachReport } from "../../api/operations/reach.ts";

@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { PASSPHRASE_COST, type PassphraseCost } from "../../../crypto/primitives/passphraseEncryption.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { PASSPHRASE_COST, type PassphraseCost } from "#crypto/primitives/passphraseEncryption.ts";
 import { CONFIG_FILE, checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
 import { INITIAL_POLICY } from "../../config/initialPolicy.ts";
 import { createKeystore, KEYSTORE_FILE } from "../../keystore/keystore.ts";

@@ -1,6 +1,6 @@
 /** What a restored node has learned of the time after its backup, as text. */
 
-import { quoteForShell } from "../../../src/shell.ts";
+import { quoteForShell } from "#src/shell.ts";
 import type { MissedJob, RecoveryView } from "../../api/data/recovery.ts";
 import { listIncompleteReports } from "../../recovery/reportGaps.ts";
 import { describeJob, explainUnattributed } from "../../recovery/unattributedText.ts";

@@ -1,6 +1,6 @@
 /** `althing restore`, which with `--start` leads a member all the way back into its federation. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { RecoveryView } from "../../api/data/recovery.ts";
 import { type Restored, restore } from "../../backup/restore.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";

@@ -2,8 +2,8 @@
 
 import { once } from "node:events";
 import { join, resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { personName, unverifiedActor } from "../../../src/audit/actor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { personName, unverifiedActor } from "#src/audit/actor.ts";
 import type { NodeStatus } from "../../api/operations/node.ts";
 import { LOG_FILE } from "../../api/paths.ts";
 import { currentUser } from "../../api/user.ts";

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { LOCK_FILE } from "../../lifecycle/instanceLock.ts";
 import { STOP_DEADLINE_MS } from "../../lifecycle/lifecycle.ts";
 import type { Session } from "../common/session.ts";

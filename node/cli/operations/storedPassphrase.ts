@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { lstatSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { syncDirectory } from "../../store/directorySync.ts";
 import { writePrivate } from "../common/outputFiles.ts";

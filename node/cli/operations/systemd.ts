@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { delimiter } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { NodeStatus } from "../../api/operations/node.ts";
 import { SERVICE_UNIT } from "../common/service.ts";
 import type { Session } from "../common/session.ts";

@@ -1,6 +1,6 @@
 /** Finds what holds up a running node's work, for `althing status` and `althing doctor`. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { awaitedText } from "../../../src/jobs/awaitedText.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { awaitedText } from "#src/jobs/awaitedText.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { shortId } from "../common/text.ts";

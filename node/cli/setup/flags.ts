@@ -1,5 +1,5 @@
 /** The answers to `althing setup`, as flags or prompts give them. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 export interface NetworkFlags {
 	/** False for a node that only dials out. */

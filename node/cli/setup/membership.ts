@@ -1,6 +1,6 @@
 /** The step of `althing setup` that asks to join, unless the node already has. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { parseTicket } from "../../../protocols/federation/charter/ticket.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { parseTicket } from "#protocols/federation/charter/ticket.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FederationView } from "../../api/federation/membership.ts";
 import type { RpcClient } from "../../rpc/client.ts";

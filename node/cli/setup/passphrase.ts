@@ -1,6 +1,6 @@
 /** Decides which passphrase `althing setup` uses, and whether it stores it. It never replaces a stored one. */
 import { existsSync } from "node:fs";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import { openKeystore } from "../../keystore/keystore.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";

@@ -2,10 +2,10 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { declarationSchema, organizationName } from "../../../protocols/federation/charter/declaration.ts";
-import { parseTicket, requireUsable } from "../../../protocols/federation/charter/ticket.ts";
-import { quotePath } from "../../../src/shell.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { declarationSchema, organizationName } from "#protocols/federation/charter/declaration.ts";
+import { parseTicket, requireUsable } from "#protocols/federation/charter/ticket.ts";
+import { quotePath } from "#src/shell.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { CONFIG_FILE, checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
 import { parseConfig } from "../../config/loadConfig.ts";

@@ -1,8 +1,8 @@
 /** The prompts of `althing setup`. Each is repeated until its answer is valid. */
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
-import { AlthingError } from "../../../crypto/error.ts";
-import { parseTicket, requireUsable } from "../../../protocols/federation/charter/ticket.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { parseTicket, requireUsable } from "#protocols/federation/charter/ticket.ts";
 import { requireListenable } from "../../network/libp2p/discovery/addresses.ts";
 import { askingOnTerminal } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { chmod, chown, mkdir, readdir, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { locateShipped } from "../../installation.ts";
 import { LOST_AND_FOUND } from "../../lifecycle/dataDirectory.ts";
 import { parseNoProxy } from "../../outbound/noProxy.ts";

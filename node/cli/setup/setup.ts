@@ -1,7 +1,7 @@
 /** `althing setup`: checks the answers, creates and starts the node, asks to join, and tests the network. */
 import { accessSync, constants, existsSync } from "node:fs";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { quotePath } from "../../../src/shell.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { quotePath } from "#src/shell.ts";
 import { exitCodeOf, exitCodes } from "../common/exitCodes.ts";
 import { controlsService, hasServiceUnit, isRoot, locateService } from "../common/service.ts";
 import { createSession, type GlobalOptions, type Session } from "../common/session.ts";

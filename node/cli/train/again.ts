@@ -1,7 +1,7 @@
 /** `althing train --again`: adds a dataset's new records, and repeats an earlier training with its choices. */
 
 import { resolve } from "node:path";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FitChoices } from "../../api/jobs/fileFit.ts";
 import type { TrainChoices, TrainingProgress } from "../../api/jobs/trainings.ts";

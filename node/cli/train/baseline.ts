@@ -1,16 +1,16 @@
 /** Judges a trained model against its baseline, using only already charged noisy metrics and the model itself. */
 
 import { randomInt } from "node:crypto";
-import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
-import { bucketName } from "../../../src/data/features/bucketName.ts";
-import { BUCKETS } from "../../../src/data/features/buckets.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { dayBounds, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
-import { fromSignedLog, signedLog } from "../../../src/data/features/logarithm.ts";
-import { timestampText } from "../../../src/data/features/timestamps.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { ShownMetrics } from "../../../src/techniques/training/evaluation/metricText.ts";
-import { hasManyClasses, verdictsOn } from "../../../src/techniques/training/evaluation/qualityText.ts";
+import { featureComputation } from "#src/data/derivation/modelInputs.ts";
+import { bucketName } from "#src/data/features/bucketName.ts";
+import { BUCKETS } from "#src/data/features/buckets.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { dayBounds, type FeatureColumn, wordsOf } from "#src/data/features/featureColumns.ts";
+import { fromSignedLog, signedLog } from "#src/data/features/logarithm.ts";
+import { timestampText } from "#src/data/features/timestamps.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { ShownMetrics } from "#src/techniques/training/evaluation/metricText.ts";
+import { hasManyClasses, verdictsOn } from "#src/techniques/training/evaluation/qualityText.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 
 const MAX_PROBES = 500;

@@ -1,7 +1,7 @@
 /** Provides a node for one command: the running node, or a temporary one that stops afterward. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { CONFIG_FILE } from "../../api/paths.ts";
 import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import type { RpcClient } from "../../rpc/client.ts";

@@ -3,8 +3,8 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { formatOption } from "../../../src/shell.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { formatOption } from "#src/shell.ts";
 import { FILL } from "../../data/describing/proposal.ts";
 import { parseBounds, parseCategories } from "../../training/declarations.ts";
 import type { Undeclared } from "../../training/read/smallTable.ts";

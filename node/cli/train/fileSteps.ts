@@ -1,6 +1,6 @@
 /** Starts a training in the node, and shows the messages and questions of its steps. */
-import { hasCode } from "../../../crypto/error.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import { hasCode } from "#crypto/error.ts";
+import { shortList } from "#src/data/shortList.ts";
 import type { TrainingProgress, TrainingStep, TrainStartRequest } from "../../api/jobs/trainings.ts";
 import { askingOnTerminal, confirmOnTerminal, isInteractive } from "../common/prompt.ts";
 import { printable, table } from "../common/text.ts";

@@ -1,8 +1,8 @@
 /** Declares the options of `althing train`, in the groups and the order of its help. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
-import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
+import { MAX_ROWS_PER_PERSON } from "#src/jobs/keys/personLimits.ts";
+import { MODEL_KINDS } from "#src/learning/modelKinds.ts";
 import { modelFormats } from "../../api/jobs/modelFormats.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../../training/derivationArguments.ts";
 import { headerLineOption, parseHorizons, parseInteger, repeated } from "../common/arguments.ts";

@@ -2,7 +2,7 @@
 import { constants, existsSync } from "node:fs";
 import { access, readdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
 import type { ExportOptions, TrainOptions } from "./options.ts";
 

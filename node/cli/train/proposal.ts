@@ -1,7 +1,7 @@
 /** Follows a proposal of `althing train FILE --federation` until the node has submitted its training. */
 
 import { setTimeout } from "node:timers/promises";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JointProgress, Proposed } from "../../api/jobs/jointTraining.ts";

@@ -1,8 +1,8 @@
 /** Turns the flags of `althing train` into a request of `train.start`. */
 
 import { basename, dirname, resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { overriding } from "../../../src/data/formats/statedFormats.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { overriding } from "#src/data/formats/statedFormats.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { TrainStartRequest } from "../../api/jobs/trainings.ts";
 import { readInput } from "../common/inputFile.ts";

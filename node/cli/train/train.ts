@@ -1,7 +1,7 @@
 /** `althing train`: starts the node's steps (node/training/pipeline.ts), follows them to the model, and reports on it. */
 
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { quotePath } from "../../../src/shell.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { quotePath } from "#src/shell.ts";
 import type { TrainingProgress } from "../../api/jobs/trainings.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Undeclared } from "../../training/read/smallTable.ts";

@@ -1,5 +1,5 @@
 /** Warns before a training without noise on a registered dataset, whose job the node submits without a pause. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { TrainPlanRequest } from "../../api/jobs/trainings.ts";
 import { TRAINING_UNAPPROVED } from "../../jobs/status/unapproved.ts";
 import { READING } from "../data/passProgress.ts";

@@ -1,6 +1,6 @@
 /** Decides when the ledger is audited unasked: after work on records, and daily. Running jobs never hold it off. */
 import { once } from "node:events";
-import { DAY_MS, type Evidence } from "../../../src/compliance/evidence/evidence.ts";
+import { DAY_MS, type Evidence } from "#src/compliance/evidence/evidence.ts";
 import { reportedByWatch } from "../../audit/checkWatch.ts";
 import type { ControlParts } from "./parts.ts";
 

@@ -4,16 +4,16 @@
  */
 
 import type { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { EntryType, FactsOf, NewEntry } from "../../../src/audit/entry.ts";
-import type { Assessment, AttestationResult } from "../../../src/compliance/assessment.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { EntryType, FactsOf, NewEntry } from "#src/audit/entry.ts";
+import type { Assessment, AttestationResult } from "#src/compliance/assessment.ts";
 import {
 	attestationNamed,
 	excludable,
 	prepareAttestation,
 	standingOf,
-} from "../../../src/compliance/attestations.ts";
-import { memberNamed, resolvedScope } from "../../../src/compliance/evidence/names.ts";
+} from "#src/compliance/attestations.ts";
+import { memberNamed, resolvedScope } from "#src/compliance/evidence/names.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type * as schemas from "../../api/compliance/controls.ts";
 import type { ControlService } from "../../api/compliance/controls.ts";

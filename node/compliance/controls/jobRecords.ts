@@ -1,7 +1,7 @@
 /** The compliance records of finished jobs: the state of each law's controls for that job. */
 
-import type { ControlState } from "../../../src/audit/declarations/laws.ts";
-import type { Assessment, LawResult } from "../../../src/compliance/assessment.ts";
+import type { ControlState } from "#src/audit/declarations/laws.ts";
+import type { Assessment, LawResult } from "#src/compliance/assessment.ts";
 import { defineCollection } from "../../store/collection.ts";
 import {
 	type Collection,

@@ -2,12 +2,12 @@
  * Reads the node's own audit log for an assessment, and verifies the entries against the log's Merkle root.
  */
 import { setImmediate } from "node:timers/promises";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../crypto/error.ts";
-import { leafHash } from "../../../crypto/primitives/merkle.ts";
-import { decodeEntry, type Entry } from "../../../src/audit/entry.ts";
-import { Frontier, type FrontierState } from "../../../src/audit/tree/frontier.ts";
-import type { LogIntegrity } from "../../../src/compliance/assessment.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { hasCode } from "#crypto/error.ts";
+import { leafHash } from "#crypto/primitives/merkle.ts";
+import { decodeEntry, type Entry } from "#src/audit/entry.ts";
+import { Frontier, type FrontierState } from "#src/audit/tree/frontier.ts";
+import type { LogIntegrity } from "#src/compliance/assessment.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { OnProgress } from "../../audit/checkWatch.ts";
 

@@ -4,15 +4,15 @@
  */
 
 import { setImmediate } from "node:timers/promises";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { type ControlState, LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
-import type { Entry } from "../../../src/audit/entry.ts";
-import { type FrontierState, rootOfSubtrees } from "../../../src/audit/tree/frontier.ts";
-import { frontierAt } from "../../../src/audit/tree/proofs.ts";
-import { assessEvidence } from "../../../src/compliance/assess.ts";
-import { type Assessment, type Scope, stateText } from "../../../src/compliance/assessment.ts";
-import { nextDeadlineMs } from "../../../src/compliance/evidence/deadlines.ts";
-import { Evidence, type EvidenceState } from "../../../src/compliance/evidence/evidence.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { type ControlState, LAWS, type Law } from "#src/audit/declarations/laws.ts";
+import type { Entry } from "#src/audit/entry.ts";
+import { type FrontierState, rootOfSubtrees } from "#src/audit/tree/frontier.ts";
+import { frontierAt } from "#src/audit/tree/proofs.ts";
+import { assessEvidence } from "#src/compliance/assess.ts";
+import { type Assessment, type Scope, stateText } from "#src/compliance/assessment.ts";
+import { nextDeadlineMs } from "#src/compliance/evidence/deadlines.ts";
+import { Evidence, type EvidenceState } from "#src/compliance/evidence/evidence.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobState } from "../../api/jobs/jobs.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";

@@ -3,10 +3,10 @@
  * day.
  */
 import { isDeepStrictEqual } from "node:util";
-import { hasCode } from "../../../crypto/error.ts";
-import type { NewEntry } from "../../../src/audit/entry.ts";
-import { isDateOrHighAge } from "../../../src/compliance/checks/identifiers.ts";
-import { DAY_MS, type Evidence, type KeptType } from "../../../src/compliance/evidence/evidence.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { NewEntry } from "#src/audit/entry.ts";
+import { isDateOrHighAge } from "#src/compliance/checks/identifiers.ts";
+import { DAY_MS, type Evidence, type KeptType } from "#src/compliance/evidence/evidence.ts";
 import type { CheckName } from "../../api/compliance/automaticChecks.ts";
 import { locationOf } from "../../data/registered.ts";
 import { isOnDisk } from "../../data/sources/location.ts";

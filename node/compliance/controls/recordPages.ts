@@ -1,7 +1,7 @@
 /** Paginated listing of a node's stored records (node/store/records.ts). */
 import type { z } from "zod";
-import { historyOf } from "../../../src/compliance/registers/history.ts";
-import { missedIn, missedMark } from "../../../src/compliance/registers/restores.ts";
+import { historyOf } from "#src/compliance/registers/history.ts";
+import { missedIn, missedMark } from "#src/compliance/registers/restores.ts";
 import type { recordPage, recordsRequest } from "../../api/compliance/controls.ts";
 import type { Store } from "../../store/index.ts";
 import type { MechanismExecution } from "../../store/records.ts";

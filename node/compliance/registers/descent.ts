@@ -1,6 +1,6 @@
 /** Records model lineage in the audit log: the model that each job produced, and the one it started from. */
-import type { NewEntry } from "../../../src/audit/entry.ts";
-import { DESCENT_TYPES, type History, historyOf } from "../../../src/compliance/registers/history.ts";
+import type { NewEntry } from "#src/audit/entry.ts";
+import { DESCENT_TYPES, type History, historyOf } from "#src/compliance/registers/history.ts";
 import { factsOf } from "../../models/records.ts";
 import type { Model, Store } from "../../store/index.ts";
 

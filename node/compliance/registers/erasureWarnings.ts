@@ -1,7 +1,7 @@
 /** Warns this organization's own users of models and results that contain erased records. No member is told. */
-import { dayOf } from "../../../src/compliance/registers/deadlines.ts";
-import { type AffectedJob, erasureRecords } from "../../../src/compliance/registers/erasure.ts";
-import { DESCENT_TYPES, History } from "../../../src/compliance/registers/history.ts";
+import { dayOf } from "#src/compliance/registers/deadlines.ts";
+import { type AffectedJob, erasureRecords } from "#src/compliance/registers/erasure.ts";
+import { DESCENT_TYPES, History } from "#src/compliance/registers/history.ts";
 import type { Store } from "../../store/index.ts";
 
 /** Follows the audit log, because pages poll the jobs and models that carry the warnings. */

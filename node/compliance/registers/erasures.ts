@@ -1,10 +1,10 @@
 /** Erasure: withdraws a dataset from all use, and retrains the affected jobs without it. */
 
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { type AffectedJob, affectedJobs, erasureRecords } from "../../../src/compliance/registers/erasure.ts";
-import type { History } from "../../../src/compliance/registers/history.ts";
-import { NO_RECIPIENT } from "../../../src/jobs/keys/recipientKey.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { type AffectedJob, affectedJobs, erasureRecords } from "#src/compliance/registers/erasure.ts";
+import type { History } from "#src/compliance/registers/history.ts";
+import { NO_RECIPIENT } from "#src/jobs/keys/recipientKey.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Erased, ErasureView, Retraining } from "../../api/compliance/registers.ts";

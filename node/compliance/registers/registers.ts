@@ -1,10 +1,10 @@
 /** The RPC service for compliance registers: processing statements, data subject requests and erasure. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Statement } from "../../../src/audit/declarations/statement.ts";
-import type { FactsOf } from "../../../src/audit/entry.ts";
-import type { AffectedJob } from "../../../src/compliance/registers/erasure.ts";
-import type { RequestRecord } from "../../../src/compliance/registers/requests.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Statement } from "#src/audit/declarations/statement.ts";
+import type { FactsOf } from "#src/audit/entry.ts";
+import type { AffectedJob } from "#src/compliance/registers/erasure.ts";
+import type { RequestRecord } from "#src/compliance/registers/requests.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type {

@@ -1,21 +1,17 @@
 /** Records data subject requests and their outcomes. They are stored only in the audit log. */
 
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { FactsOf } from "../../../src/audit/entry.ts";
-import { dayOf, deadlineOf } from "../../../src/compliance/registers/deadlines.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { FactsOf } from "#src/audit/entry.ts";
+import { dayOf, deadlineOf } from "#src/compliance/registers/deadlines.ts";
 import {
 	type History,
 	historyOf,
 	REQUEST_TYPES,
 	type RequestHistory,
-} from "../../../src/compliance/registers/history.ts";
-import {
-	type RequestRecord,
-	requestRecord,
-	requestRecords,
-} from "../../../src/compliance/registers/requests.ts";
+} from "#src/compliance/registers/history.ts";
+import { type RequestRecord, requestRecord, requestRecords } from "#src/compliance/registers/requests.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { NewRequest } from "../../api/compliance/registers.ts";
 

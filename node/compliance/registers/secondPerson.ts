@@ -1,7 +1,7 @@
 /** The second-person rule for retraining (`policy.retrainNeedsSecondPerson`). Its only state is the audit log. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { parseActor } from "../../../src/audit/actor.ts";
-import type { Entry } from "../../../src/audit/entry.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { parseActor } from "#src/audit/actor.ts";
+import type { Entry } from "#src/audit/entry.ts";
 import { actorOf, type Caller, tokenHolderOf } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { CheckedRetraining } from "./erasures.ts";

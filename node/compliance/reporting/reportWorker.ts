@@ -1,9 +1,9 @@
 /** The worker thread that generates one report. Its `workerData` is the report order. */
 import { workerData } from "node:worker_threads";
-import type { LogIntegrity } from "../../../src/compliance/assessment.ts";
-import { render } from "../../../src/compliance/reporting/render.ts";
-import { type ReportOrder, ReportReader } from "../../../src/compliance/reporting/reportReader.ts";
-import { resultsDigest } from "../../../src/compliance/reporting/results.ts";
+import type { LogIntegrity } from "#src/compliance/assessment.ts";
+import { render } from "#src/compliance/reporting/render.ts";
+import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
+import { resultsDigest } from "#src/compliance/reporting/results.ts";
 import { readFonts } from "../../workers/pdfFonts.ts";
 import { serveTasks } from "../../workers/serveTasks.ts";
 

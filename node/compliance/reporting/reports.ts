@@ -2,14 +2,14 @@
 
 import { totalmem } from "node:os";
 import type { z } from "zod";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { AssessmentRequest, LogIntegrity } from "../../../src/compliance/assessment.ts";
-import { FILE_TYPES } from "../../../src/compliance/reporting/formats.ts";
-import { recipeSchema } from "../../../src/compliance/reporting/recipe.ts";
-import type { ReportOrder } from "../../../src/compliance/reporting/reportReader.ts";
-import { WORDING } from "../../../src/compliance/wordings.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { AssessmentRequest, LogIntegrity } from "#src/compliance/assessment.ts";
+import { FILE_TYPES } from "#src/compliance/reporting/formats.ts";
+import { recipeSchema } from "#src/compliance/reporting/recipe.ts";
+import type { ReportOrder } from "#src/compliance/reporting/reportReader.ts";
+import { WORDING } from "#src/compliance/wordings.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { fileChoice, ReportService, reportFile } from "../../api/compliance/reports.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";

@@ -4,18 +4,18 @@
  * not a false text that the node itself wrote, so its reader has to use the regenerated file.
  */
 import type { FileHandle } from "node:fs/promises";
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { parseBundleHeader } from "../../../src/audit/bundle/bundleHeader.ts";
-import type { Trust } from "../../../src/audit/bundle/trust.ts";
-import { type Verified, verifyExport } from "../../../src/audit/bundle/verify.ts";
-import { decodeEntry, type FactsOf } from "../../../src/audit/entry.ts";
-import { type Recipe, recipeIn } from "../../../src/compliance/reporting/recipe.ts";
-import { render } from "../../../src/compliance/reporting/render.ts";
-import { ReportReader } from "../../../src/compliance/reporting/reportReader.ts";
-import { resultsDigest } from "../../../src/compliance/reporting/results.ts";
-import { REPRODUCED_RELEASES } from "../../../src/compliance/wordings.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { parseBundleHeader } from "#src/audit/bundle/bundleHeader.ts";
+import type { Trust } from "#src/audit/bundle/trust.ts";
+import { type Verified, verifyExport } from "#src/audit/bundle/verify.ts";
+import { decodeEntry, type FactsOf } from "#src/audit/entry.ts";
+import { type Recipe, recipeIn } from "#src/compliance/reporting/recipe.ts";
+import { render } from "#src/compliance/reporting/render.ts";
+import { ReportReader } from "#src/compliance/reporting/reportReader.ts";
+import { resultsDigest } from "#src/compliance/reporting/results.ts";
+import { REPRODUCED_RELEASES } from "#src/compliance/wordings.ts";
 import { SOFTWARE } from "../../version.ts";
 import { readFonts } from "../../workers/pdfFonts.ts";
 

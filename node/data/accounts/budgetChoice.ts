@@ -1,5 +1,5 @@
 /** Decides which budget account a dataset gets, from the records it shares with others and the operator's choice. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { accountOf, type RegisteredDataset } from "../registered.ts";
 
 /** A dataset, current or removed, that has many of the same records. */

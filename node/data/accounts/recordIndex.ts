@@ -1,6 +1,6 @@
 /** Finds the datasets, current or removed, whose records, persons or images a new one overlaps. */
 
-import { hasCode } from "../../../crypto/error.ts";
+import { hasCode } from "#crypto/error.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { Store } from "../../store/index.ts";
 import { statedAs } from "../files/textFormat.ts";

@@ -1,8 +1,8 @@
 /** Finds an id column whose values recur in another table, whatever the rest of their rows holds. */
-import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { isRecordKeyName } from "../../../src/data/identifierNames.ts";
-import { fileNamer } from "../../../src/data/mapping/keys.ts";
+import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { isRecordKeyName } from "#src/data/identifierNames.ts";
+import { fileNamer } from "#src/data/mapping/keys.ts";
 import { suggestsPerson } from "../describing/repeatedIds.ts";
 import { type Sketch, Tokenizer } from "../overlap/sketch.ts";
 import { locationOf, type RegisteredDataset } from "../registered.ts";

@@ -4,10 +4,10 @@
  * backups exclude it and an erasure can delete it.
  */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { deliveryAccountsSchema } from "../../../src/privacy/budget/records.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { deliveryAccountsSchema } from "#src/privacy/budget/records.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { PersonSketch, Sketch } from "../overlap/sketch.ts";

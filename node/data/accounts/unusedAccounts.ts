@@ -3,10 +3,10 @@
  * another account without getting a second budget, provided that their spending moves with them, and that the node then
  * forgets the datasets that had them. Otherwise adding one of these again would bring the old account back.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { ATTRIBUTED_SPLIT, isMoved, markJob, splitMark } from "../../../src/privacy/budget/attribution.ts";
-import type { ChildrenRule } from "../../../src/privacy/budget/records.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { ATTRIBUTED_SPLIT, isMoved, markJob, splitMark } from "#src/privacy/budget/attribution.ts";
+import type { ChildrenRule } from "#src/privacy/budget/records.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { accountsAbove } from "../../budget/accountPath.ts";
 import type { Budgets } from "../../budget/budgets.ts";

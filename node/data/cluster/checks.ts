@@ -1,6 +1,6 @@
 /** The cluster's part of `althing doctor`: the connection, and each worker's key, build and access to the data. */
 import { once } from "node:events";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
 import type { Cluster } from "./cluster.ts";
 import type { ClusterWorker } from "./driver.ts";

@@ -3,9 +3,9 @@
  * cannot serve fails, and is never read on this machine instead.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { passEnded } from "../../../src/data/cancellation.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { passEnded } from "#src/data/cancellation.ts";
 import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { buildId } from "../../build.ts";
 import type { RayConfig } from "../../config/ray.ts";

@@ -3,7 +3,7 @@
  * 32-bit lengths, a JSON header, and a sealed body. rayDriver.py has the other half.
  */
 import type { Writable } from "node:stream";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 export const MAX_BODY_BYTES = 2 ** 30;
 const MAX_HEADER_BYTES = 2 ** 22;

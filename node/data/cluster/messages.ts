@@ -1,6 +1,6 @@
 /** What the node and its workers say to each other, sealed and unsealed. */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { TransferredError } from "../../workers/messages.ts";
 import type { MapTask, StreamedSet } from "../streaming/streamTasks.ts";
 

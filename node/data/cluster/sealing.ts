@@ -9,9 +9,9 @@
  */
 import { readFile } from "node:fs/promises";
 import { DefaultDeserializer, serialize } from "node:v8";
-import { AlthingError } from "../../../crypto/error.ts";
-import { AEAD_TAG_BYTES, SealingKey } from "../../../crypto/primitives/aead.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { AEAD_TAG_BYTES, SealingKey } from "#crypto/primitives/aead.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
 import { MAX_BODY_BYTES } from "./frames.ts";
 

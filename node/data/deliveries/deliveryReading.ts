@@ -1,9 +1,9 @@
 /** The first pass over a delivery. */
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { SplitKind } from "../../../src/data/split/split.ts";
-import { MAX_COUNTED_TRAINING_ROWS } from "../../../src/data/split/splitSurvey.ts";
-import { withWarnings } from "../../../src/data/survey/recordSurvey.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { SplitKind } from "#src/data/split/split.ts";
+import { MAX_COUNTED_TRAINING_ROWS } from "#src/data/split/splitSurvey.ts";
+import { withWarnings } from "#src/data/survey/recordSurvey.ts";
 import type { Extension } from "../../api/data/deliveries.ts";
 import type { Delivery } from "../delivery.ts";
 import type { StreamingConfig } from "../firstReading.ts";

@@ -1,7 +1,7 @@
 /** Stores the deliveries of datasets, and which of them each job has pinned. */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { FIRST_DELIVERY } from "#src/privacy/budget/deliveries.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import { type Delivery, type DeliveryRange, deliverySchema, isWithin, rangeField } from "../delivery.ts";

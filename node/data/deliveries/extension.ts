@@ -1,10 +1,10 @@
 /** Adds a delivery to a dataset, or replaces deliveries by their compacted or corrected files. */
 import { resolve } from "node:path";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { deliveriesOf } from "../../../src/privacy/budget/deliveries.ts";
-import { MAX_DELIVERIES } from "../../../src/privacy/budget/records.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { deliveriesOf } from "#src/privacy/budget/deliveries.ts";
+import { MAX_DELIVERIES } from "#src/privacy/budget/records.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { Extended, Extension } from "../../api/data/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";

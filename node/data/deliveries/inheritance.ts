@@ -1,13 +1,13 @@
 /** Decides which mapping and formats a delivery takes over from the dataset and its other deliveries. */
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { ColumnFormat, DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
-import { withFileNames } from "../../../src/data/mapping/fileFormats.ts";
-import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";
-import type { Mapping } from "../../../src/data/mapping/keys.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { ColumnFormat, DecidedFormats, StatedFormats } from "#src/data/features/columnFormat.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { formatsIn, overriding } from "#src/data/formats/statedFormats.ts";
+import { withFileNames } from "#src/data/mapping/fileFormats.ts";
+import { fileSchema, renamer } from "#src/data/mapping/fileSchema.ts";
+import type { Mapping } from "#src/data/mapping/keys.ts";
+import { shortList } from "#src/data/shortList.ts";
 import type { Extension } from "../../api/data/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import { mappingFrom } from "../declarations.ts";

@@ -1,7 +1,7 @@
 /** Presents deliveries as one dataset, so that passes and job admission need not know of them. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { DIGEST_RANGE } from "../../../src/data/split/splitSurvey.ts";
-import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { DIGEST_RANGE } from "#src/data/split/splitSurvey.ts";
+import { FIRST_DELIVERY } from "#src/privacy/budget/deliveries.ts";
 import { accountsOfAll, type Delivery } from "../delivery.ts";
 import { publicSizes } from "../publicSize.ts";
 import { locationOf, type RegisteredDataset } from "../registered.ts";

@@ -1,12 +1,12 @@
 /** Decides what follows if the node already knows records or persons of a delivery. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { columnsNamed } from "../../../src/data/columnOrder.ts";
-import { isRecordKeyName } from "../../../src/data/identifierNames.ts";
-import { entriesOf } from "../../../src/data/mapping/keys.ts";
-import { isSameValue } from "../../../src/data/schemaDifferences.ts";
-import { shortList } from "../../../src/data/shortList.ts";
-import { COUNTED_TWICE } from "../../../src/data/survey/repeatedRecords.ts";
-import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { columnsNamed } from "#src/data/columnOrder.ts";
+import { isRecordKeyName } from "#src/data/identifierNames.ts";
+import { entriesOf } from "#src/data/mapping/keys.ts";
+import { isSameValue } from "#src/data/schemaDifferences.ts";
+import { shortList } from "#src/data/shortList.ts";
+import { COUNTED_TWICE } from "#src/data/survey/repeatedRecords.ts";
+import { FIRST_DELIVERY } from "#src/privacy/budget/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Related } from "../accounts/recordIndex.ts";
 import { accountsOfAll, type Delivery } from "../delivery.ts";

@@ -1,6 +1,6 @@
 /** Finds the files of a new delivery, and the earlier deliveries whose files have changed. */
 import { resolve } from "node:path";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import type { Extension } from "../../api/data/deliveries.ts";
 import type { Delivery } from "../delivery.ts";
 import type { RegisteredDataset } from "../registered.ts";

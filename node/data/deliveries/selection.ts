@@ -2,9 +2,9 @@
  * Chooses the deliveries that a release reads. The choice depends on the ledger, the accepted jobs and the operator's
  * declarations alone, so it reveals nothing about a record.
  */
-import type { Cost } from "../../../src/privacy/budget/balances.ts";
-import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
-import type { PlannedJob } from "../../../src/privacy/budget/plans.ts";
+import type { Cost } from "#src/privacy/budget/balances.ts";
+import { FIRST_DELIVERY } from "#src/privacy/budget/deliveries.ts";
+import type { PlannedJob } from "#src/privacy/budget/plans.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { accountsOfAll, type DeliveryRange } from "../delivery.ts";

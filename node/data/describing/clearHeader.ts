@@ -5,8 +5,8 @@
  * as if it were one of the records, and must be stranger than each of them. In a file without a header, at most one
  * record is the strangest, whatever the columns hold.
  */
-import type { SourceTexts } from "../../../src/data/columns.ts";
-import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
+import type { SourceTexts } from "#src/data/columns.ts";
+import { isMissingWord } from "#src/data/features/cellCodes.ts";
 import { columnName, isNameWord, isNumbered, isQuantity, shapeOf } from "../files/header.ts";
 
 /** The header is compared with this many leading records, or with fewer if they have more cells than the next limit. */

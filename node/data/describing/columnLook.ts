@@ -2,14 +2,14 @@
  * Infers a column's kind and traits from its exact cells. What `althing train` publishes must be noised (../measuring),
  * so it uses these only to warn.
  */
-import { ANY_NUMBER, type CellCode, codeOf, isMissingWord } from "../../../src/data/features/cellCodes.ts";
-import { DATE_ORDERS, dateParts } from "../../../src/data/features/dateTexts.ts";
-import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { DECIMAL_MARKS, type DecimalMark, isBeyondLimit } from "../../../src/data/features/numberTexts.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import type { CycleName } from "../../../src/data/features/timestamps.ts";
-import { isIdentifierName, namesCodes } from "../../../src/data/identifierNames.ts";
-import { CodeSearch } from "../../../src/data/survey/likelyCodes.ts";
+import { ANY_NUMBER, type CellCode, codeOf, isMissingWord } from "#src/data/features/cellCodes.ts";
+import { DATE_ORDERS, dateParts } from "#src/data/features/dateTexts.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { DECIMAL_MARKS, type DecimalMark, isBeyondLimit } from "#src/data/features/numberTexts.ts";
+import { normalText } from "#src/data/features/text.ts";
+import type { CycleName } from "#src/data/features/timestamps.ts";
+import { isIdentifierName, namesCodes } from "#src/data/identifierNames.ts";
+import { CodeSearch } from "#src/data/survey/likelyCodes.ts";
 import { type CellForms, inferKind, STRAY_SHARES } from "./columnKind.ts";
 import {
 	answerReader,

@@ -2,7 +2,7 @@
  * What every inference of a schema takes for a value, and the notices for what its schema then loses. A reader takes
  * `-`, `nil` or `Na` for missing unless the schema lists it (src/data/features/cellCodes.ts), so an inference must list it.
  */
-import { categoryKey } from "../../../src/data/features/categories.ts";
+import { categoryKey } from "#src/data/features/categories.ts";
 import {
 	ANY_NUMBER,
 	type CellCode,
@@ -11,10 +11,10 @@ import {
 	isMissingMark,
 	isMissingWord,
 	missingCodeTest,
-} from "../../../src/data/features/cellCodes.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { DECIMAL_MARKS } from "../../../src/data/features/numberTexts.ts";
-import { hasMinutes } from "../../../src/data/features/writtenCells.ts";
+} from "#src/data/features/cellCodes.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import { DECIMAL_MARKS } from "#src/data/features/numberTexts.ts";
+import { hasMinutes } from "#src/data/features/writtenCells.ts";
 
 /** As pandas, Postgres, R, Excel and ISO 8601 write a duration. */
 const DURATION_TEXT =

@@ -2,13 +2,13 @@
  * Describes the columns of a file that published coefficients or a score read. Unlike a schema, the description has the
  * file's own values and ranges, so it stays in this process.
  */
-import type { ExternalColumns } from "../../../src/analysis/validation/externalScorer.ts";
-import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
-import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { numberIn } from "../../../src/data/features/numberTexts.ts";
-import { caseless, normalText } from "../../../src/data/features/text.ts";
-import { MAX_LEVELS } from "../../../src/techniques/study/formula/columns.ts";
-import type { Coefficients, SourceSpec } from "../../../src/techniques/study/performance/sources/keys.ts";
+import type { ExternalColumns } from "#src/analysis/validation/externalScorer.ts";
+import { isMissingWord } from "#src/data/features/cellCodes.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { numberIn } from "#src/data/features/numberTexts.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
+import { MAX_LEVELS } from "#src/techniques/study/formula/columns.ts";
+import type { Coefficients, SourceSpec } from "#src/techniques/study/performance/sources/keys.ts";
 import type { FileAccess } from "../sources/remoteSettings.ts";
 import type { ColumnLook } from "./columnLook.ts";
 import { lookInto } from "./fileLook.ts";

@@ -2,10 +2,10 @@
  * Infers the kind of each column of a file, for `althing data describe`. It never infers bounds or
  * categories: a schema is public, so those must come from public knowledge and not from the records.
  */
-import type { SourceTexts } from "../../../src/data/columns.ts";
-import type { DecimalMark } from "../../../src/data/features/numberTexts.ts";
-import { caseless, normalText } from "../../../src/data/features/text.ts";
-import { codeNotice } from "../../../src/data/survey/likelyCodes.ts";
+import type { SourceTexts } from "#src/data/columns.ts";
+import type { DecimalMark } from "#src/data/features/numberTexts.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
+import { codeNotice } from "#src/data/survey/likelyCodes.ts";
 import { MAX_DESCRIBED_COLUMNS, MAX_NARROW_COLUMNS, tooManyToDescribe } from "../files/limits.ts";
 import { rowNamesWarning } from "../sources/engine/rowNames.ts";
 import type { ListedFile } from "../sources/folders/listing.ts";

@@ -1,10 +1,10 @@
 /** Generates a schema template with placeholders for the user to fill in. */
 
 import { Document, isMap, isPair, isScalar, isSeq, visit } from "yaml";
-import { DEFAULT_TIME_UNIT, timeUnitIn } from "../../../src/data/features/durations.ts";
-import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
-import { MIDDLE } from "../../../src/data/features/middles.ts";
-import { MAX_DRAFTED_IGNORED_COLUMNS } from "../../../src/data/features/sourceColumns.ts";
+import { DEFAULT_TIME_UNIT, timeUnitIn } from "#src/data/features/durations.ts";
+import type { EmbeddedColumn } from "#src/data/features/embeddedColumns.ts";
+import { MIDDLE } from "#src/data/features/middles.ts";
+import { MAX_DRAFTED_IGNORED_COLUMNS } from "#src/data/features/sourceColumns.ts";
 import type { ColumnLook } from "./columnLook.ts";
 import { missingCodesBeside } from "./distinctValues.ts";
 import { MAX_CATEGORIES } from "./richLooks.ts";

@@ -3,15 +3,15 @@
  * heuristic, so it only ever causes a warning, or keeps a column from a model.
  */
 
-import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
-import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { textHashes } from "../../../src/data/hashing/textHash.ts";
-import { matchesNobody } from "../../../src/data/keys/fields.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { RowWarning } from "../../../src/data/survey/recordSurvey.ts";
-import { RepeatScreen } from "../../../src/data/survey/repeatScreen.ts";
-import { formatOption } from "../../../src/shell.ts";
+import type { RecordSource, SourceTexts } from "#src/data/columns.ts";
+import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { textHashes } from "#src/data/hashing/textHash.ts";
+import { matchesNobody } from "#src/data/keys/fields.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { RowWarning } from "#src/data/survey/recordSurvey.ts";
+import { RepeatScreen } from "#src/data/survey/repeatScreen.ts";
+import { formatOption } from "#src/shell.ts";
 import { BottomK, type SamplePart } from "../overlap/bottomK.ts";
 import { textsUntil } from "../sources/sourceFormats.ts";
 

@@ -1,9 +1,9 @@
 /** When a column is worth the cycles of a timestamp, or codes. Every inference of a schema follows these rules. */
 
-import { BUCKETS } from "../../../src/data/features/buckets.ts";
-import type { DateOrder } from "../../../src/data/features/dateTexts.ts";
-import { CYCLES, type CycleName, timestampIn } from "../../../src/data/features/timestamps.ts";
-import { namesCodes } from "../../../src/data/identifierNames.ts";
+import { BUCKETS } from "#src/data/features/buckets.ts";
+import type { DateOrder } from "#src/data/features/dateTexts.ts";
+import { CYCLES, type CycleName, timestampIn } from "#src/data/features/timestamps.ts";
+import { namesCodes } from "#src/data/identifierNames.ts";
 
 /** The training tests the codes of at most this many columns, and divides one share of its budget among them. */
 const MAX_CODE_COLUMNS = 8;

@@ -1,7 +1,7 @@
 /** Applies richColumns.ts to a column's exact cells, for the inferences that add no noise. */
-import type { CellCode } from "../../../src/data/features/cellCodes.ts";
-import type { DateOrder } from "../../../src/data/features/dateTexts.ts";
-import type { CycleName } from "../../../src/data/features/timestamps.ts";
+import type { CellCode } from "#src/data/features/cellCodes.ts";
+import type { DateOrder } from "#src/data/features/dateTexts.ts";
+import type { CycleName } from "#src/data/features/timestamps.ts";
 import { isSerial, mayHoldCodes } from "./repeatedIds.ts";
 import {
 	codeColumnsAmong,

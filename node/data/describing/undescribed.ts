@@ -1,8 +1,8 @@
 /** Opens a file or folder that has no schema yet, with the checks and the readers that registration uses. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { SourceTexts } from "../../../src/data/columns.ts";
-import { DEFAULT_TIME_UNIT, type TimeUnit } from "../../../src/data/features/durations.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { SourceTexts } from "#src/data/columns.ts";
+import { DEFAULT_TIME_UNIT, type TimeUnit } from "#src/data/features/durations.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { withUnits } from "../sources/durationUnits.ts";
 import { inspected } from "../sources/fileSource.ts";
 import { isFolder } from "../sources/folders/listing.ts";

@@ -2,9 +2,9 @@
  * Guesses the code page of a text that is not in UTF-8. A table has few different words, on which chardet's statistics
  * often err. So the words of a schema come first, and chardet ranks only the pages that spell plausible words.
  */
-import type { Encoding } from "../../../src/data/encodingNames.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { Encoding } from "#src/data/encodingNames.ts";
+import { caseless } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 
 export interface CodePageGuess {
 	readonly encoding: Encoding;

@@ -1,8 +1,8 @@
 /** Chooses the encoding of a delimited text file: from its start, and again when all its bytes have been seen. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { type Encoding, encodingTitle, hidesAscii, isCodePage } from "../../../src/data/encodingNames.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { type EncodingSigns, encodingOf } from "../../../src/data/textEncoding.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { type Encoding, encodingTitle, hidesAscii, isCodePage } from "#src/data/encodingNames.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { type EncodingSigns, encodingOf } from "#src/data/textEncoding.ts";
 import { guessCodePage, isLatinPage } from "./codePage.ts";
 import { convertChunks, type PackedText, unpacked } from "./textBytes.ts";
 

@@ -2,8 +2,8 @@
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { createGunzip } from "node:zlib";
-import { AlthingError } from "../../../crypto/error.ts";
-import { encodingOf } from "../../../src/data/textEncoding.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { encodingOf } from "#src/data/textEncoding.ts";
 import { explainHiddenPath } from "../../lifecycle/hiddenPaths.ts";
 import { bytesIfSmall } from "./fileCalls.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";

@@ -1,8 +1,8 @@
 /** Heuristics that locate the header among the first rows of a delimited text file. */
 
-import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
-import { LIMIT_SIGNS } from "../../../src/data/features/numberTexts.ts";
-import { caseless, normalText } from "../../../src/data/features/text.ts";
+import { isMissingWord } from "#src/data/features/cellCodes.ts";
+import { LIMIT_SIGNS } from "#src/data/features/numberTexts.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
 
 /** The header must be within this many rows of the start. */
 export const MAX_ROWS_ABOVE = 50;

@@ -1,6 +1,6 @@
 /** Counts the records of JSON Lines or of one JSON array without the engine, and checks the limits. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { MAX_COLUMNS, MAX_JSON_DEPTH, MAX_JSON_RECORD_BYTES, pastLimit, tooManyColumns } from "./limits.ts";
 import { type PackedText, unpacked } from "./textBytes.ts";
 

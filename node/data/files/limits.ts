@@ -1,5 +1,5 @@
 /** Size limits of data files, and the refusals that name them. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /** The longest line of a delimited text, including the line breaks in its quoted cells. */
 export const MAX_LINE_BYTES = 2 ** 21;

@@ -1,6 +1,6 @@
 /** Formats that the node recognizes but does not read, each with a way to convert it. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { quotePath } from "../../../src/shell.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { quotePath } from "#src/shell.ts";
 
 export interface OtherFormat {
 	readonly what: string;

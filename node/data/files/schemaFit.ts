@@ -1,12 +1,12 @@
 /** Tests cells against a schema, to tell which of two readings of a text the schema was written for. */
-import { isMissingWord, missingCodeTest, valueReader } from "../../../src/data/features/cellCodes.ts";
-import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
-import { DATE_ORDERS } from "../../../src/data/features/dateTexts.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { DECIMAL_MARKS } from "../../../src/data/features/numberTexts.ts";
-import { caseless, normalText } from "../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { isMissingWord, missingCodeTest, valueReader } from "#src/data/features/cellCodes.ts";
+import type { ColumnFormat } from "#src/data/features/columnFormat.ts";
+import { DATE_ORDERS } from "#src/data/features/dateTexts.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { DECIMAL_MARKS } from "#src/data/features/numberTexts.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 
 export interface Fit {
 	/** The cells that are listed or within the bounds, under some decimal mark or date order. */

@@ -4,7 +4,7 @@
  */
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import type { Encoding } from "../../../src/data/encodingNames.ts";
+import type { Encoding } from "#src/data/encodingNames.ts";
 import { type CellTest, cellTestOf, lastFilled, looksLikeRecord } from "./header.ts";
 import { inUtf8, type PackedText } from "./textBytes.ts";
 import type { TextLayout } from "./textLayout.ts";

@@ -2,9 +2,9 @@
  * Explains records that have one more cell than their header. Either the header has no cell for the row names, as R's
  * write.table writes it, or the lines end with a separator. The two readings differ by a shift of all columns.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { isCodeName, isIdentifierName } from "../../../src/data/identifierNames.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isCodeName, isIdentifierName } from "#src/data/identifierNames.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { cellTestOf, isNumberLike, lastFilled } from "./header.ts";
 import { fitOf, typedColumn } from "./schemaFit.ts";
 import type { SeparatedSample, TextSample } from "./separator.ts";

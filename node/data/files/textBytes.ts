@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
-import type { Encoding } from "../../../src/data/encodingNames.ts";
+import type { Encoding } from "#src/data/encodingNames.ts";
 import { BlanksToTabs } from "./blankSeparated.ts";
 import { CHUNK_BYTES, chunksOf } from "./fileCalls.ts";
 import { brokenGzip, unreadable } from "./fileKind.ts";

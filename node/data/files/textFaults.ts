@@ -1,5 +1,5 @@
 /** Errors for malformed delimited text. They cite line numbers and never quote a cell. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { lineTooLong } from "./limits.ts";
 import type { Fault } from "./textScan.ts";
 

@@ -3,10 +3,10 @@
  * dialect is detected once and stored with the dataset, so that every later pass reads the file the same way.
  */
 import { z } from "zod";
-import { ENCODINGS, type Encoding, isCodePage } from "../../../src/data/encodingNames.ts";
-import type { StatedFormats, StatedLayout } from "../../../src/data/features/columnFormat.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { ENCODINGS, type Encoding, isCodePage } from "#src/data/encodingNames.ts";
+import type { StatedFormats, StatedLayout } from "#src/data/features/columnFormat.ts";
+import { normalText } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { type EncodingHints, encodingOfStart } from "./encodingChoice.ts";
 import { empty } from "./fileKind.ts";
 import { isBlank, lastFilled, looksLikeRecord } from "./header.ts";

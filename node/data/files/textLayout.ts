@@ -2,17 +2,17 @@
  * Infers the layout of a delimited text file from its first rows: separator, header, row names and column
  * names.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	columnsNamed,
 	headerlessNames,
 	isPositionalName,
 	positionalName,
 	statesOrder,
-} from "../../../src/data/columnOrder.ts";
-import type { StatedLayout } from "../../../src/data/features/columnFormat.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+} from "#src/data/columnOrder.ts";
+import type { StatedLayout } from "#src/data/features/columnFormat.ts";
+import { caseless } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { empty } from "./fileKind.ts";
 import {
 	columnName,

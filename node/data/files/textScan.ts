@@ -4,7 +4,7 @@
  * after an unmatched quote), so every file is scanned once before DuckDB reads it.
  */
 
-import { MAX_TEXT_BYTES, type RegularRun, regularRunsIn } from "../../../src/data/regularRows/regularRows.ts";
+import { MAX_TEXT_BYTES, type RegularRun, regularRunsIn } from "#src/data/regularRows/regularRows.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
 import { SEPARATORS } from "./separator.ts";
 

@@ -3,10 +3,10 @@
  * record.
  */
 
-import { type Encoding, hidesAscii } from "../../../src/data/encodingNames.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { EncodingSigns } from "../../../src/data/textEncoding.ts";
+import { type Encoding, hidesAscii } from "#src/data/encodingNames.ts";
+import { caseless } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { EncodingSigns } from "#src/data/textEncoding.ts";
 import { type Choice, type EncodingHints, encodingOfWhole, scannedBytes } from "./encodingChoice.ts";
 import { fitOf, typedColumn } from "./schemaFit.ts";
 import { judgeSpans } from "./strayQuotes.ts";

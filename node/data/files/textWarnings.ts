@@ -2,8 +2,8 @@
  * Warnings for the operator about how a delimited text file was parsed. They cite line numbers and column
  * names, never a cell.
  */
-import { encodingTitle } from "../../../src/data/encodingNames.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import { encodingTitle } from "#src/data/encodingNames.ts";
+import { shortList } from "#src/data/shortList.ts";
 import type { TextFormat } from "./textFormat.ts";
 
 const MAX_NAMED = 12;

@@ -1,5 +1,5 @@
 /** The error for a file that a caller named and that cannot be opened. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 export function unreadableFile(path: string, cause: unknown): AlthingError {
 	const reason = (cause as NodeJS.ErrnoException).code ?? String(cause);

@@ -1,7 +1,7 @@
 /** Exact histogram of one column. It stays in the operator's process until noise has been added. */
 
-import { BUCKETS, bucketOfNumber, bucketOfText } from "../../../src/data/features/buckets.ts";
-import { categoryIndex, categoryKey } from "../../../src/data/features/categories.ts";
+import { BUCKETS, bucketOfNumber, bucketOfText } from "#src/data/features/buckets.ts";
+import { categoryIndex, categoryKey } from "#src/data/features/categories.ts";
 import {
 	ANY_DATE,
 	ANY_NUMBER,
@@ -12,11 +12,11 @@ import {
 	isMissingWord,
 	isNone,
 	missingCodeTest,
-} from "../../../src/data/features/cellCodes.ts";
-import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import type { SparseHistogram } from "../../../src/privacy/mechanisms/partitionSelection.ts";
-import { DATE_EDGES, NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
+} from "#src/data/features/cellCodes.ts";
+import type { ColumnFormat } from "#src/data/features/columnFormat.ts";
+import { normalText } from "#src/data/features/text.ts";
+import type { SparseHistogram } from "#src/privacy/mechanisms/partitionSelection.ts";
+import { DATE_EDGES, NUMBER_EDGES } from "#src/techniques/queries/measuredBounds.ts";
 import { PUBLIC_WORDS } from "../describing/publicWords.ts";
 import { isSerial } from "../describing/repeatedIds.ts";
 import { dateFormOf } from "../describing/richColumns.ts";

@@ -1,8 +1,8 @@
 /** Derives a feature's kind, bounds, categories, cycles and codes from what was released about it, by post-processing. */
 
-import { isDoubtfulWord, isNone } from "../../../src/data/features/cellCodes.ts";
-import { isBeyondLimit } from "../../../src/data/features/numberTexts.ts";
-import type { CycleName } from "../../../src/data/features/timestamps.ts";
+import { isDoubtfulWord, isNone } from "#src/data/features/cellCodes.ts";
+import { isBeyondLimit } from "#src/data/features/numberTexts.ts";
+import type { CycleName } from "#src/data/features/timestamps.ts";
 import { inferKind, STRAY_SHARES } from "../describing/columnKind.ts";
 import { suggestsPerson } from "../describing/repeatedIds.ts";
 import { codeColumnsAmong, cyclesFor, mayBeNumericCodes, REPEATED_SHARE } from "../describing/richColumns.ts";

@@ -3,23 +3,19 @@
  * operator only.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { positionalName } from "../../../src/data/columnOrder.ts";
-import type { SourceTexts } from "../../../src/data/columns.ts";
-import { codeOf } from "../../../src/data/features/cellCodes.ts";
-import type { ColumnFormat, DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import type { EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
-import {
-	type ColumnReader,
-	readColumns,
-	readWithFormats,
-} from "../../../src/data/formats/readWithFormats.ts";
-import type { FormatColumn } from "../../../src/data/formats/statedFormats.ts";
-import { isIdentifierName } from "../../../src/data/identifierNames.ts";
-import { roundedCount } from "../../../src/data/roundedCount.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { positionalName } from "#src/data/columnOrder.ts";
+import type { SourceTexts } from "#src/data/columns.ts";
+import { codeOf } from "#src/data/features/cellCodes.ts";
+import type { ColumnFormat, DecidedFormats, StatedFormats } from "#src/data/features/columnFormat.ts";
+import { DEFAULT_TIME_UNIT } from "#src/data/features/durations.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
+import type { EarlierFormat } from "#src/data/formats/decideFormats.ts";
+import { type ColumnReader, readColumns, readWithFormats } from "#src/data/formats/readWithFormats.ts";
+import type { FormatColumn } from "#src/data/formats/statedFormats.ts";
+import { isIdentifierName } from "#src/data/identifierNames.ts";
+import { roundedCount } from "#src/data/roundedCount.ts";
 import type { FileFormat } from "../../api/data/fileFormat.ts";
 import { hasClearHeader } from "../describing/clearHeader.ts";
 import { dateFormOf } from "../describing/richColumns.ts";

@@ -1,19 +1,19 @@
 /** Releases the noisy histograms of a measuring plan. All that is derived from them is post-processing. */
 
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
-import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
-import { effectiveNoiseMultiplier } from "../../../src/privacy/integerNoise.ts";
-import { Noise } from "../../../src/privacy/kernel/noise.ts";
-import type { Released } from "../../../src/privacy/kernel/opaque.ts";
-import { Receipt } from "../../../src/privacy/kernel/release.ts";
-import { seal } from "../../../src/privacy/kernel/sealing.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import { effectiveNoiseMultiplier } from "#src/privacy/integerNoise.ts";
+import { Noise } from "#src/privacy/kernel/noise.ts";
+import type { Released } from "#src/privacy/kernel/opaque.ts";
+import { Receipt } from "#src/privacy/kernel/release.ts";
+import { seal } from "#src/privacy/kernel/sealing.ts";
 import {
 	type Selection,
 	type SparseHistogram,
 	selectionThreshold,
 	selectPartitions,
-} from "../../../src/privacy/mechanisms/partitionSelection.ts";
-import { CLEARLY_FILLED } from "../../../src/techniques/queries/measuredBounds.ts";
+} from "#src/privacy/mechanisms/partitionSelection.ts";
+import { CLEARLY_FILLED } from "#src/techniques/queries/measuredBounds.ts";
 import { PUBLIC_WORDS } from "../describing/publicWords.ts";
 import { mayHoldCodes } from "../describing/repeatedIds.ts";
 import { RANGE_CELLS } from "./columnTally.ts";

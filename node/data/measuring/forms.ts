@@ -3,7 +3,7 @@
  * column's kind in a table that is too small to show its bounds.
  */
 
-import { sumOf } from "../../../src/statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { NoisyCells } from "./ranges.ts";
 
 /**

@@ -2,7 +2,7 @@
  * A placeholder schema that reveals only the header. The node stores it for a file that has a budget account
  * but is not registered yet.
  */
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 
 /**
  * Returns a schema that accepts any file with this header and reveals nothing about its records.

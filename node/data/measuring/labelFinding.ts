@@ -1,8 +1,8 @@
 /** Derives a label's classes or bounds from what was released about it, by post-processing. */
 
-import { isDoubtfulWord } from "../../../src/data/features/cellCodes.ts";
-import { sumOf } from "../../../src/statistics/sumOf.ts";
-import { CLEARLY_FILLED, NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
+import { isDoubtfulWord } from "#src/data/features/cellCodes.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import { CLEARLY_FILLED, NUMBER_EDGES } from "#src/techniques/queries/measuredBounds.ts";
 import type { Finding } from "./featureFinding.ts";
 import { recordsIn, TEXT_FORMS } from "./forms.ts";
 import { type Counted, categoriesAmong, type Measured, numberCells, reaches, total } from "./measured.ts";

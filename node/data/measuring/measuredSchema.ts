@@ -3,12 +3,12 @@
  * record.
  */
 
-import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { columnsOf, type FeatureColumn, isLenient } from "../../../src/data/features/featureColumns.ts";
-import { middleOf } from "../../../src/data/features/middles.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { curvedAmong, MAX_CURVES } from "../../../src/techniques/training/job/additiveChoice.ts";
+import { DEFAULT_TIME_UNIT } from "#src/data/features/durations.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { columnsOf, type FeatureColumn, isLenient } from "#src/data/features/featureColumns.ts";
+import { middleOf } from "#src/data/features/middles.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { curvedAmong, MAX_CURVES } from "#src/techniques/training/job/additiveChoice.ts";
 import { missingCodesBeside } from "../describing/distinctValues.ts";
 import { isYesOrNo } from "../describing/publicWords.ts";
 import { type Finding, type Findings, withoutCodes } from "./featureFinding.ts";

@@ -8,13 +8,13 @@
  * plan fixes the first pass, and each later one divides what is left by the noisy results so far. So the passes compose to
  * the plan's one Gaussian mechanism.
  */
-import type { EmbeddedEntry } from "../../../src/data/features/embeddedColumns.ts";
-import { isCodeName, isIdentifierName } from "../../../src/data/identifierNames.ts";
-import { gaussianEpsilon, gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
-import { decimal } from "../../../src/privacy/budget/account.ts";
-import { sigmaFor } from "../../../src/privacy/integerNoise.ts";
-import { accountedDelta } from "../../../src/privacy/slack.ts";
-import { clamp } from "../../../src/statistics/clamp.ts";
+import type { EmbeddedEntry } from "#src/data/features/embeddedColumns.ts";
+import { isCodeName, isIdentifierName } from "#src/data/identifierNames.ts";
+import { gaussianEpsilon, gaussianNoiseMultiplier } from "#src/privacy/accounting/gaussian.ts";
+import { decimal } from "#src/privacy/budget/account.ts";
+import { sigmaFor } from "#src/privacy/integerNoise.ts";
+import { accountedDelta } from "#src/privacy/slack.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { codePlacesFor, repeatFloorOf } from "../describing/richColumns.ts";
 import { COUNTED_VALUES } from "./frequentValues.ts";
 

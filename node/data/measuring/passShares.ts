@@ -2,8 +2,8 @@
  * Divides a measuring plan's budget in its later passes. It reads only the noisy results of the earlier ones. Poor shares
  * cost accuracy but not privacy, because findings.ts has the kernel check their total against the charge.
  */
-import { clamp } from "../../../src/statistics/clamp.ts";
-import { sumOf } from "../../../src/statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { mayHoldCodes } from "../describing/repeatedIds.ts";
 import { isFlagColumn } from "./featureFinding.ts";
 import {

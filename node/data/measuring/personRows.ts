@@ -2,11 +2,11 @@
  * Draws one row of each person, so that a file's histograms count persons. Their sensitivity and their thresholds are
  * then the same for a person as they are otherwise for a record.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { SourceTexts } from "../../../src/data/columns.ts";
-import { drawRows } from "../../../src/data/persons/drawRows.ts";
-import { PERSON_WORDS, personHashes } from "../../../src/data/persons/personIds.ts";
-import { personOrder } from "../../../src/data/persons/personOrder.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { SourceTexts } from "#src/data/columns.ts";
+import { drawRows } from "#src/data/persons/drawRows.ts";
+import { PERSON_WORDS, personHashes } from "#src/data/persons/personIds.ts";
+import { personOrder } from "#src/data/persons/personOrder.ts";
 
 export interface DrawnRows {
 	readonly persons: number;

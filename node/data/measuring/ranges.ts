@@ -4,13 +4,13 @@
  * scale within loose bounds, but cannot recover a clamped value.
  */
 
-import { sumOf } from "../../../src/statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import {
 	boundsFrom,
 	CLEARLY_FILLED,
 	DATE_EDGES,
 	NUMBER_EDGES,
-} from "../../../src/techniques/queries/measuredBounds.ts";
+} from "#src/techniques/queries/measuredBounds.ts";
 
 export interface NoisyCells {
 	readonly counts: readonly number[];

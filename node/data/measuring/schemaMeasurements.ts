@@ -1,10 +1,10 @@
 /** The charged measurements that a schema's sources name, as a later training has to count them. */
-import type { SchemaSources } from "../../../src/data/fieldSources.ts";
-import { leavesOf } from "../../../src/privacy/accounting/events.ts";
-import { gaussianEpsilon } from "../../../src/privacy/accounting/gaussian.ts";
-import { decimal } from "../../../src/privacy/budget/account.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import { accountedDelta, DELTA_RESERVE } from "../../../src/privacy/slack.ts";
+import type { SchemaSources } from "#src/data/fieldSources.ts";
+import { leavesOf } from "#src/privacy/accounting/events.ts";
+import { gaussianEpsilon } from "#src/privacy/accounting/gaussian.ts";
+import { decimal } from "#src/privacy/budget/account.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { accountedDelta, DELTA_RESERVE } from "#src/privacy/slack.ts";
 import { DELTA_SHARE } from "./measuringPlan.ts";
 
 /** One Gaussian release from every record. */

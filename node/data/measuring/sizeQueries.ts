@@ -1,7 +1,7 @@
 /** The privacy cost of the queries from which `althing train` chooses its settings. */
-import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
-import { planLocally } from "../../../src/techniques/queries/local.ts";
-import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
+import type { PrivacyEvent } from "#src/privacy/accounting/events.ts";
+import { planLocally } from "#src/techniques/queries/local.ts";
+import { parseQuerySpec } from "#src/techniques/queries/spec.ts";
 
 /** `count` also stands for a histogram, and for either of them over one row of each person. They cost the same. */
 export type SizeQuery = "count" | "rowsPerPerson";

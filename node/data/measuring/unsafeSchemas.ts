@@ -8,13 +8,13 @@
  */
 
 import { z } from "zod";
-import { isMissingWord } from "../../../src/data/features/cellCodes.ts";
-import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { isIdentifierName } from "../../../src/data/identifierNames.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { labelNamesOf } from "../../../src/data/schema.ts";
-import { NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
+import { isMissingWord } from "#src/data/features/cellCodes.ts";
+import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { isIdentifierName } from "#src/data/identifierNames.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { labelNamesOf } from "#src/data/schema.ts";
+import { NUMBER_EDGES } from "#src/techniques/queries/measuredBounds.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
 import { counterpartOf } from "../describing/publicWords.ts";

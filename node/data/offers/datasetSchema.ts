@@ -1,13 +1,13 @@
 /** Finds the schema that a dataset's name stands for, also at a member that has none of its records. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { OfferList } from "../../../protocols/offers/offerList.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isSameValue, schemaDifferences } from "../../../src/data/schemaDifferences.ts";
-import { shortList } from "../../../src/data/shortList.ts";
-import { nearest } from "../../../src/yaml/nearest.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { OfferList } from "#protocols/offers/offerList.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { sharedSchema } from "#src/data/formats/statedFormats.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { isSameValue, schemaDifferences } from "#src/data/schemaDifferences.ts";
+import { shortList } from "#src/data/shortList.ts";
+import { nearest } from "#src/yaml/nearest.ts";
 
 interface Member {
 	readonly peer: PeerId;

@@ -1,11 +1,11 @@
 /** RPC views of published schemas. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { OfferList } from "../../../protocols/offers/offerList.ts";
-import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
-import type { RegisteredSchema } from "../../../src/data/schema.ts";
-import { privacyUnitOf } from "../../../src/data/schema.ts";
-import { schemaDifferences, schemaParts } from "../../../src/data/schemaDifferences.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { OfferList } from "#protocols/offers/offerList.ts";
+import { sharedSchema } from "#src/data/formats/statedFormats.ts";
+import type { RegisteredSchema } from "#src/data/schema.ts";
+import { privacyUnitOf } from "#src/data/schema.ts";
+import { schemaDifferences, schemaParts } from "#src/data/schemaDifferences.ts";
 import type { FederationDatasets } from "../../api/data/offers.ts";
 import { looksMeasured } from "../measuring/measuredSchema.ts";
 

@@ -1,15 +1,15 @@
 /** Dataset discovery: connects protocols/offers to the network, this organization's datasets and the RPC. */
 
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type CharterChain, listMembersWithRecords } from "../../../protocols/federation/index.ts";
-import { OfferExchange, type OffersChanged } from "../../../protocols/offers/exchange.ts";
-import { decodeOfferMessage, type OfferMessage } from "../../../protocols/offers/messages.ts";
-import { encodeOffers, type OfferList, withoutDescriptions } from "../../../protocols/offers/offerList.ts";
-import { descriptionsIn, withDescriptions } from "../../../src/data/features/descriptions.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { type CharterChain, listMembersWithRecords } from "#protocols/federation/index.ts";
+import { OfferExchange, type OffersChanged } from "#protocols/offers/exchange.ts";
+import { decodeOfferMessage, type OfferMessage } from "#protocols/offers/messages.ts";
+import { encodeOffers, type OfferList, withoutDescriptions } from "#protocols/offers/offerList.ts";
+import { descriptionsIn, withDescriptions } from "#src/data/features/descriptions.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { sharedSchema } from "#src/data/formats/statedFormats.ts";
 import { actorOf, type CallContext, type NewEvent } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type {

@@ -1,7 +1,7 @@
 /** The durable record of which datasets this organization has published. */
 
 import { z } from "zod";
-import { encodeOffers, type OfferList } from "../../../protocols/offers/offerList.ts";
+import { encodeOffers, type OfferList } from "#protocols/offers/offerList.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import { defineCollection } from "../../store/collection.ts";

@@ -1,4 +1,4 @@
-import { sortHashes } from "../../../src/data/hashing/smallestHashes.ts";
+import { sortHashes } from "#src/data/hashing/smallestHashes.ts";
 
 /**
  * Bottom-k sample with multiplicities, in one pass and bounded memory (Cohen and Kaplan, "Summarizing data using

@@ -1,5 +1,5 @@
 /** Guesses which columns of two sketched tables are the same. A wrong guess costs time only: no rows will match. */
-import { scramble } from "../../../src/data/hashing/scramble.ts";
+import { scramble } from "#src/data/hashing/scramble.ts";
 import { derivedOnce } from "./derived.ts";
 import { type ColumnProfile, DIGEST_RANGE, type Sketch } from "./sketch.ts";
 

@@ -3,7 +3,7 @@
  * often. Unlike the tests in evidence.ts it misses no such table, but an unrelated one passes too if its rows are common.
  */
 
-import type { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
+import type { WordsHash } from "#src/data/hashing/wordsHash.ts";
 import { pairedBy } from "./columnPairs.ts";
 import { type RowTest, sievesFor } from "./lookup.ts";
 import { Projection } from "./projection.ts";

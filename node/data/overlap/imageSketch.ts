@@ -1,9 +1,9 @@
 /** Identifies a table's images by their bytes. Its cells hold only their names, which can change or be reused. */
 import { hash } from "node:crypto";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { passEnded } from "../../../src/data/cancellation.ts";
-import { SmallestHashes } from "../../../src/data/hashing/smallestHashes.ts";
-import { addDigests } from "../../../src/data/split/splitSurvey.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { passEnded } from "#src/data/cancellation.ts";
+import { SmallestHashes } from "#src/data/hashing/smallestHashes.ts";
+import { addDigests } from "#src/data/split/splitSurvey.ts";
 import { ImageError } from "../../encoders/imageFaults.ts";
 import { readImage } from "../../encoders/images.ts";
 import { MIN_MATCHES } from "./evidence.ts";

@@ -1,6 +1,6 @@
 /** Counts the rows of a table that equal sampled rows of other tables. The counts add up over parts of the table. */
-import type { ColumnChunk } from "../../../src/data/columns.ts";
-import type { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
+import type { ColumnChunk } from "#src/data/columns.ts";
+import type { WordsHash } from "#src/data/hashing/wordsHash.ts";
 import type { Pair } from "./columnPairs.ts";
 import type { Relation } from "./evidence.ts";
 import { rowHash, type Sketch, type SourceLayout, Tokenizer } from "./sketch.ts";

@@ -3,7 +3,7 @@
  * (Broder, "On the resemblance and containment of documents", 1997).
  */
 
-import type { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
+import type { WordsHash } from "#src/data/hashing/wordsHash.ts";
 import { columnPairings, informative, type Pair } from "./columnPairs.ts";
 import { containment, countsAgree, MIN_MATCHES, type Relation } from "./evidence.ts";
 import { growthTest } from "./growth.ts";

@@ -1,8 +1,8 @@
 /** Keyed bottom-k sample of a table's person ids. It recognizes the same persons in tables that share no row. */
-import type { ColumnChunk } from "../../../src/data/columns.ts";
-import { SmallestHashes } from "../../../src/data/hashing/smallestHashes.ts";
-import { type PersonHash, personHash } from "../../../src/data/persons/personHash.ts";
-import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
+import type { ColumnChunk } from "#src/data/columns.ts";
+import { SmallestHashes } from "#src/data/hashing/smallestHashes.ts";
+import { type PersonHash, personHash } from "#src/data/persons/personHash.ts";
+import { PERSON_WORDS } from "#src/data/persons/personIds.ts";
 import { inTurns } from "../../workers/inTurns.ts";
 import { MIN_OVERLAP } from "./overlap.ts";
 import { DIGEST_RANGE, DIGEST_WORDS, type PersonSketch } from "./sketch.ts";

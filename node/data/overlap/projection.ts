@@ -1,5 +1,5 @@
 /** The sampled rows of a sketch, reduced to some of their columns. */
-import type { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
+import type { WordsHash } from "#src/data/hashing/wordsHash.ts";
 import type { Probe, Tally } from "./evidence.ts";
 import type { Sketch } from "./sketch.ts";
 

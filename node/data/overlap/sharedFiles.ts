@@ -2,7 +2,7 @@
  * Recognizes tables that have whole files in common, such as a folder and one of its partitions. Samples of rows miss a
  * small part of a large table, and any part of one whose rows mostly repeat.
  */
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { StreamedLocation } from "../sources/location.ts";
 import type { Sketch, SketchedFile } from "./sketch.ts";
 

@@ -2,10 +2,10 @@
  * Keyed sketch of a table: a bottom-k sample of its distinct rows, and one of each column's values. It is
  * computed from the source's raw cells, so it does not depend on the schema, file format or row order.
  */
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { scramble } from "../../../src/data/hashing/scramble.ts";
-import { onePattern, WordsHash } from "../../../src/data/hashing/wordsHash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { scramble } from "#src/data/hashing/scramble.ts";
+import { onePattern, WordsHash } from "#src/data/hashing/wordsHash.ts";
 import { inTurns } from "../../workers/inTurns.ts";
 import { legacyRawCodeOf } from "../files/legacyRawCode.ts";
 import { BottomK, type SamplePart } from "./bottomK.ts";

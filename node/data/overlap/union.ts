@@ -1,5 +1,5 @@
 /** Combines the sketches of a dataset's deliveries. A sample of the dataset may overlap no single one enough. */
-import { SmallestHashes } from "../../../src/data/hashing/smallestHashes.ts";
+import { SmallestHashes } from "#src/data/hashing/smallestHashes.ts";
 import { BottomK } from "./bottomK.ts";
 import { MAX_PERSONS } from "./personSketch.ts";
 import {

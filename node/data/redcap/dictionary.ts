@@ -1,9 +1,9 @@
 /** Turns a REDCap data dictionary into the columns of the project's exports. A dictionary holds no records. */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { asDescription } from "../../../src/data/features/descriptions.ts";
-import { numberIn } from "../../../src/data/features/numberTexts.ts";
-import { normalText } from "../../../src/data/features/text.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { asDescription } from "#src/data/features/descriptions.ts";
+import { numberIn } from "#src/data/features/numberTexts.ts";
+import { normalText } from "#src/data/features/text.ts";
 import { columnName, isBlank } from "../files/header.ts";
 import { rowsOf } from "../files/separator.ts";
 import { parseChoices } from "./choices.ts";

@@ -2,22 +2,18 @@
  * Maps a REDCap export to a schema. Its header has the fields' names or their labels, and its cells, independently of
  * that, have codes or labels.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { columnsNamed } from "../../../src/data/columnOrder.ts";
-import type { SourceTexts } from "../../../src/data/columns.ts";
-import { valueReader } from "../../../src/data/features/cellCodes.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import type {
-	CategoryColumn,
-	FeatureColumn,
-	YesNoColumn,
-} from "../../../src/data/features/featureColumns.ts";
-import { numberIn } from "../../../src/data/features/numberTexts.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { overriding, sameName } from "../../../src/data/formats/statedFormats.ts";
-import type { ColumnMapping, Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { columnsNamed } from "#src/data/columnOrder.ts";
+import type { SourceTexts } from "#src/data/columns.ts";
+import { valueReader } from "#src/data/features/cellCodes.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import type { CategoryColumn, FeatureColumn, YesNoColumn } from "#src/data/features/featureColumns.ts";
+import { numberIn } from "#src/data/features/numberTexts.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { overriding, sameName } from "#src/data/formats/statedFormats.ts";
+import type { ColumnMapping, Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { shortList } from "#src/data/shortList.ts";
 import { columnName } from "../files/header.ts";
 import { findColumn, holdNumbers, renumbers } from "../files/statistics/labelChoice.ts";
 import { NamedCodes } from "../files/statistics/namedCodes.ts";

@@ -1,5 +1,5 @@
 /** Parses the addresses of remote sources: Postgres tables, Parquet files over HTTPS or S3, and folders on S3. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { PostgresTable } from "./postgres/postgresConnection.ts";
 import type { RemoteFile } from "./remoteSource.ts";
 import { bucketAndKey, isOnS3 } from "./s3/endpoint.ts";

@@ -1,9 +1,9 @@
 /**
  * Plans the SQL expressions and decoders of one pass, so that each column is fetched from DuckDB only once.
  */
-import type { CellCode, ReadColumn } from "../../../src/data/features/cellCodes.ts";
-import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { writtenOf } from "../../../src/data/features/writtenCells.ts";
+import type { CellCode, ReadColumn } from "#src/data/features/cellCodes.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { writtenOf } from "#src/data/features/writtenCells.ts";
 import { canonicalNumber, canonicalText } from "../files/canonicalCell.ts";
 import { legacyRawCodeOf } from "../files/legacyRawCode.ts";
 import { MAX_NARROW_COLUMNS } from "../files/limits.ts";

@@ -5,8 +5,8 @@
 import { readFile } from "node:fs/promises";
 import { parse } from "yaml";
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { decodedText } from "../../../src/data/textEncoding.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { decodedText } from "#src/data/textEncoding.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
 import { explainHiddenPath } from "../../lifecycle/hiddenPaths.ts";
 

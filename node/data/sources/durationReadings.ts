@@ -1,8 +1,8 @@
 /** Finds out how a registered location's durations are read. Only its files know the unit if its formats name none. */
 
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { fileSchema, renamer } from "#src/data/mapping/fileSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { type DurationReading, hasFactorIn, isReadAsNumber, wantedUnit } from "./durationUnits.ts";
 import { describedColumns } from "./engine/rowNames.ts";
 import type { StreamedLocation } from "./location.ts";

@@ -2,15 +2,15 @@
  * Decides the unit in which each column of durations is read. It is stored with the dataset's formats. A dataset
  * without that entry keeps the numbers that its files store, and the split and the sketches always hash those.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { SourceTexts } from "../../../src/data/columns.ts";
-import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
-import { DEFAULT_TIME_UNIT, type TimeUnit, timeUnitIn } from "../../../src/data/features/durations.ts";
-import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { numberIn } from "../../../src/data/features/numberTexts.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { entriesOf, fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { SourceTexts } from "#src/data/columns.ts";
+import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
+import { DEFAULT_TIME_UNIT, type TimeUnit, timeUnitIn } from "#src/data/features/durations.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { numberIn } from "#src/data/features/numberTexts.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { entriesOf, fileNamer, type Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { StreamedLocation } from "./location.ts";
 
 /** No duration has this many days, so larger bounds were written for another unit. */

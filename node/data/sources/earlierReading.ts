@@ -1,6 +1,6 @@
 /** What a new file takes over from the files of the same dataset that were read before it. */
-import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
-import type { EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
+import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
+import type { EarlierFormat } from "#src/data/formats/decideFormats.ts";
 import type { InheritedFormat } from "../files/textFormat.ts";
 import { mayHoldDurations } from "./durationUnits.ts";
 import {

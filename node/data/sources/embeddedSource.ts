@@ -2,12 +2,12 @@
  * Gives a source the embeddings that its registration stored. A cell's code is its number in its delivery's file, plus the
  * cells of the files before. It depends on other records, so it must serve only to find the embedding.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { delegatingTo, type RecordSource } from "../../../src/data/columns.ts";
-import { withCellCodes } from "../../../src/data/features/embeddedCells.ts";
-import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { changed } from "../../../src/data/split/split.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { delegatingTo, type RecordSource } from "#src/data/columns.ts";
+import { withCellCodes } from "#src/data/features/embeddedCells.ts";
+import type { EmbeddedColumn } from "#src/data/features/embeddedColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { changed } from "#src/data/split/split.ts";
 import { EmbeddingReader, type StoredEmbeddings } from "./embeddingFile.ts";
 import type { FolderFile, StreamedLocation } from "./location.ts";
 

@@ -1,6 +1,6 @@
 /** Opens a local file as a record source. */
-import type { RecordSource } from "../../../src/data/columns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { needsCopy, writeUtf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";

@@ -1,8 +1,8 @@
 /** Downloads a public file through the node's proxy and certificate authorities. Redirects are never followed. */
 import type { IncomingMessage } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
-import { AlthingError } from "../../../crypto/error.ts";
-import { passEnded } from "../../../src/data/cancellation.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { passEnded } from "#src/data/cancellation.ts";
 import { Connector } from "../../outbound/connector.ts";
 import { explain, isTransientStatus, mayPass, OutboundError } from "../../outbound/failure.ts";
 import { sendHttp } from "../../outbound/http.ts";

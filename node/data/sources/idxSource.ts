@@ -1,9 +1,9 @@
 /** Opens a pair of IDX image and label files as a record source. Both are read into memory. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { ColumnChunk, RecordSource } from "../../../src/data/columns.ts";
-import { requireFeatureCount } from "../../../src/data/features/sourceColumns.ts";
-import { readIdx } from "../../../src/data/idx.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { ColumnChunk, RecordSource } from "#src/data/columns.ts";
+import { requireFeatureCount } from "#src/data/features/sourceColumns.ts";
+import { readIdx } from "#src/data/idx.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { requireReadable } from "../files/fileCalls.ts";
 import { unreadable } from "../files/fileKind.ts";
 

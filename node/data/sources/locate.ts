@@ -1,5 +1,5 @@
 /** Resolves the path or address given by the operator to a dataset location. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type AddressOptions, isAddress, isS3Folder, parseAddress, parseS3Folder } from "./address.ts";
 import type { StreamedLocation, UnreadFile } from "./location.ts";
 

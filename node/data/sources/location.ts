@@ -2,12 +2,12 @@
 
 import { dirname } from "node:path";
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { decidedFormatsSchema, type StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { fileSchema, leavesOrderOpen } from "../../../src/data/mapping/fileSchema.ts";
-import { type Mapping, mappingShape } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { changed } from "../../../src/data/split/split.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { decidedFormatsSchema, type StatedFormats } from "#src/data/features/columnFormat.ts";
+import { fileSchema, leavesOrderOpen } from "#src/data/mapping/fileSchema.ts";
+import { type Mapping, mappingShape } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { changed } from "#src/data/split/split.ts";
 import { stat } from "../files/fileCalls.ts";
 import { type FileKind, fileKind } from "../files/fileKind.ts";
 import { countJsonRecords } from "../files/jsonScan.ts";

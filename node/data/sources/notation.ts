@@ -1,5 +1,5 @@
 /** The notation of a location's raw codes (files/notation.ts), which each text file infers from its first cells. */
-import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
 import type { LegacyNotation } from "../files/legacyRawCode.ts";
 import type { TextFormat } from "../files/textFormat.ts";
 import { type FileLocation, type FolderLocation, type StreamedLocation, textFormatsOf } from "./location.ts";

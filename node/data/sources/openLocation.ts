@@ -1,14 +1,14 @@
 /** Opens a dataset's location with the reader for its kind: a local file or folder, a Postgres table or a remote object. */
 
-import { hasCode } from "../../../crypto/error.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { cohortSource, type RegisteredSplit } from "../../../src/data/derivation/cohortSource.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
-import type { EvidenceGatherer } from "../../../src/data/formats/decideFormats.ts";
-import { fileSchema, renamer } from "../../../src/data/mapping/fileSchema.ts";
-import { mappedSource } from "../../../src/data/mapping/mappedSource.ts";
-import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { cohortSource, type RegisteredSplit } from "#src/data/derivation/cohortSource.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import type { EmbeddedColumn } from "#src/data/features/embeddedColumns.ts";
+import type { EvidenceGatherer } from "#src/data/formats/decideFormats.ts";
+import { fileSchema, renamer } from "#src/data/mapping/fileSchema.ts";
+import { mappedSource } from "#src/data/mapping/mappedSource.ts";
+import { type DatasetSchema, isEffective } from "#src/data/schema.ts";
 import { type Durations, durationsOf } from "./durationReadings.ts";
 import type { DurationReading, DurationRequest } from "./durationUnits.ts";
 import type { EarlierReading } from "./earlierReading.ts";

@@ -3,7 +3,7 @@
  * version is stored if its digest is the same.
  */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";

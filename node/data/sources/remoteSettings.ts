@@ -1,5 +1,5 @@
 /** The operator's permission and limits for remote sources. They hold no secret, so tasks may carry them. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { REMOTE_DEFAULTS } from "../../config/remoteSources.ts";
 
 const FIRST_PAUSE_MS = 100;

@@ -2,9 +2,9 @@
  * Reads a Parquet file from https:// or s3://, if the node's configuration allows it. The node downloads it to a
  * temporary copy. Where the operator has set `extensionDirectory`, DuckDB's httpfs extension streams it instead.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { type BucketCredentials, bucketCredentialsSchema, readCredentials } from "./credentials.ts";
 import { type EngineLimits, type LockedEngine, openLockedEngine } from "./engine/lockedEngine.ts";
 import { sqlText } from "./engine/sql.ts";

@@ -1,14 +1,14 @@
 /** Lets a pass read a column of scores, which the schema may well ignore. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { ANY_NUMBER } from "../../../src/data/features/cellCodes.ts";
-import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { idColumnsOf } from "../../../src/data/features/keyColumns.ts";
-import { caseless, normalText } from "../../../src/data/features/text.ts";
-import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
-import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { ANY_NUMBER } from "#src/data/features/cellCodes.ts";
+import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { idColumnsOf } from "#src/data/features/keyColumns.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
+import { decideFormats } from "#src/data/formats/decideFormats.ts";
+import { fileSchema } from "#src/data/mapping/fileSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { StreamedLocation, StreamSettings, UnreadFile } from "./location.ts";
 import { closingAfter, examined, openLocation } from "./openLocation.ts";
 import { pointConventionOf, textsUntil } from "./sourceFormats.ts";

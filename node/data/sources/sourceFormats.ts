@@ -3,16 +3,16 @@
  * every later pass.
  */
 
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { chunksUntil } from "../../../src/data/cancellation.ts";
-import type { RecordSource, SourceTexts } from "../../../src/data/columns.ts";
-import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
-import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { decideFormats, type FormatRequest } from "../../../src/data/formats/decideFormats.ts";
-import type { Convention } from "../../../src/data/formats/formatChoice.ts";
-import { type FormatColumn, formatsIn, overriding } from "../../../src/data/formats/statedFormats.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { chunksUntil } from "#src/data/cancellation.ts";
+import type { RecordSource, SourceTexts } from "#src/data/columns.ts";
+import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
+import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { decideFormats, type FormatRequest } from "#src/data/formats/decideFormats.ts";
+import type { Convention } from "#src/data/formats/formatChoice.ts";
+import { type FormatColumn, formatsIn, overriding } from "#src/data/formats/statedFormats.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { needsCopy } from "../files/textBytes.ts";
 import { CellCounts } from "./columns/cellCounts.ts";
 import { type DurationRequest, withDurationUnits } from "./durationUnits.ts";

@@ -4,22 +4,16 @@
  */
 
 import bindings, { type DataChunk, type Vector } from "@duckdb/node-bindings";
-import type {
-	ColumnChunk,
-	PassHints,
-	RecordSource,
-	SourcePart,
-	SourceTexts,
-} from "../../../src/data/columns.ts";
-import type { Floats } from "../../../src/data/dataset.ts";
-import type { DecidedFormats } from "../../../src/data/features/columnFormat.ts";
-import { digestColumn } from "../../../src/data/features/embeddedCells.ts";
-import { BETWEEN_KEY_COLUMNS } from "../../../src/data/features/keyColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { noHashes } from "../../../src/data/hashing/textHash.ts";
-import { type PersonColumn, personHashesOfBytes } from "../../../src/data/persons/personIds.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { hashKeyBytes } from "../../../src/data/survey/repeatedKeys.ts";
+import type { ColumnChunk, PassHints, RecordSource, SourcePart, SourceTexts } from "#src/data/columns.ts";
+import type { Floats } from "#src/data/dataset.ts";
+import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
+import { digestColumn } from "#src/data/features/embeddedCells.ts";
+import { BETWEEN_KEY_COLUMNS } from "#src/data/features/keyColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { noHashes } from "#src/data/hashing/textHash.ts";
+import { type PersonColumn, personHashesOfBytes } from "#src/data/persons/personIds.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { hashKeyBytes } from "#src/data/survey/repeatedKeys.ts";
 import { MAX_NARROW_COLUMNS } from "../files/limits.ts";
 import { type Asked, ColumnPlan } from "./columnPlan.ts";
 import type { CellCounts } from "./columns/cellCounts.ts";

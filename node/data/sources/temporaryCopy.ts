@@ -4,7 +4,7 @@ import { appendFileSync } from "node:fs";
 import { constants, open, access as requireAccess, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { allowedRemote, type FileAccess } from "./remoteSettings.ts";
 
 export interface TemporaryCopy {

@@ -1,10 +1,10 @@
 /** Opens and sizes a registered dataset for a schema that may select a cohort. */
 
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
-import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
-import { neededFor } from "../../../src/data/split/split.ts";
-import type { HeldOutRecords } from "../../../src/techniques/evaluation/heldOutBlocks.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { cohortSizes } from "#src/data/derivation/cohortSource.ts";
+import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
+import { neededFor } from "#src/data/split/split.ts";
+import type { HeldOutRecords } from "#src/techniques/evaluation/heldOutBlocks.ts";
 import { closingAfter, openLocation } from "../sources/openLocation.ts";
 import { type JobRecords, registeredSizes, splitIn } from "./jobRecords.ts";
 import type { ShardedSet } from "./shardedSet.ts";

@@ -1,15 +1,15 @@
 /** Opens a dataset for a local comparison of two models: with its column of scores, and under the split of the job. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	type ComparisonRequest,
 	compareLocally,
 	type LocalComparison,
-} from "../../../src/analysis/comparison/localComparison.ts";
-import { passEnded } from "../../../src/data/cancellation.ts";
-import { delegatingTo, type RecordSource } from "../../../src/data/columns.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
-import { neededFor } from "../../../src/data/split/split.ts";
+} from "#src/analysis/comparison/localComparison.ts";
+import { passEnded } from "#src/data/cancellation.ts";
+import { delegatingTo, type RecordSource } from "#src/data/columns.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
+import { neededFor } from "#src/data/split/split.ts";
 import { closingAfter, openLocation } from "../sources/openLocation.ts";
 import { type ScoredSet, withScoreColumn } from "../sources/scoreColumn.ts";
 import { digestOfNames, otherSplit } from "./earlierSplit.ts";

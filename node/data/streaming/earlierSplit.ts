@@ -1,7 +1,7 @@
 /** What a pass needs to split a dataset's records as an earlier registration did. */
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 
 export interface EarlierSplit {
 	/** Its secret 32-byte key. */

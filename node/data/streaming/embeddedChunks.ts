@@ -1,9 +1,9 @@
 /** Embeds the texts and images of a file that is not registered, one chunk at a time. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { ColumnChunk } from "../../../src/data/columns.ts";
-import type { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
-import type { EmbeddedColumn, Embeddings } from "../../../src/data/features/embeddedColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { ColumnChunk } from "#src/data/columns.ts";
+import type { EmbeddedCells } from "#src/data/features/embeddedCells.ts";
+import type { EmbeddedColumn, Embeddings } from "#src/data/features/embeddedColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { IMAGE_FAULTS, ImageError } from "../../encoders/imageFaults.ts";
 
 interface Embedding {

@@ -1,12 +1,12 @@
 /** The pass that embeds every distinct text and image of a new dataset or delivery. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { chunksUntil, passEnded } from "../../../src/data/cancellation.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { withCellCodes } from "../../../src/data/features/embeddedCells.ts";
-import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
-import { columnsOf, embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
-import { placeNamer, RecordTally } from "../../../src/data/recordTally.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { chunksUntil, passEnded } from "#src/data/cancellation.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { withCellCodes } from "#src/data/features/embeddedCells.ts";
+import type { EmbeddedColumn } from "#src/data/features/embeddedColumns.ts";
+import { columnsOf, embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
+import { placeNamer, RecordTally } from "#src/data/recordTally.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { openEncoder } from "../../encoders/encoder.ts";
 import { IMAGE_FAULTS, ImageError, type ImageFault } from "../../encoders/imageFaults.ts";
 import { decodeImage, readImage } from "../../encoders/images.ts";

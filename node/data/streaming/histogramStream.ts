@@ -3,16 +3,16 @@
  * several rounds if they fit in memory. Otherwise each round makes its own pass.
  */
 
-import { hasCode } from "../../../crypto/error.ts";
-import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
-import type { EveryRecord, Part } from "../../../src/data/batches/streamedPass.ts";
-import { roundsAPass } from "../../../src/techniques/training/local/streamedRound.ts";
-import { type Table, tableOf } from "../../../src/techniques/trees/job/table.ts";
-import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
-import { Examples } from "../../../src/techniques/trees/rounds/examples.ts";
-import { RoundSums } from "../../../src/techniques/trees/rounds/roundSums.ts";
-import type { PersonRows } from "../../../src/techniques/trees/rounds/units.ts";
-import { decodeTreeState } from "../../../src/techniques/trees/state/treeState.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { Rows } from "#src/data/batches/plannedBatches.ts";
+import type { EveryRecord, Part } from "#src/data/batches/streamedPass.ts";
+import { roundsAPass } from "#src/techniques/training/local/streamedRound.ts";
+import { type Table, tableOf } from "#src/techniques/trees/job/table.ts";
+import type { ResolvedTreeJob } from "#src/techniques/trees/job/treeJob.ts";
+import { Examples } from "#src/techniques/trees/rounds/examples.ts";
+import { RoundSums } from "#src/techniques/trees/rounds/roundSums.ts";
+import type { PersonRows } from "#src/techniques/trees/rounds/units.ts";
+import { decodeTreeState } from "#src/techniques/trees/state/treeState.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { personsOfJob } from "./personPass.ts";

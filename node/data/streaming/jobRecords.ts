@@ -1,12 +1,12 @@
 /** Runs a job's passes over a streamed dataset. */
 
-import { type PassRequest, type PassResult, passOver } from "../../../src/data/batches/streamedPass.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { noPerson } from "../../../src/data/persons/drawRows.ts";
-import type { PersonCounts } from "../../../src/data/persons/personSurvey.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { Split, SplitKind } from "../../../src/data/split/split.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import { type PassRequest, type PassResult, passOver } from "#src/data/batches/streamedPass.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { noPerson } from "#src/data/persons/drawRows.ts";
+import type { PersonCounts } from "#src/data/persons/personSurvey.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { Split, SplitKind } from "#src/data/split/split.ts";
+import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
 import { closingAfter } from "../sources/openLocation.ts";
 
 /** The block size for evaluation and full gradients. */

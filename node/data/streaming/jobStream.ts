@@ -3,36 +3,36 @@
  * batches of many rounds (plannedRounds.ts). Each local epoch makes its own pass.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
-import { ShuffleWindow } from "../../../src/data/batches/shuffleWindow.ts";
-import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
-import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { isEffective } from "../../../src/data/schema.ts";
-import type { StreamedRound } from "../../../src/jobs/passes.ts";
-import { diverged, trainOverEpochs } from "../../../src/learning/localTraining.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Rows } from "#src/data/batches/plannedBatches.ts";
+import { ShuffleWindow } from "#src/data/batches/shuffleWindow.ts";
+import type { EveryRecord } from "#src/data/batches/streamedPass.ts";
+import { inputCount } from "#src/data/features/featureEncoder.ts";
+import { isEffective } from "#src/data/schema.ts";
+import type { StreamedRound } from "#src/jobs/passes.ts";
+import { diverged, trainOverEpochs } from "#src/learning/localTraining.ts";
 import {
 	type BackendName,
 	createTrainer,
 	type EngineTrainer,
 	type Evaluation,
-} from "../../../src/learning/trainer.ts";
-import { unlessFailed } from "../../../src/privacy/kernel/failures.ts";
-import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
-import { isFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
-import { chooseBackend } from "../../../src/techniques/training/job/backendChoice.ts";
-import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { INITIAL_LOCAL_STATE, type LocalState } from "../../../src/techniques/training/local/localState.ts";
-import { epochsStart } from "../../../src/techniques/training/local/localSteps.ts";
+} from "#src/learning/trainer.ts";
+import { unlessFailed } from "#src/privacy/kernel/failures.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { isFinalEvaluation } from "#src/techniques/training/evaluation/evaluationBudget.ts";
+import { chooseBackend } from "#src/techniques/training/job/backendChoice.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { INITIAL_LOCAL_STATE, type LocalState } from "#src/techniques/training/local/localState.ts";
+import { epochsStart } from "#src/techniques/training/local/localSteps.ts";
 import {
 	roundsAPass,
 	type StreamedWork,
 	shuffleRows,
 	streamedWork,
-} from "../../../src/techniques/training/local/streamedRound.ts";
-import { evaluatesCurve } from "../../../src/techniques/training/plan/plan.ts";
-import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
-import { type GlobalState, withNetwork } from "../../../src/techniques/training/release/globalState.ts";
+} from "#src/techniques/training/local/streamedRound.ts";
+import { evaluatesCurve } from "#src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
+import { type GlobalState, withNetwork } from "#src/techniques/training/release/globalState.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import { BLOCK_ROWS, type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { gradientSums, lossSums } from "./modelSums.ts";

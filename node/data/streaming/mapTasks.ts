@@ -1,7 +1,7 @@
 /** The map step of every pass over a folder. It keeps no state, so any thread or process may run it, and run it again. */
 
-import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
-import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
+import type { Rows } from "#src/data/batches/plannedBatches.ts";
+import { cohortSizes } from "#src/data/derivation/cohortSource.ts";
 import {
 	groupingOf,
 	reading,
@@ -22,7 +22,7 @@ import type { MapTask, StreamResult } from "./streamTasks.ts";
 export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<StreamResult> {
 	switch (task.kind) {
 		case "sums": {
-			const { streamedSums } = await import("../../../src/techniques/queries/streamedSums.ts");
+			const { streamedSums } = await import("#src/techniques/queries/streamedSums.ts");
 			const { set, query } = task;
 			const cells = await reading(
 				set,
@@ -34,7 +34,7 @@ export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<St
 		case "study":
 			return (await import("./studyTallies.ts")).tallyStudy(task, signal);
 		case "tally": {
-			const { exactTally } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
+			const { exactTally } = await import("#src/techniques/evaluation/heldOutPass.ts");
 			const set = await withCohortSizes(task.set, signal);
 			const cells = await readingHeldOut(set, (records) => exactTally(records, task.question), signal);
 			return { kind: "cells", cells };
@@ -72,7 +72,7 @@ export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<St
 			return { kind: "sums", sums: await modelSumsOf(task, recordsOf(task.set, signal)) };
 		}
 		case "metrics": {
-			const { metricsPart } = await import("../../../src/analysis/validation/exactMetrics.ts");
+			const { metricsPart } = await import("#src/analysis/validation/exactMetrics.ts");
 			const { set, question } = task;
 			const part = await readingHeldOut(set, (records) => metricsPart(records, question), signal);
 			return { kind: "metrics", part };

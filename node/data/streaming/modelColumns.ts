@@ -1,11 +1,11 @@
 /** Opens a dataset for a study that applies a stored model to its records. */
-import { addModelColumns, openStudyScorer } from "../../../src/analysis/validation/studyScorer.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
-import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
-import { neededFor } from "../../../src/data/split/split.ts";
-import type { AppliedModel } from "../../../src/techniques/study/passes/question.ts";
+import { addModelColumns, openStudyScorer } from "#src/analysis/validation/studyScorer.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
+import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
+import { neededFor } from "#src/data/split/split.ts";
+import type { AppliedModel } from "#src/techniques/study/passes/question.ts";
 import { openLocation } from "../sources/openLocation.ts";
 import { splitIn } from "./jobRecords.ts";
 import type { RegisteredStream } from "./streamTasks.ts";

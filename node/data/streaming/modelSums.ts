@@ -1,11 +1,11 @@
 /** Sums a model's gradients or losses over the blocks of a pass. */
 
-import type { EveryRecord } from "../../../src/data/batches/streamedPass.ts";
-import { isEffective } from "../../../src/data/schema.ts";
-import { EvaluationTotal } from "../../../src/learning/engine/evaluationTotal.ts";
-import { createTrainer, type EngineTrainer } from "../../../src/learning/trainer.ts";
-import { warmUp } from "../../../src/learning/warmUp.ts";
-import { unlessFailed } from "../../../src/privacy/kernel/failures.ts";
+import type { EveryRecord } from "#src/data/batches/streamedPass.ts";
+import { isEffective } from "#src/data/schema.ts";
+import { EvaluationTotal } from "#src/learning/engine/evaluationTotal.ts";
+import { createTrainer, type EngineTrainer } from "#src/learning/trainer.ts";
+import { warmUp } from "#src/learning/warmUp.ts";
+import { unlessFailed } from "#src/privacy/kernel/failures.ts";
 import { BLOCK_ROWS, type JobRecords, passOfJob } from "./jobRecords.ts";
 import type { MapTask } from "./streamTasks.ts";
 

@@ -3,19 +3,15 @@
  * at all.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { counterBytes, MAX_DISTINCT } from "../../../src/data/occurrenceCounter.ts";
-import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
-import type { Passes } from "../../../src/jobs/passes.ts";
-import { isNoPasses } from "../../../src/jobs/passes.ts";
-import type { JobSpec } from "../../../src/techniques/training/job/jobSchema.ts";
-import {
-	roundsAPass,
-	shuffleRows,
-	streamedWork,
-} from "../../../src/techniques/training/local/streamedRound.ts";
-import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { inputCount } from "#src/data/features/featureEncoder.ts";
+import { counterBytes, MAX_DISTINCT } from "#src/data/occurrenceCounter.ts";
+import type { OwnRecords } from "#src/jobs/ownRecords.ts";
+import type { Passes } from "#src/jobs/passes.ts";
+import { isNoPasses } from "#src/jobs/passes.ts";
+import type { JobSpec } from "#src/techniques/training/job/jobSchema.ts";
+import { roundsAPass, shuffleRows, streamedWork } from "#src/techniques/training/local/streamedRound.ts";
+import { isRoundPasses } from "#src/techniques/training/plan/opaque.ts";
 import { type RegisteredDataset, splitKind } from "../registered.ts";
 import type { StreamSettings } from "../sources/location.ts";
 

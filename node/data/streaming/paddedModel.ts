@@ -1,11 +1,11 @@
 /** Pads the time that a pass spends in the model to what the whole dataset would take. Reading takes as long for any cohort. */
 
-import { blankRows } from "../../../src/data/blankRecords.ts";
-import { trainOverEpochs } from "../../../src/learning/localTraining.ts";
-import type { Model } from "../../../src/learning/model.ts";
-import type { Batch, EngineTrainer } from "../../../src/learning/trainer.ts";
-import { warmUp } from "../../../src/learning/warmUp.ts";
-import { Padding, padded } from "../../../src/privacy/kernel/padding.ts";
+import { blankRows } from "#src/data/blankRecords.ts";
+import { trainOverEpochs } from "#src/learning/localTraining.ts";
+import type { Model } from "#src/learning/model.ts";
+import type { Batch, EngineTrainer } from "#src/learning/trainer.ts";
+import { warmUp } from "#src/learning/warmUp.ts";
+import { Padding, padded } from "#src/privacy/kernel/padding.ts";
 
 /** Work that a round does on every row of a partition. */
 export interface ModelWork {

@@ -1,13 +1,13 @@
 /** Evaluates a model on a streamed test set in which each person counts once, with the means over their rows. */
 
-import { everyPersonRow, type PersonRows } from "../../../src/data/batches/personRows.ts";
-import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { personAt, personKey } from "../../../src/data/persons/personHash.ts";
-import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
-import { takeRows } from "../../../src/learning/batch.ts";
-import { EvaluationTotal } from "../../../src/learning/engine/evaluationTotal.ts";
-import { NO_LOSS_CAP } from "../../../src/learning/loss.ts";
-import type { EngineTrainer, Evaluation } from "../../../src/learning/trainer.ts";
+import { everyPersonRow, type PersonRows } from "#src/data/batches/personRows.ts";
+import { inputCount } from "#src/data/features/featureEncoder.ts";
+import { personAt, personKey } from "#src/data/persons/personHash.ts";
+import { PERSON_WORDS } from "#src/data/persons/personIds.ts";
+import { takeRows } from "#src/learning/batch.ts";
+import { EvaluationTotal } from "#src/learning/engine/evaluationTotal.ts";
+import { NO_LOSS_CAP } from "#src/learning/loss.ts";
+import type { EngineTrainer, Evaluation } from "#src/learning/trainer.ts";
 import { type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 
 /** The cached rows and the persons' sums each get this fraction of the batch memory. */

@@ -1,13 +1,13 @@
 /** A pass that yields the training or test set of a streamed dataset in blocks of whole persons. */
 
-import type { Part } from "../../../src/data/batches/streamedPass.ts";
-import type { ColumnChunk } from "../../../src/data/columns.ts";
-import type { Dataset } from "../../../src/data/dataset.ts";
-import { FeatureEncoder } from "../../../src/data/features/featureEncoder.ts";
-import { boundedBlocks } from "../../../src/data/persons/boundedRows.ts";
-import { personGroups } from "../../../src/data/persons/personGroups.ts";
-import { labelNamesOf, prepare } from "../../../src/data/schema.ts";
-import { changed, rowsOfPart, splitterOf } from "../../../src/data/split/split.ts";
+import type { Part } from "#src/data/batches/streamedPass.ts";
+import type { ColumnChunk } from "#src/data/columns.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import { boundedBlocks } from "#src/data/persons/boundedRows.ts";
+import { personGroups } from "#src/data/persons/personGroups.ts";
+import { labelNamesOf, prepare } from "#src/data/schema.ts";
+import { changed, rowsOfPart, splitterOf } from "#src/data/split/split.ts";
 import { type JobRecords, splitIn } from "./jobRecords.ts";
 
 /**

@@ -6,12 +6,12 @@
  */
 
 import { randomUUID } from "node:crypto";
-import { PersonBatches } from "../../../src/data/batches/personBatches.ts";
-import { everyPersonRow } from "../../../src/data/batches/personRows.ts";
-import type { PlannedBatches, Rows } from "../../../src/data/batches/plannedBatches.ts";
-import type { PlannedSteps, StepSampling } from "../../../src/data/batches/streamedPass.ts";
-import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import type { StreamedRound } from "../../../src/jobs/passes.ts";
+import { PersonBatches } from "#src/data/batches/personBatches.ts";
+import { everyPersonRow } from "#src/data/batches/personRows.ts";
+import type { PlannedBatches, Rows } from "#src/data/batches/plannedBatches.ts";
+import type { PlannedSteps, StepSampling } from "#src/data/batches/streamedPass.ts";
+import { inputCount } from "#src/data/features/featureEncoder.ts";
+import type { StreamedRound } from "#src/jobs/passes.ts";
 import { type JobRecords, passOfJob } from "./jobRecords.ts";
 import type { ShardedSet } from "./shardedSet.ts";
 

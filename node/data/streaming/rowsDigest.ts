@@ -1,11 +1,11 @@
 /** Identifies the rows that one pass reads, in any order, because a database promises none. */
 import { hash } from "node:crypto";
-import type { ColumnChunk, RecordSource } from "../../../src/data/columns.ts";
-import { cohortSource } from "../../../src/data/derivation/cohortSource.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { PERSON_WORDS } from "../../../src/data/persons/personIds.ts";
-import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
+import type { ColumnChunk, RecordSource } from "#src/data/columns.ts";
+import { cohortSource } from "#src/data/derivation/cohortSource.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { PERSON_WORDS } from "#src/data/persons/personIds.ts";
+import { type DatasetSchema, isEffective } from "#src/data/schema.ts";
 
 /** The sum of the rows' SHA-256 hashes, word by word. It notices changes, but not ones crafted by the table's owner. */
 export class RowsDigest {

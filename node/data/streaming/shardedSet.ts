@@ -1,13 +1,13 @@
 /** The passes of a job or an evaluation over a folder's shards: their seeds, and how their answers combine. */
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { MetricsPart } from "../../../src/analysis/validation/exactMetrics.ts";
-import { SEED_BYTES } from "../../../src/data/batches/fileCoins.ts";
-import { PlannedBatches, type Rows } from "../../../src/data/batches/plannedBatches.ts";
-import type { Part, PlannedSteps } from "../../../src/data/batches/streamedPass.ts";
-import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { EvaluationTotal } from "../../../src/learning/engine/evaluationTotal.ts";
-import type { Evaluation } from "../../../src/learning/trainer.ts";
-import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { MetricsPart } from "#src/analysis/validation/exactMetrics.ts";
+import { SEED_BYTES } from "#src/data/batches/fileCoins.ts";
+import { PlannedBatches, type Rows } from "#src/data/batches/plannedBatches.ts";
+import type { Part, PlannedSteps } from "#src/data/batches/streamedPass.ts";
+import { inputCount } from "#src/data/features/featureEncoder.ts";
+import { EvaluationTotal } from "#src/learning/engine/evaluationTotal.ts";
+import type { Evaluation } from "#src/learning/trainer.ts";
+import type { EvaluationRequest } from "#src/techniques/evaluation/request.ts";
 import { shardTasks } from "./shards.ts";
 import { eachAnswer, type Mapper, sumOfAnswers } from "./slots.ts";
 import type { ModelAt, RegisteredStream, SummingTask, TreeRound } from "./streamTasks.ts";

@@ -1,7 +1,7 @@
 /** Cuts a folder into shards: runs of consecutive files, each of which one map task reads. */
 
-import type { FileCoins } from "../../../src/data/batches/fileCoins.ts";
-import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
+import type { FileCoins } from "#src/data/batches/fileCoins.ts";
+import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
 import type { FolderFile } from "../sources/location.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import type { MapTask, RegisteredStream, SampledShard } from "./streamTasks.ts";

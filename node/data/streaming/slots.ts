@@ -2,9 +2,9 @@
  * Collects the answers of a pass. Each task has one slot, which its first answer fills, so nothing counts twice. Answers
  * are combined in the order of the tasks, whenever they arrive.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { passEnded } from "../../../src/data/cancellation.ts";
-import { type CellSum, mergeCells } from "../../../src/privacy/kernel/sumCells.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { passEnded } from "#src/data/cancellation.ts";
+import { type CellSum, mergeCells } from "#src/privacy/kernel/sumCells.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import type { MapTask, StreamResult } from "./streamTasks.ts";
 

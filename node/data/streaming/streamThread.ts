@@ -4,7 +4,7 @@
  */
 
 import { MessageChannel, Worker } from "node:worker_threads";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { builtScript } from "../../workers/builtScript.ts";
 import { type ReplyMessage, restoreError, type TaskMessage } from "../../workers/messages.ts";
 import { serveMaps } from "./executorPort.ts";

@@ -1,11 +1,11 @@
 /** Worker thread that reads a dataset for one job, query or registration. */
 
 import { workerData } from "node:worker_threads";
-import { collectParts, collectRecords, collectWithSides } from "../../../src/data/collect.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { hasUnits } from "../../../src/data/derivation/cohortSource.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { roundBuffers } from "../../../src/jobs/passes.ts";
+import { collectParts, collectRecords, collectWithSides } from "#src/data/collect.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { hasUnits } from "#src/data/derivation/cohortSource.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { roundBuffers } from "#src/jobs/passes.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { digestOf } from "../sources/fileDigest.ts";
 import { withVersions } from "../sources/location.ts";
@@ -114,9 +114,9 @@ async function run(
 			return { result: { kind: "records", records }, transfer: buffers };
 		}
 		case "round": {
-			const { decodeGlobalState } = await import("../../../src/techniques/training/release/globalState.ts");
+			const { decodeGlobalState } = await import("#src/techniques/training/release/globalState.ts");
 			const { decodeLocalState, INITIAL_LOCAL_STATE } = await import(
-				"../../../src/techniques/training/local/localState.ts"
+				"#src/techniques/training/local/localState.ts"
 			);
 			const state = decodeGlobalState(task.state, task.plan.parameterCount);
 			const { parameterCount, shared } = task.plan;
@@ -134,9 +134,7 @@ async function run(
 			return { result: { kind: "sums", sums }, transfer: [sums.buffer as ArrayBuffer] };
 		}
 		case "testMetrics": {
-			const { exactMetrics, metricsOfParts } = await import(
-				"../../../src/analysis/validation/exactMetrics.ts"
-			);
+			const { exactMetrics, metricsOfParts } = await import("#src/analysis/validation/exactMetrics.ts");
 			const { set, shards } = await sized(task.set, mapper);
 			const { question } = task;
 			const testMetrics = shards
@@ -153,7 +151,7 @@ async function run(
 			return { result: { kind: "comparison", comparison: await comparisonOn(task, signal) } };
 		}
 		case "studyProgress": {
-			const { progressAfter } = await import("../../../src/techniques/study/passes/studyPass.ts");
+			const { progressAfter } = await import("#src/techniques/study/passes/studyPass.ts");
 			return { result: { kind: "studyProgress", progress: progressAfter(task.question, task.tallies) } };
 		}
 		case "trial": {
@@ -188,7 +186,7 @@ async function run(
 			return { result: { kind: "minimum", isMet } };
 		}
 		case "keys": {
-			const { columnIn, passOver } = await import("../../../src/techniques/psi/lists/keyPasses.ts");
+			const { columnIn, passOver } = await import("#src/techniques/psi/lists/keyPasses.ts");
 			const { description } = task.set;
 			const pass = (source: RecordSource) => passOver(source, description, task.pass, signal);
 			const keysOnly = columnIn(task.pass) === undefined && description.derivation === undefined;

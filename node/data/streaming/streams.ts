@@ -3,19 +3,19 @@
  * no task queues behind another. Sums over a folder borrow further threads.
  */
 
-import { hasCode } from "../../../crypto/error.ts";
-import type { LocalComparison } from "../../../src/analysis/comparison/localComparison.ts";
-import type { ExactMetrics } from "../../../src/analysis/validation/exactMetrics.ts";
-import type { CodedRecords } from "../../../src/data/dataset.ts";
-import type { SplitDataset } from "../../../src/data/split/partition.ts";
-import type { StreamedRound } from "../../../src/jobs/passes.ts";
-import type { CellSum } from "../../../src/privacy/kernel/sumCells.ts";
-import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOutPass.ts";
-import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
-import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
-import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
-import type { Known, StudyRound } from "../../../src/techniques/study/passes/question.ts";
-import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { LocalComparison } from "#src/analysis/comparison/localComparison.ts";
+import type { ExactMetrics } from "#src/analysis/validation/exactMetrics.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import type { SplitDataset } from "#src/data/split/partition.ts";
+import type { StreamedRound } from "#src/jobs/passes.ts";
+import type { CellSum } from "#src/privacy/kernel/sumCells.ts";
+import type { ParticipantQuery } from "#src/techniques/evaluation/heldOutPass.ts";
+import type { EvaluationRequest } from "#src/techniques/evaluation/request.ts";
+import type { KeyPass, KeyPassResult } from "#src/techniques/psi/lists/keyPasses.ts";
+import type { QuerySpec } from "#src/techniques/queries/spec.ts";
+import type { Known, StudyRound } from "#src/techniques/study/passes/question.ts";
+import type { TrialOutcome, TrialQuestion } from "#src/techniques/study/trial/question.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import type { Durations } from "../sources/durationReadings.ts";
 import type { StoredEmbeddings } from "../sources/embeddingFile.ts";

@@ -1,11 +1,7 @@
 /** The passes of a study's rounds over a streamed dataset. See src/techniques/study/README.md. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import {
-	mergeTallies,
-	type StudyQuestion,
-	type Tallies,
-} from "../../../src/techniques/study/passes/question.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { mergeTallies, type StudyQuestion, type Tallies } from "#src/techniques/study/passes/question.ts";
 import { isSeparable, shardTasks } from "./shards.ts";
 import { eachAnswer, type Mapper } from "./slots.ts";
 import type { RegisteredStream } from "./streamTasks.ts";

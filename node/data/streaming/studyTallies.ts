@@ -1,11 +1,11 @@
 /** The map step of a study's pass. */
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { cohortSource } from "../../../src/data/derivation/cohortSource.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
-import { isEffective } from "../../../src/data/schema.ts";
-import { withModelColumns } from "../../../src/techniques/study/contract/predictions.ts";
-import { tallySources } from "../../../src/techniques/study/passes/studyPass.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { cohortSource } from "#src/data/derivation/cohortSource.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
+import { isEffective } from "#src/data/schema.ts";
+import { withModelColumns } from "#src/techniques/study/contract/predictions.ts";
+import { tallySources } from "#src/techniques/study/passes/studyPass.ts";
 import { openLocation } from "../sources/openLocation.ts";
 import { groupingOf } from "./cohortSet.ts";
 import { RowsDigest } from "./rowsDigest.ts";

@@ -4,22 +4,22 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "../../../crypto/error.ts";
-import { passOver } from "../../../src/data/batches/streamedPass.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
-import { listAbsentColumns } from "../../../src/data/mapping/keys.ts";
-import { PersonSurvey } from "../../../src/data/persons/personSurvey.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { changed, isLegacySplit, personSplitter } from "../../../src/data/split/split.ts";
-import { manyCellsInFiles } from "../../../src/data/survey/manyCells.ts";
-import { nonRecordRefusal } from "../../../src/data/survey/nonRecords.ts";
-import { type DataSummary, type RowWarning, withWarnings } from "../../../src/data/survey/recordSurvey.ts";
-import type { RepeatedKeys } from "../../../src/data/survey/repeatedKeys.ts";
-import { unusable } from "../../../src/data/survey/unusableRecords.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { passOver } from "#src/data/batches/streamedPass.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { fileSchema } from "#src/data/mapping/fileSchema.ts";
+import { listAbsentColumns } from "#src/data/mapping/keys.ts";
+import { PersonSurvey } from "#src/data/persons/personSurvey.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { changed, isLegacySplit, personSplitter } from "#src/data/split/split.ts";
+import { manyCellsInFiles } from "#src/data/survey/manyCells.ts";
+import { nonRecordRefusal } from "#src/data/survey/nonRecords.ts";
+import { type DataSummary, type RowWarning, withWarnings } from "#src/data/survey/recordSurvey.ts";
+import type { RepeatedKeys } from "#src/data/survey/repeatedKeys.ts";
+import { unusable } from "#src/data/survey/unusableRecords.ts";
+import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
 import {
 	type IdSampler,
 	type IdScreen,

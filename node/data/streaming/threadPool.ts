@@ -1,5 +1,5 @@
 /** The threads of all tasks other than job rounds. A pass can take hours, so none queues behind another. */
-import { passEnded } from "../../../src/data/cancellation.ts";
+import { passEnded } from "#src/data/cancellation.ts";
 import type { MapExecutor } from "./mapExecutor.ts";
 import { StreamThread } from "./streamThread.ts";
 

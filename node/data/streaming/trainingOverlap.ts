@@ -1,7 +1,7 @@
 /** Compares the records of a validation with the sketches of a model's training data. It stores nothing. */
-import { chunksUntil } from "../../../src/data/cancellation.ts";
-import type { ColumnChunk, RecordSource } from "../../../src/data/columns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { chunksUntil } from "#src/data/cancellation.ts";
+import type { ColumnChunk, RecordSource } from "#src/data/columns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { lookUp } from "../overlap/lookup.ts";
 import { overlapping, type Reread } from "../overlap/overlap.ts";
 import { PersonSketchBuilder } from "../overlap/personSketch.ts";

@@ -1,12 +1,12 @@
 /** Runs trials within the thread of trialThread.ts, one at a time. */
-import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
-import { withModelColumns } from "../../../src/techniques/study/contract/predictions.ts";
-import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
-import type { AppliedModel } from "../../../src/techniques/study/passes/question.ts";
-import { digestOf } from "../../../src/techniques/study/trial/digest.ts";
-import { TrialMemory } from "../../../src/techniques/study/trial/memory.ts";
-import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
-import { tryStudy } from "../../../src/techniques/study/trial/trial.ts";
+import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
+import { withModelColumns } from "#src/techniques/study/contract/predictions.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import type { AppliedModel } from "#src/techniques/study/passes/question.ts";
+import { digestOf } from "#src/techniques/study/trial/digest.ts";
+import { TrialMemory } from "#src/techniques/study/trial/memory.ts";
+import type { TrialOutcome, TrialQuestion } from "#src/techniques/study/trial/question.ts";
+import { tryStudy } from "#src/techniques/study/trial/trial.ts";
 import { isOnDisk, requireUnchanged } from "../sources/location.ts";
 import { openLocation } from "../sources/openLocation.ts";
 import { groupingOf } from "./cohortSet.ts";

@@ -1,7 +1,7 @@
 /** The thread of all local trials. It outlives them, because it keeps the records and what earlier studies computed. */
-import { passEnded } from "../../../src/data/cancellation.ts";
-import { digestOf } from "../../../src/techniques/study/trial/digest.ts";
-import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
+import { passEnded } from "#src/data/cancellation.ts";
+import { digestOf } from "#src/techniques/study/trial/digest.ts";
+import type { TrialOutcome, TrialQuestion } from "#src/techniques/study/trial/question.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import { answer } from "./slots.ts";
 import type { RegisteredStream, TrialTask } from "./streamTasks.ts";

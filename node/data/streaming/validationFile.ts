@@ -1,12 +1,12 @@
 /** Finds out how to read an unregistered file for a validation. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { Scoring } from "../../../src/analysis/validation/scoreRecords.ts";
-import { readableColumns } from "../../../src/data/derivation/compile.ts";
-import { formatsFor, readingSchema } from "../../../src/data/derivation/inputSchemas.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
-import { fileNamer } from "../../../src/data/mapping/keys.ts";
-import { explainForModel } from "../../../src/data/mapping/mappedSource.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { Scoring } from "#src/analysis/validation/scoreRecords.ts";
+import { readableColumns } from "#src/data/derivation/compile.ts";
+import { formatsFor, readingSchema } from "#src/data/derivation/inputSchemas.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { fileSchema } from "#src/data/mapping/fileSchema.ts";
+import { fileNamer } from "#src/data/mapping/keys.ts";
+import { explainForModel } from "#src/data/mapping/mappedSource.ts";
 import { examined } from "../sources/openLocation.ts";
 import type { OpenedRecords } from "./trainingOverlap.ts";
 import type { UnregisteredFile } from "./validationTask.ts";

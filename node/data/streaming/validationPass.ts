@@ -1,8 +1,8 @@
 /** Validates a model on all rows of a file or a dataset, and compares it with another, in a stream thread. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { measureRanks, openExternalScorer } from "../../../src/analysis/validation/externalScorer.ts";
-import { openFitScorer } from "../../../src/analysis/validation/fitScorer.ts";
-import { measureRecords } from "../../../src/analysis/validation/measureRecords.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { measureRanks, openExternalScorer } from "#src/analysis/validation/externalScorer.ts";
+import { openFitScorer } from "#src/analysis/validation/fitScorer.ts";
+import { measureRecords } from "#src/analysis/validation/measureRecords.ts";
 import {
 	type PairedRecords,
 	pairWithColumn,
@@ -10,12 +10,12 @@ import {
 	refuseNoCommonRows,
 	requireSameTask,
 	requireScorable,
-} from "../../../src/analysis/validation/pairRecords.ts";
-import type { ScoredRecords } from "../../../src/analysis/validation/scoreRecords.ts";
-import type { Scorer } from "../../../src/analysis/validation/scorer.ts";
-import { openTrainedScorer } from "../../../src/analysis/validation/trainedScorer.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+} from "#src/analysis/validation/pairRecords.ts";
+import type { ScoredRecords } from "#src/analysis/validation/scoreRecords.ts";
+import type { Scorer } from "#src/analysis/validation/scorer.ts";
+import { openTrainedScorer } from "#src/analysis/validation/trainedScorer.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { shortList } from "#src/data/shortList.ts";
 import { refuseChange, type ScoredSource, scoreSource } from "./validationReading.ts";
 import type { ModelOnRecords, ValidationResult, ValidationTask } from "./validationTask.ts";
 

@@ -1,21 +1,17 @@
 /** Reads a file or a dataset for a validation, and scores its rows with one model. */
 import { dirname } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { NeededColumns } from "../../../src/analysis/validation/neededColumns.ts";
-import {
-	type ScoredRecords,
-	type Scoring,
-	scoreRecords,
-} from "../../../src/analysis/validation/scoreRecords.ts";
-import type { Scorer } from "../../../src/analysis/validation/scorer.ts";
-import { findSubgroups, type Subgroups } from "../../../src/analysis/validation/subgroups.ts";
-import { chunksUntil } from "../../../src/data/cancellation.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { readableColumns } from "../../../src/data/derivation/compile.ts";
-import { strictSchema } from "../../../src/data/derivation/inputSchemas.ts";
-import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
-import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { NeededColumns } from "#src/analysis/validation/neededColumns.ts";
+import { type ScoredRecords, type Scoring, scoreRecords } from "#src/analysis/validation/scoreRecords.ts";
+import type { Scorer } from "#src/analysis/validation/scorer.ts";
+import { findSubgroups, type Subgroups } from "#src/analysis/validation/subgroups.ts";
+import { chunksUntil } from "#src/data/cancellation.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { readableColumns } from "#src/data/derivation/compile.ts";
+import { strictSchema } from "#src/data/derivation/inputSchemas.ts";
+import { EmbeddedCells } from "#src/data/features/embeddedCells.ts";
+import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { closingAfter, openLocation } from "../sources/openLocation.ts";
 import { withScoreColumn } from "../sources/scoreColumn.ts";
 import { embedChunks } from "./embeddedChunks.ts";

@@ -1,5 +1,5 @@
 /** Reduces samples of 16 bits to 8. Each rule depends on the image alone, and predict.py has the same. */
-import type { RulesVersion } from "../../../src/data/features/embeddedColumns.ts";
+import type { RulesVersion } from "#src/data/features/embeddedColumns.ts";
 
 export type Range = readonly [low: number, high: number];
 

@@ -1,5 +1,5 @@
 /** What each image format provides. Any error but an ImageError means that the file is damaged. */
-import type { RulesVersion } from "../../../src/data/features/embeddedColumns.ts";
+import type { RulesVersion } from "#src/data/features/embeddedColumns.ts";
 
 export interface Picture {
 	readonly width: number;

@@ -1,6 +1,6 @@
 /** TIFF 6.0, through the library tiff. The variants that it refuses or misreads are refused by their header. */
 import { decode, type TiffIfd } from "tiff";
-import type { RulesVersion } from "../../../src/data/features/embeddedColumns.ts";
+import type { RulesVersion } from "#src/data/features/embeddedColumns.ts";
 import { ImageError } from "../imageFaults.ts";
 import { reducedToBytes } from "./deepSamples.ts";
 import { firstDirectoryOf, ORIENTATION_TAG } from "./exif.ts";

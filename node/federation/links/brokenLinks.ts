@@ -1,5 +1,5 @@
 /** Derives from the members' reports which pairs have no direct link, and describes them. */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { BrokenLink } from "../../api/federation/links.ts";
 import type { LinkReport } from "./linkReports.ts";
 

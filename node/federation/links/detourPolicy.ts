@@ -2,10 +2,10 @@
  * Decides when a link to a member goes through a third member, through which one, and when it becomes direct again.
  * Protocols see only that the member is connected, so one policy serves every kind of job and the charter.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { lackedBy } from "../../../protocols/version.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { lackedBy } from "#protocols/version.ts";
 import type { Detours, Network } from "../../network/port.ts";
 import type { LinkReport } from "./linkReports.ts";
 

@@ -4,11 +4,11 @@
  * links are all direct sends nothing.
  */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { MAX_MEMBERS } from "../../../protocols/federation/charter/rules.ts";
-import { decodeMessageOf, peerId } from "../../../protocols/wire.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { MAX_MEMBERS } from "#protocols/federation/charter/rules.ts";
+import { decodeMessageOf, peerId } from "#protocols/wire.ts";
 import type { Network } from "../../network/port.ts";
 
 export const LINKS_CHANNEL = "links";

@@ -1,5 +1,5 @@
 /** Keeps this node linked to every member that some member can reach, and knows which pairs have no direct link. */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { BrokenLink, CarriedLinkView } from "../../api/federation/links.ts";
 import type { Network } from "../../network/port.ts";
 import { describeBrokenLink, findBrokenPairs } from "./brokenLinks.ts";

@@ -1,8 +1,8 @@
 /** Turns a rules file into an amendment of the rules in force. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Rules } from "../../../protocols/federation/charter/rules.ts";
-import type { CharterChain } from "../../../protocols/federation/index.ts";
-import { ANY_MAPPING, readYaml } from "../../../src/yaml/read.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Rules } from "#protocols/federation/charter/rules.ts";
+import type { CharterChain } from "#protocols/federation/index.ts";
+import { ANY_MAPPING, readYaml } from "#src/yaml/read.ts";
 import type { AmendmentDraft, AmendmentReview } from "../../api/federation/membership.ts";
 import { amendedRules, badRules, rulesFileSchema } from "./rulesFile.ts";
 

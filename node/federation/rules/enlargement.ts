@@ -1,13 +1,8 @@
 /** Keeps a rule out of the charter while a member could not read it, and keeps out a candidate that could not. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import {
-	type Charter,
-	type CharterChain,
-	isLarge,
-	predecessorIn,
-} from "../../../protocols/federation/index.ts";
-import { type Capability, lackedBy } from "../../../protocols/version.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { type Charter, type CharterChain, isLarge, predecessorIn } from "#protocols/federation/index.ts";
+import { type Capability, lackedBy } from "#protocols/version.ts";
 import type { PeerRelease, Versions } from "../../network/port.ts";
 
 const MAX_NAMES = 5;

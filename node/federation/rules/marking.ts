@@ -1,6 +1,6 @@
 /** Changes to the rule `membersWithoutRecords`, and the commands that make them. The CLI loads this without a node. */
-import type { Rules } from "../../../protocols/federation/charter/rules.ts";
-import { quoteForShell } from "../../../src/shell.ts";
+import type { Rules } from "#protocols/federation/charter/rules.ts";
+import { quoteForShell } from "#src/shell.ts";
 
 /** Returns the rules file that adds and removes these organizations, and keeps the others that are listed. */
 export function draftMarks(

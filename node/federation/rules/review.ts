@@ -1,8 +1,8 @@
 /** Describes an amendment for its proposer and approvers. Each node derives the review from its own charter. */
 import { isDeepStrictEqual } from "node:util";
-import { minSafeSurvivors, PAIR } from "../../../crypto/aggregation/limits.ts";
-import { quorum } from "../../../protocols/decision/index.ts";
-import type { Rules } from "../../../protocols/federation/charter/rules.ts";
+import { minSafeSurvivors, PAIR } from "#crypto/aggregation/limits.ts";
+import { quorum } from "#protocols/decision/index.ts";
+import type { Rules } from "#protocols/federation/charter/rules.ts";
 import {
 	type Charter,
 	corruptionOf,
@@ -12,8 +12,8 @@ import {
 	listMembersWithRecords,
 	listRemarkedMembers,
 	minimumSurvivorsOf,
-} from "../../../protocols/federation/index.ts";
-import { thresholdOf } from "../../../protocols/threshold/plan.ts";
+} from "#protocols/federation/index.ts";
+import { thresholdOf } from "#protocols/threshold/plan.ts";
 import type { AmendmentReview, RuleChange } from "../../api/federation/membership.ts";
 import { RULES, type RuleValue, valueInForce } from "./ruleTable.ts";
 

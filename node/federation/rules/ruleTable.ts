@@ -3,9 +3,9 @@ import {
 	DEFAULT_MAX_MEMBERS,
 	EXACT_DISCLOSURE_RULES,
 	type Rules,
-} from "../../../protocols/federation/charter/rules.ts";
-import { DEFAULT_REFRESH_DAYS } from "../../../protocols/threshold/plan.ts";
-import { DEFAULT_SMALLEST_CELL } from "../../../src/jobs/traits.ts";
+} from "#protocols/federation/charter/rules.ts";
+import { DEFAULT_REFRESH_DAYS } from "#protocols/threshold/plan.ts";
+import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
 
 export type RuleValue = number | boolean | string | readonly string[];
 

@@ -4,15 +4,15 @@
  */
 import { stringify } from "yaml";
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	DEFAULT_MAX_MEMBERS,
 	MAX_MEMBERS,
 	MAX_WITHOUT_RECORDS,
 	type Rules,
 	rulesSchema,
-} from "../../../protocols/federation/charter/rules.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
+} from "#protocols/federation/charter/rules.ts";
+import type { Charter } from "#protocols/federation/index.ts";
 import { RULES, statedValue, valueInForce } from "./ruleTable.ts";
 
 /** Resets a rule. Null does not, because YAML reads a key whose value was forgotten as null. */

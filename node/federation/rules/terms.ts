@@ -1,5 +1,5 @@
 /** Says in plain words what a federation's rules allow, and what a member gives up under them. */
-import type { Rules } from "../../../protocols/federation/charter/rules.ts";
+import type { Rules } from "#protocols/federation/charter/rules.ts";
 
 export interface Terms {
 	readonly allows: readonly string[];

@@ -1,7 +1,7 @@
 /** Stores alerts in memory and in the journal. A change becomes visible only after it is durable. */
 
 import { randomBytes } from "node:crypto";
-import { DAY_MS } from "../../../src/compliance/evidence/evidence.ts";
+import { DAY_MS } from "#src/compliance/evidence/evidence.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import { type Route, takes } from "../../config/alerts.ts";
 import type { Collection } from "../../store/collection.ts";

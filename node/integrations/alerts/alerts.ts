@@ -5,7 +5,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { AlertService, alertList, RouteView, testResult } from "../../api/operations/alerts.ts";
 import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import type { Route } from "../../config/alerts.ts";

@@ -2,9 +2,9 @@
  * Delivers one route's notifications, at least once. Each route has its own outbox, so a slow route delays no
  * other.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError, codeOf, hasCode } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError, codeOf, hasCode } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
 import type { RouteView } from "../../api/operations/alerts.ts";
 import { destinationOf, type Route } from "../../config/alerts.ts";
 import type { IntegrationParts } from "../integration.ts";

@@ -1,6 +1,6 @@
 /** The part of MLflow's REST API that a node uses. Every method throws as {@link Transport.send}. */
 import { z } from "zod";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import type { ModelArtifact } from "../../api/jobs/models.ts";
 import type { Metric } from "./disclosure.ts";
 import type { MlflowRequest, Transport } from "./transport.ts";

@@ -1,5 +1,5 @@
 /** The tags of a model version that state its privacy cost. */
-import { describePart, type ModelCost } from "../../../src/learning/formats/modelCost.ts";
+import { describePart, type ModelCost } from "#src/learning/formats/modelCost.ts";
 
 /** MLflow's limit on a tag's value. */
 const LONGEST_TAG = 5000;

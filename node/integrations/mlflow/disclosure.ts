@@ -5,11 +5,8 @@
 
 import { posix } from "node:path";
 import { z } from "zod";
-import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
-import {
-	keepsOwnLayers,
-	type Personalization,
-} from "../../../src/techniques/training/job/personalizationChoice.ts";
+import { informative } from "#src/techniques/training/evaluation/metricText.ts";
+import { keepsOwnLayers, type Personalization } from "#src/techniques/training/job/personalizationChoice.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
 import type { LocalRpc } from "../../api/localRpc.ts";
 import type { MlflowConfig } from "../../config/mlflow.ts";

@@ -3,14 +3,14 @@
  * set after each step. The update is therefore safe to repeat after a failed request or a lost response.
  */
 
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { codeOf } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { MLFLOW_ACTOR } from "../../../src/audit/actor.ts";
-import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
-import { describeTotal } from "../../../src/learning/formats/modelCost.ts";
-import { labelIn } from "../../../src/techniques/training/evaluation/qualityText.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { codeOf } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { MLFLOW_ACTOR } from "#src/audit/actor.ts";
+import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { describeTotal } from "#src/learning/formats/modelCost.ts";
+import { labelIn } from "#src/techniques/training/evaluation/qualityText.ts";
 import type { JobDetail, JobState } from "../../api/jobs/jobs.ts";
 import type { ModelDetail, ModelFile } from "../../api/jobs/models.ts";
 import type { LocalRpc } from "../../api/localRpc.ts";

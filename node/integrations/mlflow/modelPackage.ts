@@ -1,8 +1,8 @@
 /** The files that make an exported ONNX model an MLflow model, and the texts of its registered version. */
 import { readFile } from "node:fs/promises";
 import { stringify } from "yaml";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import { graphColumns } from "../../../src/learning/formats/onnx/onnxRecords.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { graphColumns } from "#src/learning/formats/onnx/onnxRecords.ts";
 import type { ModelDetail } from "../../api/jobs/models.ts";
 import { locateShipped } from "../../installation.ts";
 

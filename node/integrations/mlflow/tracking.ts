@@ -3,9 +3,9 @@
  * Jobs therefore never wait for MLflow, and an outage of any length costs one mark per job.
  */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { GAP_EVENT, JOB_ROUND_EVENT, JOB_STATE_EVENT } from "../../api/eventTypes.ts";
 import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
 import type { LocalRpc } from "../../api/localRpc.ts";

@@ -1,8 +1,8 @@
 /** Sends requests to MLflow. Each is durably recorded in the audit log first. */
 import { subtle } from "node:crypto";
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { MlflowConfig } from "../../config/mlflow.ts";
 import type { HttpAnswer } from "../../outbound/http.ts";
 import type { IntegrationParts } from "../integration.ts";

@@ -1,7 +1,7 @@
 /** Opens all outbound connections of integrations, under the address guard and one timeout. */
 import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Destination } from "../../config/destination.ts";
 import { type Connector, type Target, unlessAborted } from "../../outbound/connector.ts";
 import { explain, OutboundError } from "../../outbound/failure.ts";

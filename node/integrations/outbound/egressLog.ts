@@ -2,7 +2,7 @@
  * Logs outbound data before it is sent. Identical retries share an entry, so that an outage does not fill the
  * audit log.
  */
-import type { NewEntry } from "../../../src/audit/entry.ts";
+import type { NewEntry } from "#src/audit/entry.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 
 const MAX_REMEMBERED = 1024;

@@ -1,5 +1,5 @@
 /** Carries a response's `Retry-After` in the error for its request. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { askedPauseMs } from "../../outbound/askedPause.ts";
 import type { HttpAnswer } from "../../outbound/http.ts";
 

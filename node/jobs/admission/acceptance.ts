@@ -11,12 +11,12 @@
  * the ledger's own check, which is repeated for every charge.
  */
 
-import { listMembersWithRecords, memberOf } from "../../../protocols/federation/index.ts";
-import { ownChoice, unfitFor } from "../../../src/catalog/ownSchema.ts";
-import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
-import { readProposal } from "../../../src/techniques/queries/proposal.ts";
+import { listMembersWithRecords, memberOf } from "#protocols/federation/index.ts";
+import { ownChoice, unfitFor } from "#src/catalog/ownSchema.ts";
+import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import { unitMismatch } from "#src/jobs/keys/unitRules.ts";
+import { readProposal } from "#src/techniques/queries/proposal.ts";
 import { formatMarkCommand } from "../../federation/rules/marking.ts";
 import { requireAmendedRules } from "./amendedRules.ts";
 import { plannedJob, refusalByBudget } from "./budgetOutlook.ts";

@@ -3,16 +3,16 @@
  * looser rules never reach it, and stricter rules reach it only through these checks.
  */
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	type Charter,
 	corruptionOf,
 	enlarges,
 	listMembersWithRecords,
 	memberOf,
-} from "../../../protocols/federation/index.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+} from "#protocols/federation/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
 import { floorViolation } from "./charterFloor.ts";
 import { listAskedMembers, listBystanders } from "./recipient.ts";
 

@@ -2,16 +2,16 @@
  * Estimates, before a job starts, what it would cost its dataset's privacy budget and which limit would block
  * it.
  */
-import { isPeerId } from "../../../crypto/primitives/identity.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import type { Account } from "../../../src/privacy/budget/account.ts";
-import { INCLUDES_UNATTRIBUTED } from "../../../src/privacy/budget/attribution.ts";
-import type { Cost } from "../../../src/privacy/budget/balances.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import type { PlannedJob } from "../../../src/privacy/budget/plans.ts";
-import type { AccountUnit } from "../../../src/privacy/budget/records.ts";
-import { acceptsUnit, PERSONS_ONLY, type Protected, withUnit } from "../../../src/privacy/budget/units.ts";
+import { isPeerId } from "#crypto/primitives/identity.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import type { Account } from "#src/privacy/budget/account.ts";
+import { INCLUDES_UNATTRIBUTED } from "#src/privacy/budget/attribution.ts";
+import type { Cost } from "#src/privacy/budget/balances.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import type { PlannedJob } from "#src/privacy/budget/plans.ts";
+import type { AccountUnit } from "#src/privacy/budget/records.ts";
+import { acceptsUnit, PERSONS_ONLY, type Protected, withUnit } from "#src/privacy/budget/units.ts";
 import { accountsAbove } from "../../budget/accountPath.ts";
 import { chargedTo } from "../../data/deliveries/selection.ts";
 import type { Judgement } from "./judgement.ts";

@@ -1,15 +1,15 @@
 /** Checks a job against the federation's charter, which is the same at every member. */
 
-import { minSafeSurvivors } from "../../../crypto/aggregation/limits.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { type Charter, corruptionOf, listMembersWithRecords } from "../../../protocols/federation/index.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { howToAmend } from "../../../src/jobs/charterRule.ts";
-import { exactItems } from "../../../src/jobs/disclosure.ts";
-import { unitMismatch, unmetUnitRule } from "../../../src/jobs/keys/unitRules.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import { DEFAULT_SMALLEST_CELL } from "../../../src/jobs/traits.ts";
+import { minSafeSurvivors } from "#crypto/aggregation/limits.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { type Charter, corruptionOf, listMembersWithRecords } from "#protocols/federation/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
+import { howToAmend } from "#src/jobs/charterRule.ts";
+import { exactItems } from "#src/jobs/disclosure.ts";
+import { unitMismatch, unmetUnitRule } from "#src/jobs/keys/unitRules.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { requireFederationSize } from "./federationSize.ts";
 import { listAskedMembers, requireDeliverable, requireNoneNamed } from "./recipient.ts";

@@ -7,13 +7,13 @@ import {
 	cohortParameters,
 	completeThreshold,
 	corruptionAmong,
-} from "../../../protocols/aggregation/index.ts";
-import { quorum } from "../../../protocols/decision/index.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { SelectionChoice } from "../../../src/jobs/keys/selectionChoice.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import { contributorsOf, invitedOf } from "../../../src/techniques/training/selection/cohort.ts";
+} from "#protocols/aggregation/index.ts";
+import { quorum } from "#protocols/decision/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { SelectionChoice } from "#src/jobs/keys/selectionChoice.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { contributorsOf, invitedOf } from "#src/techniques/training/selection/cohort.ts";
 
 export interface CohortSecurity {
 	/** The number of participants in one sum. */

@@ -3,14 +3,14 @@
  * tolerates.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { cohortShapes, MAX_COHORTS } from "../../../protocols/aggregation/cohort/cohortShapes.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import { maxCohortSize } from "../../../src/techniques/training/job/cohortTreeChoice.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { cohortShapes, MAX_COHORTS } from "#protocols/aggregation/cohort/cohortShapes.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { maxCohortSize } from "#src/techniques/training/job/cohortTreeChoice.ts";
 
 /**
  * @returns undefined for a job that aggregates all participants in one sum

@@ -1,13 +1,13 @@
 /** Whether a dataset still fits a job that was accepted earlier. It may have been removed and added again since. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { unfitFor } from "../../../src/catalog/ownSchema.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { unfitFor } from "#src/catalog/ownSchema.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import { unitMismatch } from "#src/jobs/keys/unitRules.ts";
+import type { Participation } from "#src/jobs/participation.ts";
 import { withPublicSizes } from "../../data/publicSize.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { outgrown } from "./declaredSize.ts";

@@ -1,12 +1,12 @@
 /** The public sizes that participants declare when they accept a job without a stated record cap (src/jobs/keys/recordCap.ts). */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { JobStart } from "../../../protocols/agreement/index.ts";
-import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { DECLARED_SIZE } from "../../../src/jobs/commonDisclosures.ts";
-import { publicRowsOf, publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
-import type { OwnRecords, Unfit } from "../../../src/jobs/ownRecords.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { JobStart } from "#protocols/agreement/index.ts";
+import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
+import { DECLARED_SIZE } from "#src/jobs/commonDisclosures.ts";
+import { publicRowsOf, publicSizeOf } from "#src/jobs/keys/recordCap.ts";
+import type { OwnRecords, Unfit } from "#src/jobs/ownRecords.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 
 type PublicSizes = Pick<OwnRecords, "trainingRows" | "heldOutRows" | "publicRows">;
 

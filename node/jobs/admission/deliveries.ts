@@ -1,6 +1,6 @@
 /** Which deliveries of a grown dataset a job reads at this organization. */
-import { hasCode } from "../../../crypto/error.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { hasCode } from "#crypto/error.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { withoutSpent } from "../../data/deliveries/selection.ts";

@@ -1,8 +1,8 @@
 /** Refuses the jobs that a large federation cannot run with their usual guarantees. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { DEFAULT_MAX_MEMBERS } from "../../../protocols/federation/charter/rules.ts";
-import { type Charter, isLarge } from "../../../protocols/federation/index.ts";
-import { type JobTraits, PLAIN_ROUNDS } from "../../../src/jobs/traits.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { DEFAULT_MAX_MEMBERS } from "#protocols/federation/charter/rules.ts";
+import { type Charter, isLarge } from "#protocols/federation/index.ts";
+import { type JobTraits, PLAIN_ROUNDS } from "#src/jobs/traits.ts";
 
 /** @throws AlthingError `job.invalid` */
 export function requireFederationSize({ run, selection }: JobTraits, { rules, members }: Charter): void {

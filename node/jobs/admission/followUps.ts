@@ -2,15 +2,15 @@
  * Admits a measurement that a training follows (src/techniques/queries/followedBy.ts), and says what admission needs of
  * the approvals that were given with a file (node/training/agree/fileApprovals.ts).
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { AcceptanceFacts, BudgetLimits } from "../../../protocols/agreement/index.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { howToAmend } from "../../../src/jobs/charterRule.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import type { PlannedJob } from "../../../src/privacy/budget/plans.ts";
-import { isMeasuring, type Measuring } from "../../../src/techniques/queries/followedBy.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { AcceptanceFacts, BudgetLimits } from "#protocols/agreement/index.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { howToAmend } from "#src/jobs/charterRule.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import type { PlannedJob } from "#src/privacy/budget/plans.ts";
+import { isMeasuring, type Measuring } from "#src/techniques/queries/followedBy.ts";
 import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { type Judgement, type Refusal, refuse } from "./judgement.ts";
 import { refuseEpsilon } from "./policyChecks.ts";

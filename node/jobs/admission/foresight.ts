@@ -1,9 +1,9 @@
 /** A technique's warnings about a proposed job, from public facts only. They are advice, and decide nothing. */
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import { publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
-import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { techniqueOf } from "#src/catalog/techniques.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import { publicSizeOf } from "#src/jobs/keys/recordCap.ts";
+import type { OwnRecords } from "#src/jobs/ownRecords.ts";
 
 interface ExpectedSizes {
 	/** This organization's dataset, with its public sizes. */

@@ -1,6 +1,6 @@
 /** What this node knows of a job that its records may hold. It depends on them, so it stays in memory. */
 
-import type { TrialOutcome } from "../../../src/techniques/study/trial/question.ts";
+import type { TrialOutcome } from "#src/techniques/study/trial/question.ts";
 
 export interface Outcome extends TrialOutcome {
 	/** Of the dataset. Absent if the trial failed. */

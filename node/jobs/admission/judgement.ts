@@ -1,16 +1,16 @@
 /** The input and the outcome of the checks that admit a job. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { ExactDisclosureRule } from "../../../protocols/federation/charter/rules.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import type { UnitRule } from "../../../src/jobs/keys/unitRules.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import type { Passes } from "../../../src/jobs/passes.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import type { PlannedJob } from "../../../src/privacy/budget/plans.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { ExactDisclosureRule } from "#protocols/federation/charter/rules.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import type { UnitRule } from "#src/jobs/keys/unitRules.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { Passes } from "#src/jobs/passes.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import type { PlannedJob } from "#src/privacy/budget/plans.ts";
 
 /** The organization's limits on jobs, from node.yaml. */
 export interface JobPolicy extends UnitRule {

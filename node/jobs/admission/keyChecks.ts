@@ -1,11 +1,11 @@
 /** Reads this organization's own keys before a job compares them. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { KeyForms } from "../../../src/data/keys/keyForms.ts";
-import { MAX_KEY_HOLDS } from "../../../src/techniques/psi/disclosure.ts";
-import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { KeyForms } from "#src/data/keys/keyForms.ts";
+import { MAX_KEY_HOLDS } from "#src/techniques/psi/disclosure.ts";
+import type { KeyReport } from "#src/techniques/psi/report/schema.ts";
 import type { Role } from "../../api/common.ts";
 import type { Datasets } from "../../data/datasets.ts";
 

@@ -5,11 +5,11 @@
  */
 
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { markJob } from "../../../src/privacy/budget/attribution.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { markJob } from "#src/privacy/budget/attribution.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";

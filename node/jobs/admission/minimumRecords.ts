@@ -1,14 +1,14 @@
 /** Applies the charter's minimum number of records to datasets, cohorts and apps. */
 
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import { ownChoice, ownSchema, type Participant } from "../../../src/catalog/ownSchema.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { howToAmend } from "../../../src/jobs/charterRule.ts";
-import { analysesText } from "../../../src/techniques/study/held/studyPart.ts";
-import { isExactStudy } from "../../../src/techniques/study/trial/question.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import { ownChoice, ownSchema, type Participant } from "#src/catalog/ownSchema.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { howToAmend } from "#src/jobs/charterRule.ts";
+import { analysesText } from "#src/techniques/study/held/studyPart.ts";
+import { isExactStudy } from "#src/techniques/study/trial/question.ts";
 import type { AdmissionView } from "../../data/admissionView.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { exactSizes } from "../../data/publicSize.ts";

@@ -1,19 +1,19 @@
 /** When the part of a held study is proposed, accepted and run. See the decision record "Run a held study's other analyses". */
 
-import { encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { JobAgreement, JobProposal } from "../../../protocols/agreement/index.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { MAX_NAMED } from "../../../src/jobs/keys/waitingKeys.ts";
+import { encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { JobAgreement, JobProposal } from "#protocols/agreement/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { MAX_NAMED } from "#src/jobs/keys/waitingKeys.ts";
 import {
 	isDivisible,
 	otherAnalyses,
 	partOf,
 	runnableWithout,
 	studyPart,
-} from "../../../src/techniques/study/held/studyPart.ts";
-import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+} from "#src/techniques/study/held/studyPart.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import type { RowsCheck } from "../../data/streaming/studyPasses.ts";

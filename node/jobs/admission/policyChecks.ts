@@ -1,9 +1,9 @@
 /** Checks a job against the organization's own policy. */
 
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { queryEpsilonOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { unitRefusalByPolicy } from "../../../src/jobs/keys/unitRules.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { queryEpsilonOf, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { unitRefusalByPolicy } from "#src/jobs/keys/unitRules.ts";
 import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { exactDisclosureOf } from "./charterFloor.ts";
 import { type JobPolicy, type Judgement, type Refusal, refuse } from "./judgement.ts";

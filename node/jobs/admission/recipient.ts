@@ -3,21 +3,21 @@
  * result. The other members agree on a job and run it as if these did not exist, except that they still assume as many
  * corrupt members as the whole federation may have. Two quorums of the smaller electorate thus share an honest member.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Electorate } from "../../../protocols/decision/index.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Electorate } from "#protocols/decision/index.ts";
 import {
 	type Charter,
 	corruptionOf,
 	isWithoutRecords,
 	listMembersWithoutRecords,
 	memberOf,
-} from "../../../protocols/federation/index.ts";
-import { capabilitiesOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { NO_RECIPIENT } from "../../../src/jobs/keys/recipientKey.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import { PLAIN_ROUNDS } from "../../../src/jobs/traits.ts";
-import { readProposal } from "../../../src/techniques/queries/proposal.ts";
+} from "#protocols/federation/index.ts";
+import { capabilitiesOf, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { NO_RECIPIENT } from "#src/jobs/keys/recipientKey.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { PLAIN_ROUNDS } from "#src/jobs/traits.ts";
+import { readProposal } from "#src/techniques/queries/proposal.ts";
 import { formatUnmarkCommand } from "../../federation/rules/marking.ts";
 
 type Named = Pick<Specification, "recipient">;

@@ -1,20 +1,20 @@
 /** Checks that a planned job fits its own delta, and the node's limits on messages, memory and disk space. */
 
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { MAX_SPEC_BYTES } from "../../../protocols/agreement/messages.ts";
-import { shownSchema } from "../../../src/catalog/ownSchema.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { isKeyedByPerson } from "../../../src/data/features/keyColumns.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
-import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import { SLACK_SHARE } from "../../../src/privacy/accounting/filter.ts";
-import { DELTA_RESERVE, requireSlackFits } from "../../../src/privacy/slack.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { MAX_SPEC_BYTES } from "#protocols/agreement/messages.ts";
+import { shownSchema } from "#src/catalog/ownSchema.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { inputCount } from "#src/data/features/featureEncoder.ts";
+import { isKeyedByPerson } from "#src/data/features/keyColumns.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import { listedRecords } from "#src/jobs/keyedPersons.ts";
+import type { OwnRecords } from "#src/jobs/ownRecords.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { SLACK_SHARE } from "#src/privacy/accounting/filter.ts";
+import { DELTA_RESERVE, requireSlackFits } from "#src/privacy/slack.ts";
 import { DISK_FULL } from "../../api/diskFull.ts";
 import { MAX_JOB_PAYLOAD_BYTES } from "../../network/port.ts";
 import type { DiskSpace } from "../../store/diskSpace.ts";

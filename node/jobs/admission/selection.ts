@@ -3,36 +3,36 @@
  * contributors.
  */
 
-import { minSafeSurvivors, PAIR } from "../../../crypto/aggregation/limits.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { cohortParameters, MAX_COMPLETE_COHORT } from "../../../protocols/aggregation/index.ts";
-import { acceptancesNeeded, type JobStart } from "../../../protocols/agreement/index.ts";
+import { minSafeSurvivors, PAIR } from "#crypto/aggregation/limits.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { cohortParameters, MAX_COMPLETE_COHORT } from "#protocols/aggregation/index.ts";
+import { acceptancesNeeded, type JobStart } from "#protocols/agreement/index.ts";
 import {
 	type Charter,
 	corruptionOf,
 	isWithoutRecords,
 	minimumSurvivorsOf,
-} from "../../../protocols/federation/index.ts";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { howToAmend } from "../../../src/jobs/charterRule.ts";
-import { isEdition5, type WithEdition } from "../../../src/jobs/edition.ts";
+} from "#protocols/federation/index.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { howToAmend } from "#src/jobs/charterRule.ts";
+import { isEdition5, type WithEdition } from "#src/jobs/edition.ts";
 import {
 	type Characteristics,
 	characteristicOf,
 	reportsLosses,
 	type SelectionChoice,
-} from "../../../src/jobs/keys/selectionChoice.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import type { JobTraits } from "../../../src/jobs/traits.ts";
-import { REPORT_BYTES } from "../../../src/techniques/training/plan/lossReports.ts";
+} from "#src/jobs/keys/selectionChoice.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { JobTraits } from "#src/jobs/traits.ts";
+import { REPORT_BYTES } from "#src/techniques/training/plan/lossReports.ts";
 import {
 	contributorsOf,
 	invitedOf,
 	MIN_ADDING,
 	requireSafeCohort,
-} from "../../../src/techniques/training/selection/cohort.ts";
+} from "#src/techniques/training/selection/cohort.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
 import { deriveStartElectorate, listAskedMembers } from "./recipient.ts";

@@ -1,15 +1,15 @@
 /** What admission needs of standing approvals (node/approvals), and what a job takes of one. */
 
-import type { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { JobStart } from "../../../protocols/agreement/index.ts";
-import { NO_SHARE } from "../../../src/audit/approvalBook.ts";
-import type { NewEntry } from "../../../src/audit/entry.ts";
-import type { Share, StandingUse } from "../../../src/audit/entryTypes/approvals.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { ChargeRequest } from "../../../src/privacy/budget/charges.ts";
-import type { PlannedJob, Plans } from "../../../src/privacy/budget/plans.ts";
+import type { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { JobStart } from "#protocols/agreement/index.ts";
+import { NO_SHARE } from "#src/audit/approvalBook.ts";
+import type { NewEntry } from "#src/audit/entry.ts";
+import type { Share, StandingUse } from "#src/audit/entryTypes/approvals.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { ChargeRequest } from "#src/privacy/budget/charges.ts";
+import type { PlannedJob, Plans } from "#src/privacy/budget/plans.ts";
 import { exactDisclosureOf } from "./charterFloor.ts";
 import type { NotedPart } from "./studyNotes.ts";
 

@@ -3,14 +3,14 @@
  * and then serves it to other members.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { StartingModel, ValidatedModel } from "../../../src/jobs/traits.ts";
-import { float32AsBytes } from "../../../src/learning/littleEndian.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { StartingModel, ValidatedModel } from "#src/jobs/traits.ts";
+import { float32AsBytes } from "#src/learning/littleEndian.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { StartingModels } from "../../models/startingModels.ts";
 import type { Network, Packet } from "../../network/port.ts";

@@ -4,27 +4,27 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { shownSchema } from "../../../src/catalog/ownSchema.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { isSameValue } from "../../../src/data/schemaDifferences.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { shownSchema } from "#src/catalog/ownSchema.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { isSameValue } from "#src/data/schemaDifferences.ts";
 import {
 	analysesText,
 	isDivisible,
 	otherAnalyses,
 	partOf,
 	runnableWithout,
-} from "../../../src/techniques/study/held/studyPart.ts";
-import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
-import { applyModelAt } from "../../../src/techniques/study/passes/question.ts";
-import { nameJob } from "../../../src/techniques/study/released/trialNames.ts";
+} from "#src/techniques/study/held/studyPart.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { applyModelAt } from "#src/techniques/study/passes/question.ts";
+import { nameJob } from "#src/techniques/study/released/trialNames.ts";
 import {
 	isExactStudy,
 	MAX_FLAGGED_STUDIES,
 	type OtherJob,
 	type TrialOutcome,
-} from "../../../src/techniques/study/trial/question.ts";
+} from "#src/techniques/study/trial/question.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { LocalTrial } from "../../api/operations/inbox.ts";

@@ -4,22 +4,22 @@
  * could otherwise never expel one.
  */
 
-import { PAIR } from "../../../crypto/aggregation/limits.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { countNeeded, type SumTerms } from "../../../protocols/aggregation/index.ts";
+import { PAIR } from "#crypto/aggregation/limits.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { countNeeded, type SumTerms } from "#protocols/aggregation/index.ts";
 import {
 	type Charter,
 	corruptionOf,
 	listMembersWithRecords,
 	minimumSurvivorsOf,
-} from "../../../protocols/federation/index.ts";
-import { thresholdOf } from "../../../protocols/threshold/plan.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { isEdition5, type WithEdition } from "../../../src/jobs/edition.ts";
-import { hasSumsOfTwo } from "../../../src/jobs/smallSums.ts";
-import { MIN_ADDING } from "../../../src/techniques/training/selection/cohort.ts";
+} from "#protocols/federation/index.ts";
+import { thresholdOf } from "#protocols/threshold/plan.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { isEdition5, type WithEdition } from "#src/jobs/edition.ts";
+import { hasSumsOfTwo } from "#src/jobs/smallSums.ts";
+import { MIN_ADDING } from "#src/techniques/training/selection/cohort.ts";
 import { listAskedMembers } from "./recipient.ts";
 
 type ProtectionKeys = Pick<ResolvedSpecification["aggregation"], "assumedCorrupt" | "minimumSurvivors">;

@@ -2,8 +2,8 @@
  * Proposals under a superseded charter version. A submitter must not choose its members and rules from the past. But a
  * job can wait for days, and a member that was away meanwhile must still get it.
  */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type Charter, corruptionOf } from "../../../protocols/federation/index.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { type Charter, corruptionOf } from "#protocols/federation/index.ts";
 
 /** Job ids that are remembered per sender. Beyond that, the oldest is forgotten until it is sent again. */
 const MAX_REMEMBERED = 1024;

@@ -1,10 +1,10 @@
 /** Whether a dataset's test set fits the sums of a job's final evaluation. */
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import type { OwnRecords, Unfit } from "../../../src/jobs/ownRecords.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import { MAXIMUM_ROOM } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
-import { MAX_TEST_RECORDS } from "../../../src/techniques/training/evaluation/exactEvaluation.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import type { OwnRecords, Unfit } from "#src/jobs/ownRecords.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { MAXIMUM_ROOM } from "#src/techniques/training/evaluation/evaluationBudget.ts";
+import { MAX_TEST_RECORDS } from "#src/techniques/training/evaluation/exactEvaluation.ts";
 
 /** @param dataset with its public sizes, because the other members see a refusal */
 export function oversizedTestSet(

@@ -3,13 +3,13 @@
  * it has approved it.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { JobAgreement } from "../../../protocols/agreement/index.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { JobCode } from "../../../src/jobs/traits.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { JobAgreement } from "#protocols/agreement/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { JobCode } from "#src/jobs/traits.ts";
 import type { CodeReview } from "../../api/jobs/trainers.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { Logger } from "../../logging/logger.ts";

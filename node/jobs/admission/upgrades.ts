@@ -2,16 +2,16 @@
  * The members whose builds cannot run a job. They count as members that do not answer. What members announce also chooses
  * some defaults of a new job. ARCHITECTURE.md lists what a false hello can change.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type Charter, listMembersWithRecords } from "../../../protocols/federation/index.ts";
-import { thresholdOf } from "../../../protocols/threshold/plan.ts";
-import { lackedBy } from "../../../protocols/version.ts";
-import { distinctName } from "../../../src/audit/memberNames.ts";
-import { capabilitiesOf, techniqueOf } from "../../../src/catalog/techniques.ts";
-import { JOB_CAPABILITIES, type JobCapability } from "../../../src/jobs/capabilities.ts";
-import { NO_RECIPIENT } from "../../../src/jobs/keys/recipientKey.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { type Charter, listMembersWithRecords } from "#protocols/federation/index.ts";
+import { thresholdOf } from "#protocols/threshold/plan.ts";
+import { lackedBy } from "#protocols/version.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
+import { capabilitiesOf, techniqueOf } from "#src/catalog/techniques.ts";
+import { JOB_CAPABILITIES, type JobCapability } from "#src/jobs/capabilities.ts";
+import { NO_RECIPIENT } from "#src/jobs/keys/recipientKey.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 import type { Network, PeerRelease } from "../../network/port.ts";
 import { buildText } from "../../network/upgrades.ts";
 import { listAskedMembers, listBystanders } from "./recipient.ts";

@@ -1,12 +1,12 @@
 /** Checks a validation against this organization's own training of its model. No record decides a refusal. */
 
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { packModel } from "../../../src/analysis/validation/packedModel.ts";
-import type { ValidatedModel } from "../../../src/jobs/traits.ts";
-import type { Registration } from "../../../src/privacy/budget/tree.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hasCode } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { packModel } from "#src/analysis/validation/packedModel.ts";
+import type { ValidatedModel } from "#src/jobs/traits.ts";
+import type { Registration } from "#src/privacy/budget/tree.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { mayHaveTrainedOn } from "../../data/trainingSplit.ts";
 import { findFamily } from "../../models/families.ts";

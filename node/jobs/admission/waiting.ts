@@ -1,12 +1,12 @@
 /** Whom a job's start waits for: the defaults, and what the submitting node checks. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { JobAgreementOptions } from "../../../protocols/agreement/index.ts";
-import { type Charter, memberOf } from "../../../protocols/federation/index.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { JOB_CAPABILITIES } from "../../../src/jobs/capabilities.ts";
-import { expiryMsOf } from "../../../src/jobs/keys/waitingKeys.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { JobAgreementOptions } from "#protocols/agreement/index.ts";
+import { type Charter, memberOf } from "#protocols/federation/index.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { JOB_CAPABILITIES } from "#src/jobs/capabilities.ts";
+import { expiryMsOf } from "#src/jobs/keys/waitingKeys.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 import type { Network } from "../../network/port.ts";
 import { outdatedMembers } from "./upgrades.ts";
 

@@ -2,11 +2,11 @@
  * Writes into a new job that it needs 64-bit sums, so that members without `wide-sums` are told to upgrade before anyone
  * accepts. A job that those members can run is left as it is.
  */
-import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import { MAXIMUM_ROOM } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
+import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { techniqueOf } from "#src/catalog/techniques.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import { MAXIMUM_ROOM } from "#src/techniques/training/evaluation/evaluationBudget.ts";
 import { requireProposalRoom } from "./resourceLimits.ts";
 import { oversizedTestSet } from "./testSetRoom.ts";
 

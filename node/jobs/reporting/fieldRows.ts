@@ -1,6 +1,6 @@
 /** The CSV table of a job whose technique has none of its own: one row for each value, with all digits. */
-import type { CsvValue } from "../../../src/csv.ts";
-import { isInterval } from "../../../src/statistics/presentation/digits.ts";
+import type { CsvValue } from "#src/csv.ts";
+import { isInterval } from "#src/statistics/presentation/digits.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { METRICS, measurementsOf } from "./learning.ts";
 

@@ -1,8 +1,8 @@
 /** Arranges a finished job's presentation and figures as a document, without knowing its technique. */
-import { approvedParagraph } from "../../../src/audit/disclosureCorrection.ts";
-import { distinctName } from "../../../src/audit/memberNames.ts";
-import { disclosureOf } from "../../../src/catalog/techniques.ts";
-import type { Figure } from "../../../src/charts/figure.ts";
+import { approvedParagraph } from "#src/audit/disclosureCorrection.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
+import type { Figure } from "#src/charts/figure.ts";
 import {
 	type Block,
 	type Document,
@@ -10,17 +10,17 @@ import {
 	fields,
 	paragraph,
 	type Section,
-} from "../../../src/documents/blocks.ts";
-import { fittedTables } from "../../../src/documents/columnWidths.ts";
-import { withCorruption } from "../../../src/jobs/disclosure.ts";
-import type { AnswerWarning } from "../../../src/jobs/results/answerWarnings.ts";
-import { coveredMembers } from "../../../src/jobs/results/coverage.ts";
+} from "#src/documents/blocks.ts";
+import { fittedTables } from "#src/documents/columnWidths.ts";
+import { withCorruption } from "#src/jobs/disclosure.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { coveredMembers } from "#src/jobs/results/coverage.ts";
 import {
 	dataSentences,
 	describeGuarantee,
 	disclosureParagraph,
 	listText,
-} from "../../../src/jobs/results/methods.ts";
+} from "#src/jobs/results/methods.ts";
 import {
 	type Cell,
 	capitalized,
@@ -30,18 +30,18 @@ import {
 	type PrintedTable,
 	type ResultSection,
 	type ResultTable,
-} from "../../../src/jobs/results/presentation.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import { describePart, describeTotal, listCostFacts } from "../../../src/learning/formats/modelCost.ts";
-import { unitText } from "../../../src/privacy/budget/unitText.ts";
-import { metricsText } from "../../../src/techniques/training/evaluation/metricText.ts";
+} from "#src/jobs/results/presentation.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { describePart, describeTotal, listCostFacts } from "#src/learning/formats/modelCost.ts";
+import { unitText } from "#src/privacy/budget/unitText.ts";
+import { metricsText } from "#src/techniques/training/evaluation/metricText.ts";
 import {
 	intervalNote,
 	labelOfJob,
 	qualityRows,
 	verdictsOn,
-} from "../../../src/techniques/training/evaluation/qualityText.ts";
-import { smoothed } from "../../../src/techniques/training/evaluation/smoothing.ts";
+} from "#src/techniques/training/evaluation/qualityText.ts";
+import { smoothed } from "#src/techniques/training/evaluation/smoothing.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { SOFTWARE } from "../../version.ts";
 

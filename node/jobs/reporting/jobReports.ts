@@ -3,14 +3,14 @@
  * result. Only the data's owner also learns whether a validation overlapped the training data.
  */
 
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import type { Figure } from "../../../src/charts/figure.ts";
-import { type CsvValue, csvLine } from "../../../src/csv.ts";
-import type { Document } from "../../../src/documents/blocks.ts";
-import { htmlOf } from "../../../src/documents/html.ts";
-import { REPORT_MEDIA_TYPES } from "../../../src/jobs/results/reportFormats.ts";
-import { labelOfJob } from "../../../src/techniques/training/evaluation/qualityText.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { techniqueOf } from "#src/catalog/techniques.ts";
+import type { Figure } from "#src/charts/figure.ts";
+import { type CsvValue, csvLine } from "#src/csv.ts";
+import type { Document } from "#src/documents/blocks.ts";
+import { htmlOf } from "#src/documents/html.ts";
+import { REPORT_MEDIA_TYPES } from "#src/jobs/results/reportFormats.ts";
+import { labelOfJob } from "#src/techniques/training/evaluation/qualityText.ts";
 import type { CallContext } from "../../api/call.ts";
 import type {
 	JobReportService,

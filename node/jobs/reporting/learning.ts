@@ -1,8 +1,8 @@
 /** The metrics of a job that trains a model, round by round. */
-import type { Figure } from "../../../src/charts/figure.ts";
-import { learningCurve } from "../../../src/charts/learningCurve.ts";
-import { hasRareOutcome, informative } from "../../../src/techniques/training/evaluation/metricText.ts";
-import { smoothed, smoothingNote } from "../../../src/techniques/training/evaluation/smoothing.ts";
+import type { Figure } from "#src/charts/figure.ts";
+import { learningCurve } from "#src/charts/learningCurve.ts";
+import { hasRareOutcome, informative } from "#src/techniques/training/evaluation/metricText.ts";
+import { smoothed, smoothingNote } from "#src/techniques/training/evaluation/smoothing.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 
 export const METRICS = [

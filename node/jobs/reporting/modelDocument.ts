@@ -1,9 +1,9 @@
 /** A model's report as a document: that of its training job, or one that adds a validation on this organization's records. */
-import type { Document } from "../../../src/documents/blocks.ts";
-import { describeValidatedRows } from "../../../src/jobs/results/performance/notes.ts";
-import { convertToPrinted } from "../../../src/jobs/results/performance/tables.ts";
-import type { CardEvaluation } from "../../../src/learning/formats/modelCard.ts";
-import { sideBySideTable } from "../../../src/techniques/evaluation/comparisonTable.ts";
+import type { Document } from "#src/documents/blocks.ts";
+import { describeValidatedRows } from "#src/jobs/results/performance/notes.ts";
+import { convertToPrinted } from "#src/jobs/results/performance/tables.ts";
+import type { CardEvaluation } from "#src/learning/formats/modelCard.ts";
+import { sideBySideTable } from "#src/techniques/evaluation/comparisonTable.ts";
 import type { ReportedValidation } from "../../api/jobs/jobReports.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { ModelDescription } from "../../models/report/description.ts";

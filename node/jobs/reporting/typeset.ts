@@ -1,6 +1,6 @@
 /** Sets a report on pages. Each format's libraries are loaded on its first use. */
-import type { Document } from "../../../src/documents/blocks.ts";
-import { uninterrupted } from "../../../src/uninterrupted.ts";
+import type { Document } from "#src/documents/blocks.ts";
+import { uninterrupted } from "#src/uninterrupted.ts";
 import { readFonts } from "../../workers/pdfFonts.ts";
 
 export interface Typesetting {
@@ -19,10 +19,10 @@ export interface ReportContent {
 export async function typeset({ document, format, fallbacks = [] }: Typesetting): Promise<ReportContent> {
 	const fonts = { ...(await readFonts()), fallbacks };
 	if (format === "pdf") {
-		const { fontWarning, pdfOf } = await uninterrupted(() => import("../../../src/documents/pdf.ts"));
+		const { fontWarning, pdfOf } = await uninterrupted(() => import("#src/documents/pdf.ts"));
 		return { bytes: await pdfOf(document, fonts), warning: fontWarning(document, fonts) };
 	}
 
-	const { docxOf } = await uninterrupted(() => import("../../../src/documents/word/docx.ts"));
+	const { docxOf } = await uninterrupted(() => import("#src/documents/word/docx.ts"));
 	return await docxOf(document, fonts);
 }

@@ -1,6 +1,6 @@
 /** The base class of runs that drive one protocol over the job's channel. */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
 import type { Packet } from "../../network/port.ts";
 import type { RoundUsage } from "./roundMeter.ts";
 import type { Run, RunSurroundings, RunView, StartedJob } from "./run.ts";

@@ -1,9 +1,9 @@
 /** Events shared by the runs of multi-party computations that need every party. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
 import { organizationOf } from "./jobEvents.ts";
 import type { RoundUsage } from "./roundMeter.ts";
 import {

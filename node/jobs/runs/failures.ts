@@ -1,6 +1,6 @@
 /** Classifies a job's errors: which end it, and which it waits out. None of them stops the node. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { NO_ANSWER, TRAINER_LEFT } from "../../../src/techniques/training/local/attachedTrainer.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { NO_ANSWER, TRAINER_LEFT } from "#src/techniques/training/local/attachedTrainer.ts";
 import { DISK_FULL } from "../../api/diskFull.ts";
 
 const INTERNAL_ERROR = "job.internal_error";

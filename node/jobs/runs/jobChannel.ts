@@ -2,11 +2,11 @@
  * Connects a protocol's state machine to the job's network channel and the journal. Write-ahead records are
  * durable before the messages that depend on them. Also measures each round's traffic and time.
  */
-import { type ByteParts, partsOf } from "../../../crypto/encoding/byteParts.ts";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Effects, Machine, PersistedStep } from "../../../protocols/contract.ts";
+import { type ByteParts, partsOf } from "#crypto/encoding/byteParts.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { releaseMemory } from "#crypto/encoding/releaseMemory.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Effects, Machine, PersistedStep } from "#protocols/contract.ts";
 import { isDiskFull } from "../../api/diskFull.ts";
 import type { RecordKind } from "../../api/restoreRules.ts";
 import { type DriverOptions, MachineDriver } from "../../machineDriver.ts";

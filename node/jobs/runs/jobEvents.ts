@@ -1,9 +1,9 @@
 /** Job events for the event stream. Each has structured data and a readable message. */
 
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { AgreementOutput } from "../../../protocols/agreement/index.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import { distinctName } from "../../../src/audit/memberNames.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { AgreementOutput } from "#protocols/agreement/index.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
 import type { JsonObject } from "../../api/common.ts";
 
 export interface JobEventData {

@@ -1,5 +1,5 @@
 /** Stands in for the run of a completed job whose data was removed. It shows the same result, and serves no peer. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { jobRemoved, removedJobs } from "../../models/removedJobs.ts";
 import type { Store } from "../../store/index.ts";
 import type { Run, RunView } from "./run.ts";

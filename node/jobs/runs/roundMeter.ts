@@ -1,6 +1,6 @@
 /** Measures each round's traffic and time at this node, from the end of one to the end of the next. */
 
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Packet } from "../../network/port.ts";
 import { processorClock } from "../../workers/processorClock.ts";
 

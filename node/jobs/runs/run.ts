@@ -13,20 +13,20 @@
  * attempt remains spent.
  */
 
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
-import type { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { LeaderTiming, Shortfall } from "../../../protocols/aggregation/index.ts";
-import type { JobStart } from "../../../protocols/agreement/index.ts";
-import type { Fault } from "../../../protocols/contract.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import type { ResultSplit } from "../../../protocols/training/index.ts";
-import type { Wait } from "../../../protocols/wait.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import type { ShownProgress } from "../../../src/jobs/progress.ts";
-import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
+import type { AlthingError } from "#crypto/error.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
+import type { LeaderTiming, Shortfall } from "#protocols/aggregation/index.ts";
+import type { JobStart } from "#protocols/agreement/index.ts";
+import type { Fault } from "#protocols/contract.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { ResultSplit } from "#protocols/training/index.ts";
+import type { Wait } from "#protocols/wait.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { ShownProgress } from "#src/jobs/progress.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { type RecordKind, subkindOf } from "../../api/restoreRules.ts";
 import type { Logger } from "../../logging/logger.ts";

@@ -1,8 +1,8 @@
 /** The registry of run kinds. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { cohortTrees } from "../../../protocols/aggregation/hierarchy/index.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { cohortTrees } from "#protocols/aggregation/hierarchy/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
 import type { LocalWork } from "../tasks/localWork.ts";
 import { encryptedRuns } from "./mpc/encryptedRun.ts";
 import { programRuns } from "./mpc/programRun.ts";

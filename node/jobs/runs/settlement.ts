@@ -1,12 +1,12 @@
 /** The properties of a job that decide which attempts of its rounds can be refunded, and how their cost is stated. */
-import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { participantsAmong, proposalAmong } from "../../../protocols/agreement/index.ts";
-import { checkSignedJob, type ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { isPrivateWithoutMasks } from "../../../src/jobs/smallSums.ts";
-import type { PrivacyGuarantee } from "../../../src/jobs/traits.ts";
+import { decodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { participantsAmong, proposalAmong } from "#protocols/agreement/index.ts";
+import { checkSignedJob, type ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { isPrivateWithoutMasks } from "#src/jobs/smallSums.ts";
+import type { PrivacyGuarantee } from "#src/jobs/traits.ts";
 import { hasCohorts } from "../../store/jobRecords/cohortJobs.ts";
 
 export interface Settlement {

@@ -8,9 +8,9 @@
  * the operator can remedy.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type Capability, lackedBy } from "../../../protocols/version.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { type Capability, lackedBy } from "#protocols/version.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network } from "../../network/port.ts";
 import { allowForRoundTrip } from "../../network/roundTrips.ts";

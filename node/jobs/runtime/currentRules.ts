@@ -3,9 +3,9 @@
  * accepted, so they are applied again whenever it starts or resumes, and after an amendment.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import { howToAmend } from "../../../src/jobs/charterRule.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import { howToAmend } from "#src/jobs/charterRule.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { refusalByAmendment } from "../admission/amendedRules.ts";

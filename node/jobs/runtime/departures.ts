@@ -4,10 +4,10 @@
  * minimum number of survivors and its noise. None of them is lowered to continue.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Shortfall } from "../../../protocols/aggregation/index.ts";
-import { memberOf } from "../../../protocols/federation/index.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Shortfall } from "#protocols/aggregation/index.ts";
+import { memberOf } from "#protocols/federation/index.ts";
 import type { Hindrance } from "../../api/jobs/jobCause.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { Runs } from "../runs/runs.ts";

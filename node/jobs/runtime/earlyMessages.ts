@@ -2,7 +2,7 @@
  * Keeps the first messages of participants whose run opened a moment before this node's. They would be repeated after a
  * second, which is as long as a whole fit takes. Whatever exceeds the limits is left to that repetition.
  */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Packet } from "../../network/port.ts";
 
 export const EARLY_LIMITS = { messages: 256, messagesOfOne: 8, bodyBytes: 4096 };

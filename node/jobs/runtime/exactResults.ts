@@ -1,8 +1,8 @@
 /** Finds a dataset's jobs with exact results, across all names that its records have had. */
 
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { markJob, markMovedJob } from "../../../src/privacy/budget/attribution.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { markJob, markMovedJob } from "#src/privacy/budget/attribution.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import { answersExactly } from "../admission/policyChecks.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 

@@ -1,9 +1,9 @@
 /** A job's disclosure statement at this node. */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { StatedDisclosure } from "../../../src/audit/statedDisclosure.ts";
-import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
-import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { exactItems } from "../../../src/jobs/disclosure.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { StatedDisclosure } from "#src/audit/statedDisclosure.ts";
+import { stateDisclosure } from "#src/catalog/disclosureText.ts";
+import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
+import { exactItems } from "#src/jobs/disclosure.ts";
 import { corruptionIn } from "../admission/sumProtection.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { JobRuntime } from "./jobRuntime.ts";

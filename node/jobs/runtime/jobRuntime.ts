@@ -17,10 +17,10 @@
  * - An error fails only this job, and leaves its charges in place. Only a failed store stops the node.
  */
 
-import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError, codeOf } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { decodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError, codeOf } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import {
 	type AcceptanceFacts,
 	type AgreementMessage,
@@ -32,19 +32,19 @@ import {
 	type JobProposal,
 	type JobStart,
 	type Misfit,
-} from "../../../protocols/agreement/index.ts";
-import type { Fault } from "../../../protocols/contract.ts";
-import { type Charter, corruptionOf, isLarge } from "../../../protocols/federation/index.ts";
-import { type Capability, lackedBy } from "../../../protocols/version.ts";
+} from "#protocols/agreement/index.ts";
+import type { Fault } from "#protocols/contract.ts";
+import { type Charter, corruptionOf, isLarge } from "#protocols/federation/index.ts";
+import { type Capability, lackedBy } from "#protocols/version.ts";
 import {
 	checkSignedJob,
 	type ResolvedSpecification,
 	resolveSpecification,
-} from "../../../src/catalog/specification.ts";
-import { capabilitiesOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import type { Characteristics } from "../../../src/jobs/keys/selectionChoice.ts";
-import { expiryMsOf } from "../../../src/jobs/keys/waitingKeys.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
+} from "#src/catalog/specification.ts";
+import { capabilitiesOf, traitsOf } from "#src/catalog/techniques.ts";
+import type { Characteristics } from "#src/jobs/keys/selectionChoice.ts";
+import { expiryMsOf } from "#src/jobs/keys/waitingKeys.ts";
+import type { Participation } from "#src/jobs/participation.ts";
 import { defineRecordKind, type RecordKind, subkindOf } from "../../api/restoreRules.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import { isExcused } from "../../network/excuses.ts";

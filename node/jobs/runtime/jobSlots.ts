@@ -11,7 +11,7 @@
  *   number of running jobs, and a borrowed slot is not lent again: ever older jobs could otherwise pass the queue forever.
  * - Any job that has made no progress for long lends its slot to the next job.
  */
-import type { JobProposal } from "../../../protocols/agreement/index.ts";
+import type { JobProposal } from "#protocols/agreement/index.ts";
 
 /** How long a job may keep others waiting without certifying a round. */
 export interface SlotPatience {

@@ -1,8 +1,8 @@
 /** A node that has left its federation, or was expelled, keeps its jobs for reading. None of them can continue. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type Charter, memberOf } from "../../../protocols/federation/index.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { type Charter, memberOf } from "#protocols/federation/index.ts";
 
 /** Returns the error that ends a former member's unfinished jobs. Undefined while this node is a member. */
 export function detectOwnDeparture(node: {

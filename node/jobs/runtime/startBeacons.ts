@@ -4,10 +4,10 @@
  * have another key when the job resumes.
  */
 import { z } from "zod";
-import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type JobStart, startBeacon } from "../../../protocols/agreement/index.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { type JobStart, startBeacon } from "#protocols/agreement/index.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { JobBeacons } from "../../threshold/requests/jobBeacons.ts";

@@ -6,9 +6,9 @@
  */
 
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { JOB_TRAINER_ERROR_EVENT } from "../../api/eventTypes.ts";
 import type { Datasets } from "../../data/datasets.ts";

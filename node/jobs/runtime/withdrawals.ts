@@ -1,7 +1,7 @@
 /** Tracks the jobs to whose current round this node could not contribute, and ends those that cannot recover. */
-import type { AlthingError } from "../../../crypto/error.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { contributionMsOf } from "../../../src/jobs/keys/commonKeys.ts";
+import type { AlthingError } from "#crypto/error.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { contributionMsOf } from "#src/jobs/keys/commonKeys.ts";
 import { DISK_FULL } from "../../api/diskFull.ts";
 import { awaitsRemedy } from "../runs/failures.ts";
 

@@ -3,16 +3,16 @@
  * reasons or descriptions.
  */
 
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { memberOf } from "../../../protocols/federation/index.ts";
-import type { FactsOf } from "../../../src/audit/entry.ts";
-import type { StandingUse } from "../../../src/audit/entryTypes/approvals.ts";
-import { shownSchema } from "../../../src/catalog/ownSchema.ts";
-import { specificationHash } from "../../../src/catalog/specification.ts";
-import { derivationOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { protectionsOf } from "../../../src/jobs/traits.ts";
-import { partOf } from "../../../src/techniques/study/held/studyPart.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { memberOf } from "#protocols/federation/index.ts";
+import type { FactsOf } from "#src/audit/entry.ts";
+import type { StandingUse } from "#src/audit/entryTypes/approvals.ts";
+import { shownSchema } from "#src/catalog/ownSchema.ts";
+import { specificationHash } from "#src/catalog/specification.ts";
+import { derivationOf, traitsOf } from "#src/catalog/techniques.ts";
+import { protectionsOf } from "#src/jobs/traits.ts";
+import { partOf } from "#src/techniques/study/held/studyPart.ts";
 import { actorOf, type Caller } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { dataUsed } from "../../data/auditEntries.ts";

@@ -2,10 +2,10 @@
  * The ended jobs that have no runtime. Each is a note on the journal's shelf, with what lists and limits need to know.
  * Everything else is read from its records when someone opens it.
  */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { findEvaluatedJob } from "../../../src/jobs/traits.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { findEvaluatedJob } from "#src/jobs/traits.ts";
 import type { JobState, JobSummary } from "../../api/jobs/jobs.ts";
 import type { Journal } from "../../store/index.ts";
 import { type ExactJob, mayHaveExactResult } from "../runtime/exactResults.ts";

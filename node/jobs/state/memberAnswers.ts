@@ -4,8 +4,8 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { acceptanceFactsSchema, type JobResponse, pickFacts } from "../../../protocols/agreement/index.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { acceptanceFactsSchema, type JobResponse, pickFacts } from "#protocols/agreement/index.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";

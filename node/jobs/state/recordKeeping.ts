@@ -2,13 +2,13 @@
  * Maintains the records that auditors read: jobs, participants, aggregation sessions, mechanism executions
  * and budgets. They are descriptive; the journal is authoritative.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import type { PrivacyGuarantee } from "../../../src/jobs/traits.ts";
-import type { ChargeView } from "../../../src/privacy/budget/charges.ts";
-import { mechanismOf } from "../../../src/privacy/budget/report.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import type { PrivacyGuarantee } from "#src/jobs/traits.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
+import { mechanismOf } from "#src/privacy/budget/report.ts";
 import type { RoundView } from "../../api/jobs/jobs.ts";
 import type { Budgets, JobSpending } from "../../budget/budgets.ts";
 import { CURVE_POINT } from "../../models/evaluationView.ts";

@@ -2,9 +2,9 @@
  * The stored jobs that failed to open at startup. They have no runtime, so the audit log describes them. Their records
  * stay in the journal, and every start tries them again.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Entry } from "../../../src/audit/entry.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Entry } from "#src/audit/entry.ts";
 import { actorOf, type Caller } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";

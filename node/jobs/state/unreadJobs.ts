@@ -1,5 +1,5 @@
 /** The proposals of newer builds that this one cannot read. They are kept in memory only, because members resend them. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Logger } from "../../logging/logger.ts";
 
 const MAX_REMEMBERED = 256;

@@ -2,8 +2,8 @@
  * Gives a job's details the disclosure statement that this organization decided on. The audit log is its only record:
  * a statement that is computed again changes with the software.
  */
-import { approvedParagraph, correctionOf } from "../../../src/audit/disclosureCorrection.ts";
-import type { StatedDisclosure } from "../../../src/audit/statedDisclosure.ts";
+import { approvedParagraph, correctionOf } from "#src/audit/disclosureCorrection.ts";
+import type { StatedDisclosure } from "#src/audit/statedDisclosure.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 

@@ -1,5 +1,5 @@
 /** What the person who approves a job should know about its charter. */
-import type { Charter } from "../../../protocols/federation/index.ts";
+import type { Charter } from "#protocols/federation/index.ts";
 import { changedRules } from "../../federation/changedRules.ts";
 
 /** Returns a notice if a job names an earlier version than the current one, with what has changed since. */

@@ -3,10 +3,10 @@
  * only the job's participants. The answer is for display and affects no decision.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { MAX_ELECTORATE } from "../../../protocols/decision/index.ts";
-import { STEPS, type Wait } from "../../../protocols/wait.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { MAX_ELECTORATE } from "#protocols/decision/index.ts";
+import { STEPS, type Wait } from "#protocols/wait.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network } from "../../network/port.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";

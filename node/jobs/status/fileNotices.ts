@@ -1,11 +1,11 @@
 /** Describes what members have said about their files: that one did not fit, which columns it lacks, and its further categories. */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { AcceptanceFacts, Misfit } from "../../../protocols/agreement/index.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { shortList } from "../../../src/data/shortList.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import { findNamingThreshold } from "../../../src/techniques/boostedSplines/disclosure.ts";
-import { readProposal } from "../../../src/techniques/queries/proposal.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { AcceptanceFacts, Misfit } from "#protocols/agreement/index.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { shortList } from "#src/data/shortList.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { findNamingThreshold } from "#src/techniques/boostedSplines/disclosure.ts";
+import { readProposal } from "#src/techniques/queries/proposal.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 

@@ -1,17 +1,17 @@
 /** Says which analyses of a study wait for a person, and shows the results of the others in their places. */
 
-import { distinctName } from "../../../src/audit/memberNames.ts";
-import { presentJob } from "../../../src/catalog/techniques.ts";
-import { capitalized } from "../../../src/jobs/results/presentation.ts";
-import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
+import { presentJob } from "#src/catalog/techniques.ts";
+import { capitalized } from "#src/jobs/results/presentation.ts";
+import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
 import {
 	analysesText,
 	isHeldWhole,
 	otherAnalyses,
 	partialAnswer,
 	runnableWithout,
-} from "../../../src/techniques/study/held/studyPart.ts";
-import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+} from "#src/techniques/study/held/studyPart.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail, JobState } from "../../api/jobs/jobs.ts";

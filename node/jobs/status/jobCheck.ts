@@ -1,15 +1,15 @@
 /** Dry run of a job submission. Nothing is signed, sent, charged or stored, and no record is read. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { derivationOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { noteUnsetValues } from "../../../src/catalog/unsetValues.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import { unitOf } from "../../../src/privacy/budget/units.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import { parseOpenJob } from "#src/catalog/protocolChoice.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { derivationOf, traitsOf } from "#src/catalog/techniques.ts";
+import { noteUnsetValues } from "#src/catalog/unsetValues.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { unitOf } from "#src/privacy/budget/units.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { SubmittedJob } from "../../api/jobs/jobs.ts";

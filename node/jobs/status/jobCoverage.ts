@@ -1,8 +1,8 @@
 /** Finds whose records a job's result covers, from the certified participants and rounds. It reads no record. */
 
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Coverage, CoveredMember } from "../../../src/jobs/results/coverage.ts";
-import type { JobTraits } from "../../../src/jobs/traits.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Coverage, CoveredMember } from "#src/jobs/results/coverage.ts";
+import type { JobTraits } from "#src/jobs/traits.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 
 type Round = Pick<RoundView, "round" | "survivors" | "excluded" | "leftOut">;

@@ -1,12 +1,12 @@
 /** A job's live status: who is in the current round, and whom the job is waiting for and why. */
 
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { quorum } from "../../../protocols/decision/index.ts";
-import type { Activity, Step, Wait } from "../../../protocols/wait.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { minuteText } from "../../../src/compliance/sentences.ts";
-import { awaitedText } from "../../../src/jobs/awaitedText.ts";
-import { capitalized } from "../../../src/jobs/results/presentation.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { quorum } from "#protocols/decision/index.ts";
+import type { Activity, Step, Wait } from "#protocols/wait.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { minuteText } from "#src/compliance/sentences.ts";
+import { awaitedText } from "#src/jobs/awaitedText.ts";
+import { capitalized } from "#src/jobs/results/presentation.ts";
 import type { Hindrance, JobCause } from "../../api/jobs/jobCause.ts";
 import type { JobNow } from "../../api/jobs/jobStatus.ts";
 import { mayHavePart } from "../admission/partRules.ts";

@@ -1,19 +1,19 @@
 /** Converts a job and its rounds to the admin RPC's views. */
 
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { distinctName } from "../../../src/audit/memberNames.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { disclosureOf, presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { mayDisclose } from "../../../src/jobs/disclose.ts";
-import { personNotice } from "../../../src/jobs/keyedPersons.ts";
-import type { ShownProgress } from "../../../src/jobs/progress.ts";
-import { warningsField, warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
-import { coverageSummary, coverageWarnings, coveredMembers } from "../../../src/jobs/results/coverage.ts";
-import type { ResultPart } from "../../../src/jobs/results/presentation.ts";
-import { unitOf } from "../../../src/privacy/budget/units.ts";
-import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
-import { partOf } from "../../../src/techniques/study/held/studyPart.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { disclosureOf, presentJob, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { mayDisclose } from "#src/jobs/disclose.ts";
+import { personNotice } from "#src/jobs/keyedPersons.ts";
+import type { ShownProgress } from "#src/jobs/progress.ts";
+import { warningsField, warningsIn } from "#src/jobs/results/answerWarnings.ts";
+import { coverageSummary, coverageWarnings, coveredMembers } from "#src/jobs/results/coverage.ts";
+import type { ResultPart } from "#src/jobs/results/presentation.ts";
+import { unitOf } from "#src/privacy/budget/units.ts";
+import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
+import { partOf } from "#src/techniques/study/held/studyPart.ts";
 import type { JsonObject, Role } from "../../api/common.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";

@@ -1,7 +1,7 @@
 /** Adds the broken and refused links among a job's members to its status. */
 
-import type { Charter } from "../../../protocols/federation/index.ts";
-import { awaitedText } from "../../../src/jobs/awaitedText.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import { awaitedText } from "#src/jobs/awaitedText.ts";
 import type { BrokenLink } from "../../api/federation/links.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import { listLinkNotes } from "../../network/diagnosis/failureText.ts";

@@ -1,7 +1,7 @@
 /** Explains why a job needs more than a quorum in order to start. */
-import { acceptancesNeeded } from "../../../protocols/agreement/index.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { acceptancesNeeded } from "#protocols/agreement/index.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { deriveStartElectorate } from "../admission/recipient.ts";
 import { countNeededToStart } from "../admission/selection.ts";
 

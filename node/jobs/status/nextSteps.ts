@@ -1,11 +1,11 @@
 /** Adds the next step to the refusal of a study before approval. Only the submitter's node looks for one. */
 
 import { setImmediate } from "node:timers/promises";
-import { AlthingError } from "../../../crypto/error.ts";
-import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
-import { jobHeadSchema } from "../../../src/catalog/specification.ts";
-import { readSpecification } from "../../../src/jobs/specification.ts";
-import { type Check, correctStudy } from "../../../src/techniques/study/remedies/corrections.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { parseOpenJob } from "#src/catalog/protocolChoice.ts";
+import { jobHeadSchema } from "#src/catalog/specification.ts";
+import { readSpecification } from "#src/jobs/specification.ts";
+import { type Check, correctStudy } from "#src/techniques/study/remedies/corrections.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 

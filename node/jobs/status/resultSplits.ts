@@ -2,9 +2,9 @@
  * Keeps and describes the last round of each job for which its participants have different results. The protocol finds the
  * split again after a restart, if the job is still in that round (protocols/training/resultComparison.ts).
  */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { ResultSplit } from "../../../protocols/training/index.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { ResultSplit } from "#protocols/training/index.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobDetail, JobState } from "../../api/jobs/jobs.ts";
 import { buildId } from "../../build.ts";

@@ -3,16 +3,16 @@
  * schema must not be able to stop a submission.
  */
 
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import type { OfferList } from "../../../protocols/offers/offerList.ts";
-import { unfitFor } from "../../../src/catalog/ownSchema.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { RegisteredSchema } from "../../../src/data/schema.ts";
-import { schemaDifferences } from "../../../src/data/schemaDifferences.ts";
-import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { OfferList } from "#protocols/offers/offerList.ts";
+import { unfitFor } from "#src/catalog/ownSchema.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { RegisteredSchema } from "#src/data/schema.ts";
+import { schemaDifferences } from "#src/data/schemaDifferences.ts";
+import { unitMismatch } from "#src/jobs/keys/unitRules.ts";
 import type { SchemaFit } from "../../api/data/offers.ts";
 import { listAskedMembers, listBystanders } from "../admission/recipient.ts";
 import { countNeededToStart } from "../admission/selection.ts";

@@ -1,5 +1,5 @@
 /** Says that a job waits for its trainer's process, which this node starts or which runs on another machine. */
-import { minuteText } from "../../../src/compliance/sentences.ts";
+import { minuteText } from "#src/compliance/sentences.ts";
 import type { AttachedJobs } from "../../trainers/attachedJobs.ts";
 import { USUAL_START_MS } from "../../trainers/processStart.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";

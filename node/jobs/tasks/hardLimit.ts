@@ -2,12 +2,12 @@
  * Says which jobs can never cost a node more than their epsilon, and what a node reports after it has enforced that.
  * roundCharges.ts enforces it.
  */
-import { isHeldToPlan } from "../../../src/catalog/hardLimit.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { isFree } from "../../../src/privacy/budget/charges.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
+import { isHeldToPlan } from "#src/catalog/hardLimit.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { isFree } from "#src/privacy/budget/charges.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
 
 export function hasHardLimit(spec: ResolvedSpecification): boolean {
 	return isHeldToPlan(spec, traitsOf(spec));

@@ -1,6 +1,6 @@
 /** The PSI tasks that run on worker threads, by name. */
-import { runKeyWork } from "../../../protocols/psi/many/index.ts";
-import { commonOrder, commonPlaces, keyRecords, orderByKey } from "../../../src/techniques/psi/keyRecords.ts";
+import { runKeyWork } from "#protocols/psi/many/index.ts";
+import { commonOrder, commonPlaces, keyRecords, orderByKey } from "#src/techniques/psi/keyRecords.ts";
 
 const keyTasks = { keyRecords, runKeyWork, commonOrder, commonPlaces, orderByKey } as const;
 export type KeyTasks = typeof keyTasks;

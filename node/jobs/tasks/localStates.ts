@@ -9,11 +9,11 @@
  */
 
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { RoundResult } from "../../../protocols/training/index.ts";
-import type { CommonOrder } from "../../../src/techniques/psi/keyRecords.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { RoundResult } from "#protocols/training/index.ts";
+import type { CommonOrder } from "#src/techniques/psi/keyRecords.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";

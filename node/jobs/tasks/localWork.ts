@@ -2,42 +2,35 @@
 
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { ownSchema } from "../../../src/catalog/ownSchema.ts";
-import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/catalog/protocolChoice.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { gather } from "../../../src/data/dataset.ts";
-import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
-import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import { freezePrivacyKeys } from "../../../src/jobs/kernel/frozenKeys.ts";
-import { recordBuffers } from "../../../src/jobs/kernel/records.ts";
-import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
-import type { LocalJob, LocalOutcome, LocalRecords } from "../../../src/jobs/localJob.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import type { StreamedPart } from "../../../src/jobs/passes.ts";
-import { isNoPasses } from "../../../src/jobs/passes.ts";
-import type { BackendName } from "../../../src/learning/trainer.ts";
-import { isTallyPasses } from "../../../src/techniques/evaluation/passes.ts";
-import { type KeyedRecords, keyedRecords } from "../../../src/techniques/psi/keyedRecords.ts";
-import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
-import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
-import { applyModelAt, isStudyPasses } from "../../../src/techniques/study/passes/question.ts";
-import { isTallyRound } from "../../../src/techniques/training/evaluation/finalEvaluation.ts";
-import type {
-	ModelChoice,
-	PlannedJob,
-	TrainingRequest,
-} from "../../../src/techniques/training/job/plannedJob.ts";
-import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
-import {
-	type ReportingJob,
-	selectReportable,
-} from "../../../src/techniques/training/release/reportableMetrics.ts";
-import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { ownSchema } from "#src/catalog/ownSchema.ts";
+import type { Circumstances, OpenJob, ProtocolEstimate } from "#src/catalog/protocolChoice.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { gather } from "#src/data/dataset.ts";
+import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
+import { type DatasetSchema, isEffective } from "#src/data/schema.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import { freezePrivacyKeys } from "#src/jobs/kernel/frozenKeys.ts";
+import { recordBuffers } from "#src/jobs/kernel/records.ts";
+import { listedRecords } from "#src/jobs/keyedPersons.ts";
+import type { LocalJob, LocalOutcome, LocalRecords } from "#src/jobs/localJob.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { StreamedPart } from "#src/jobs/passes.ts";
+import { isNoPasses } from "#src/jobs/passes.ts";
+import type { BackendName } from "#src/learning/trainer.ts";
+import { isTallyPasses } from "#src/techniques/evaluation/passes.ts";
+import { type KeyedRecords, keyedRecords } from "#src/techniques/psi/keyedRecords.ts";
+import type { KeyPass, KeyPassResult } from "#src/techniques/psi/lists/keyPasses.ts";
+import { isQueryPasses } from "#src/techniques/queries/passes.ts";
+import { applyModelAt, isStudyPasses } from "#src/techniques/study/passes/question.ts";
+import { isTallyRound } from "#src/techniques/training/evaluation/finalEvaluation.ts";
+import type { ModelChoice, PlannedJob, TrainingRequest } from "#src/techniques/training/job/plannedJob.ts";
+import { isRoundPasses } from "#src/techniques/training/plan/opaque.ts";
+import { type ReportingJob, selectReportable } from "#src/techniques/training/release/reportableMetrics.ts";
+import { isHistogramPasses } from "#src/techniques/trees/job/opaque.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
@@ -390,7 +383,7 @@ export class LocalWork {
 			};
 		if (!isRoundPasses(passes)) return undefined;
 		if (isTallyRound(passes, round)) {
-			const { qualityQuery } = await import("../../../src/techniques/evaluation/qualityQuery.ts");
+			const { qualityQuery } = await import("#src/techniques/evaluation/qualityQuery.ts");
 			const paddedRows = this.#siteJob(job).paddedTo?.heldOut.rows;
 			const question = qualityQuery(passes, state, { backend, paddedRows });
 			return { kind: "cells", cells: await streams.tally(set, question, jobId) };

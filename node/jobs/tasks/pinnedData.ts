@@ -3,9 +3,9 @@
  * participants, their difference would reveal the changed records, and the result would mix two datasets.
  */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { locationOf, type RegisteredDataset } from "../../data/registered.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";

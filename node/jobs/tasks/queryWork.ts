@@ -1,32 +1,32 @@
 /** Worker tasks for differentially private queries on this organization's own records. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { CodedRecords } from "../../../src/data/dataset.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { labelNamesOf } from "../../../src/data/schema.ts";
-import { freezePrivacyKeys } from "../../../src/jobs/kernel/frozenKeys.ts";
-import { answerCells } from "../../../src/jobs/kernel/releaseCells.ts";
-import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
-import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
-import { latticeSlack } from "../../../src/privacy/integerNoise.ts";
-import { requireAsStated } from "../../../src/privacy/kernel/allowance.ts";
-import { requireCovered } from "../../../src/privacy/kernel/coverage.ts";
-import { Noise } from "../../../src/privacy/kernel/noise.ts";
-import type { Noised } from "../../../src/privacy/kernel/opaque.ts";
-import { seal, unseal } from "../../../src/privacy/kernel/sealing.ts";
-import type { CellSum } from "../../../src/privacy/kernel/sumCells.ts";
-import { requireSlackFits } from "../../../src/privacy/slack.ts";
-import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
-import { planLocally } from "../../../src/techniques/queries/local.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { labelNamesOf } from "#src/data/schema.ts";
+import { freezePrivacyKeys } from "#src/jobs/kernel/frozenKeys.ts";
+import { answerCells } from "#src/jobs/kernel/releaseCells.ts";
+import type { PrivacyEvent } from "#src/privacy/accounting/events.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import { latticeSlack } from "#src/privacy/integerNoise.ts";
+import { requireAsStated } from "#src/privacy/kernel/allowance.ts";
+import { requireCovered } from "#src/privacy/kernel/coverage.ts";
+import { Noise } from "#src/privacy/kernel/noise.ts";
+import type { Noised } from "#src/privacy/kernel/opaque.ts";
+import { seal, unseal } from "#src/privacy/kernel/sealing.ts";
+import type { CellSum } from "#src/privacy/kernel/sumCells.ts";
+import { requireSlackFits } from "#src/privacy/slack.ts";
+import type { QueryAnswer } from "#src/techniques/queries/answer.ts";
+import { planLocally } from "#src/techniques/queries/local.ts";
 import {
 	type QueryRelease,
 	type ReleasedAnswer,
 	releaseEvent,
 	releaseQueries,
-} from "../../../src/techniques/queries/release.ts";
-import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
-import { sumRecords } from "../../../src/techniques/queries/streamedSums.ts";
+} from "#src/techniques/queries/release.ts";
+import type { QuerySpec } from "#src/techniques/queries/spec.ts";
+import { sumRecords } from "#src/techniques/queries/streamedSums.ts";
 
 /** The public facts about the queried dataset. */
 export interface QueriedData {

@@ -1,18 +1,18 @@
 /** Derives what a round costs from the job's plan and the noise that was drawn. roundCharges.ts pays it. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { exactItems } from "../../../src/jobs/disclosure.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import { knownShares, type Participation } from "../../../src/jobs/participation.ts";
-import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
-import type { ChargeRequest } from "../../../src/privacy/budget/charges.ts";
-import { STANDING } from "../../../src/privacy/budget/settlement.ts";
-import { withUnit } from "../../../src/privacy/budget/units.ts";
-import { type Draw, type Setting, samplerDistanceOf } from "../../../src/privacy/kernel/draws.ts";
-import { TABLE_SAMPLER_DISTANCE } from "../../../src/privacy/slack.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
+import { exactItems } from "#src/jobs/disclosure.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import { knownShares, type Participation } from "#src/jobs/participation.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import type { ChargeRequest } from "#src/privacy/budget/charges.ts";
+import { STANDING } from "#src/privacy/budget/settlement.ts";
+import { withUnit } from "#src/privacy/budget/units.ts";
+import { type Draw, type Setting, samplerDistanceOf } from "#src/privacy/kernel/draws.ts";
+import { TABLE_SAMPLER_DISTANCE } from "#src/privacy/slack.ts";
 import { hasHardLimit } from "./hardLimit.ts";
 
 export interface ChargedJob {

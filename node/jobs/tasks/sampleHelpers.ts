@@ -1,6 +1,6 @@
 /** The threads that a training worker starts for a large sample. Each ends when it is idle, and then holds no records. */
-import type { PartialSum, SampleHelpers, SharedSample } from "../../../src/jobs/kernel/sharedSums.ts";
-import { uninterrupted } from "../../../src/uninterrupted.ts";
+import type { PartialSum, SampleHelpers, SharedSample } from "#src/jobs/kernel/sharedSums.ts";
+import { uninterrupted } from "#src/uninterrupted.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
 
 /** The `workerData` of a training worker. */

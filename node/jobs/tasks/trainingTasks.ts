@@ -1,19 +1,15 @@
 /** The tasks that the node sends to its worker threads, and their results. Both are plain data. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PieceResult, VectorPiece } from "../../../protocols/aggregation/index.ts";
-import type { Circumstances, OpenJob, ProtocolEstimate } from "../../../src/catalog/protocolChoice.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import type { LocalJob } from "../../../src/jobs/localJob.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import type { Stated, TightQuery } from "../../../src/privacy/budget/statement.ts";
-import type { Noised } from "../../../src/privacy/kernel/opaque.ts";
-import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import type {
-	ModelChoice,
-	PlannedJob,
-	TrainingRequest,
-} from "../../../src/techniques/training/job/plannedJob.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PieceResult, VectorPiece } from "#protocols/aggregation/index.ts";
+import type { Circumstances, OpenJob, ProtocolEstimate } from "#src/catalog/protocolChoice.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import type { LocalJob } from "#src/jobs/localJob.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { Stated, TightQuery } from "#src/privacy/budget/statement.ts";
+import type { Noised } from "#src/privacy/kernel/opaque.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import type { ModelChoice, PlannedJob, TrainingRequest } from "#src/techniques/training/job/plannedJob.ts";
 import type { ModelAnswer, ModelTask } from "../../models/workerModel.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 import type { Asked, QueriedData, Question, QuestionAnswer, QuestionCost } from "./queryWork.ts";

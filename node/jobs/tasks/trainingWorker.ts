@@ -5,22 +5,22 @@
  */
 
 import { workerData } from "node:worker_threads";
-import { AlthingError } from "../../../crypto/error.ts";
-import { JobCache, WARM_BYTES } from "../../../src/jobs/jobCache.ts";
-import { freezePrivacyKeys } from "../../../src/jobs/kernel/frozenKeys.ts";
-import type { LocalJob, LocalOutcome } from "../../../src/jobs/localJob.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import type { Technique } from "../../../src/jobs/technique.ts";
-import { createTrainer } from "../../../src/learning/trainer.ts";
-import { tightAnswer } from "../../../src/privacy/budget/statement.ts";
-import { isSplineJob } from "../../../src/techniques/boostedSplines/job/opaque.ts";
-import { centralTraining } from "../../../src/techniques/training/central/technique.ts";
-import { chooseBackend } from "../../../src/techniques/training/job/backendChoice.ts";
-import type { JobSpec } from "../../../src/techniques/training/job/jobSchema.ts";
-import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
-import { runsOnSums, training } from "../../../src/techniques/training/technique.ts";
-import { isTreeJob } from "../../../src/techniques/trees/job/treeKinds.ts";
-import { uninterrupted } from "../../../src/uninterrupted.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { JobCache, WARM_BYTES } from "#src/jobs/jobCache.ts";
+import { freezePrivacyKeys } from "#src/jobs/kernel/frozenKeys.ts";
+import type { LocalJob, LocalOutcome } from "#src/jobs/localJob.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import type { Technique } from "#src/jobs/technique.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { tightAnswer } from "#src/privacy/budget/statement.ts";
+import { isSplineJob } from "#src/techniques/boostedSplines/job/opaque.ts";
+import { centralTraining } from "#src/techniques/training/central/technique.ts";
+import { chooseBackend } from "#src/techniques/training/job/backendChoice.ts";
+import type { JobSpec } from "#src/techniques/training/job/jobSchema.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
+import { runsOnSums, training } from "#src/techniques/training/technique.ts";
+import { isTreeJob } from "#src/techniques/trees/job/treeKinds.ts";
+import { uninterrupted } from "#src/uninterrupted.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { createSampleHelpers, type WorkerSettings } from "./sampleHelpers.ts";
 import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
@@ -38,7 +38,7 @@ async function techniqueOf(spec: Specification): Promise<Technique> {
 	const isNetwork = !isTreeJob(spec) && !isSplineJob(spec);
 	if (isNetwork && spec.technique === training.name && runsOnSums(spec as JobSpec)) return training;
 	if (isNetwork && spec.technique === centralTraining.name) return centralTraining;
-	return (await uninterrupted(() => import("../../../src/catalog/techniques.ts"))).techniqueOf(spec);
+	return (await uninterrupted(() => import("#src/catalog/techniques.ts"))).techniqueOf(spec);
 }
 
 async function atSite({
@@ -67,30 +67,24 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			return { result: { kind: "planned", plan: (await techniqueOf(spec)).plan(spec, participation) } };
 		}
 		case "planJob": {
-			const { plannedJob } = await uninterrupted(
-				() => import("../../../src/techniques/training/job/plannedJob.ts"),
-			);
+			const { plannedJob } = await uninterrupted(() => import("#src/techniques/training/job/plannedJob.ts"));
 			return { result: { kind: "plannedJob", planned: plannedJob(task.request, task.choice) } };
 		}
 		case "compareProtocols": {
-			const { compareProtocols } = await uninterrupted(
-				() => import("../../../src/catalog/protocolChoice.ts"),
-			);
+			const { compareProtocols } = await uninterrupted(() => import("#src/catalog/protocolChoice.ts"));
 			return {
 				result: { kind: "protocols", estimates: await compareProtocols(task.job, task.circumstances) },
 			};
 		}
 		case "quickestProtocol": {
-			const { quickestProtocol } = await uninterrupted(
-				() => import("../../../src/catalog/protocolChoice.ts"),
-			);
+			const { quickestProtocol } = await uninterrupted(() => import("#src/catalog/protocolChoice.ts"));
 			return { result: { kind: "protocol", name: await quickestProtocol(task.job, task.circumstances) } };
 		}
 		case "site":
 			return atSite(task);
 		case "aggregate": {
 			const { buffersOf, runPiece } = await uninterrupted(
-				() => import("../../../protocols/aggregation/tasks/pieces.ts"),
+				() => import("#protocols/aggregation/tasks/pieces.ts"),
 			);
 			const result = runPiece(task.piece);
 			return { result: { kind: "aggregated", result }, transfer: buffersOf(result) };
@@ -130,10 +124,8 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 			};
 		}
 		case "planAhead": {
-			const { planAhead } = await uninterrupted(
-				() => import("../../../src/techniques/training/job/plannedJob.ts"),
-			);
-			await uninterrupted(() => import("../../../src/techniques/training/workerTasks.ts"));
+			const { planAhead } = await uninterrupted(() => import("#src/techniques/training/job/plannedJob.ts"));
+			await uninterrupted(() => import("#src/techniques/training/workerTasks.ts"));
 			planAhead(task.request);
 			return { result: { kind: "done" } };
 		}

@@ -2,11 +2,11 @@
  * Finds the measurement behind a schema that releases up to 0.4.0 made, which has no sources. The node matches the schema
  * with the measurements that it has recorded itself, and in doubt counts one.
  */
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { isLenient } from "../../../src/data/features/featureColumns.ts";
-import { type DatasetSchema, privacyUnitOf } from "../../../src/data/schema.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { isLenient } from "#src/data/features/featureColumns.ts";
+import { type DatasetSchema, privacyUnitOf } from "#src/data/schema.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
 import { hasEstimatedBounds, listNamedColumns, looksCopiedFromMeasurement } from "../../data/measuredForm.ts";
 import { looksMeasured } from "../../data/measuring/measuredSchema.ts";
 import type { ColumnsQuery, FileMeasurement, Releases } from "./releases.ts";

@@ -1,7 +1,7 @@
 /** Remembers the limit and the noisy counts of each `althing train`, which its job does not state as keys. */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { type Collection, defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
 import { readDescribedTerms } from "./released/describedTerms.ts";

@@ -5,20 +5,20 @@
  * Every figure comes from this node's own ledger and store, and none from the submitter. Nothing is stored with the
  * model, so the models of earlier releases get their cost too.
  */
-import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { SchemaSources } from "../../../src/data/fieldSources.ts";
-import type { PrivacyGuarantee } from "../../../src/jobs/traits.ts";
-import type { CostPart, ModelCost } from "../../../src/learning/formats/modelCost.ts";
+import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { SchemaSources } from "#src/data/fieldSources.ts";
+import type { PrivacyGuarantee } from "#src/jobs/traits.ts";
+import type { CostPart, ModelCost } from "#src/learning/formats/modelCost.ts";
 import {
 	addToEach,
 	type ComposedGuarantee,
 	composeGuarantees,
 	type Guarantee,
-} from "../../../src/privacy/budget/composition.ts";
-import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import type { Loss } from "../../../src/privacy/budget/loss.ts";
-import { unitOf } from "../../../src/privacy/budget/units.ts";
+} from "#src/privacy/budget/composition.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import type { Loss } from "#src/privacy/budget/loss.ts";
+import { unitOf } from "#src/privacy/budget/units.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { listOwnReleases } from "../../data/measuring/schemaMeasurements.ts";
 import { SchemaHistory } from "../../data/schemaHistory.ts";

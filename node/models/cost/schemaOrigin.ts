@@ -1,8 +1,8 @@
 /** Works out what a job's schema costs, and what it leaves unprotected, from the sources of its fields. */
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { SchemaSources } from "../../../src/data/fieldSources.ts";
-import { type DatasetSchema, privacyUnitOf } from "../../../src/data/schema.ts";
-import { describeExactFields } from "../../../src/data/sourceText.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { SchemaSources } from "#src/data/fieldSources.ts";
+import { type DatasetSchema, privacyUnitOf } from "#src/data/schema.ts";
+import { describeExactFields } from "#src/data/sourceText.ts";
 import { listMeasurements, listOwnReleases } from "../../data/measuring/schemaMeasurements.ts";
 import type { ColumnsQuery, FileMeasurement, Releases } from "./releases.ts";
 import type { Origin, Source, TracedJob } from "./source.ts";

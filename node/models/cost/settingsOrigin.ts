@@ -1,6 +1,6 @@
 /** Finds the releases of this node from which a job's settings were chosen: noisy counts and private tunings. */
-import { privacyUnitOf } from "../../../src/data/schema.ts";
-import { rdpOf } from "../../../src/privacy/accounting/rdp.ts";
+import { privacyUnitOf } from "#src/data/schema.ts";
+import { rdpOf } from "#src/privacy/accounting/rdp.ts";
 import { type SizeQuery, sizeQueryEvent } from "../../data/measuring/sizeQueries.ts";
 import type { FileTerms } from "./fileTrainings.ts";
 import type { Releases, Tuning } from "./releases.ts";

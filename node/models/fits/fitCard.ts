@@ -1,26 +1,26 @@
 /** The model card of a study's fit. Its results are the report's own section, so it hides the same counts. */
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { correctionText } from "../../../src/audit/disclosureCorrection.ts";
-import { distinctName } from "../../../src/audit/memberNames.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { derivationFacts } from "../../../src/data/derivation/derivationText.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { isRehearsalSchema, REHEARSAL_MODEL_WARNING } from "../../../src/data/rehearsalSchema.ts";
-import { coverageSummary, coverageWarnings } from "../../../src/jobs/results/coverage.ts";
-import { capitalized } from "../../../src/jobs/results/presentation.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { correctionText } from "#src/audit/disclosureCorrection.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { derivationFacts } from "#src/data/derivation/derivationText.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { isRehearsalSchema, REHEARSAL_MODEL_WARNING } from "#src/data/rehearsalSchema.ts";
+import { coverageSummary, coverageWarnings } from "#src/jobs/results/coverage.ts";
+import { capitalized } from "#src/jobs/results/presentation.ts";
 import {
 	type CardReporting,
 	type ModelCardFacts,
 	withGeneralLimits,
-} from "../../../src/learning/formats/modelCard.ts";
-import type { ModelCost } from "../../../src/learning/formats/modelCost.ts";
-import { addSurvivalFacts } from "../../../src/learning/survival/survivalCard.ts";
-import { unitOf } from "../../../src/privacy/budget/units.ts";
-import { findColumn } from "../../../src/techniques/study/formula/columns.ts";
-import type { FitModel } from "../../../src/techniques/study/models/fitModel.ts";
-import type { FitOutputs } from "../../../src/techniques/study/models/outputs.ts";
-import { selectionText } from "../../../src/techniques/study/presentation/flowSection.ts";
+} from "#src/learning/formats/modelCard.ts";
+import type { ModelCost } from "#src/learning/formats/modelCost.ts";
+import { addSurvivalFacts } from "#src/learning/survival/survivalCard.ts";
+import { unitOf } from "#src/privacy/budget/units.ts";
+import { findColumn } from "#src/techniques/study/formula/columns.ts";
+import type { FitModel } from "#src/techniques/study/models/fitModel.ts";
+import type { FitOutputs } from "#src/techniques/study/models/outputs.ts";
+import { selectionText } from "#src/techniques/study/presentation/flowSection.ts";
 import { SOFTWARE } from "../../version.ts";
 import type { ModelDescription } from "../report/description.ts";
 import { createHeading, createWarning, type Part } from "../report/parts.ts";

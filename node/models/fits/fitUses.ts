@@ -1,15 +1,11 @@
 /** Shows, exports and applies one fit of a study. It is loaded on first use, with the ONNX writer. */
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { unitOf } from "../../../src/privacy/budget/units.ts";
-import { buildFitModel, type FitModel } from "../../../src/techniques/study/models/fitModel.ts";
-import { exportFitOnnx } from "../../../src/techniques/study/models/onnx.ts";
-import {
-	describeOutputs,
-	type FitOutputs,
-	predictFit,
-} from "../../../src/techniques/study/models/outputs.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { unitOf } from "#src/privacy/budget/units.ts";
+import { buildFitModel, type FitModel } from "#src/techniques/study/models/fitModel.ts";
+import { exportFitOnnx } from "#src/techniques/study/models/onnx.ts";
+import { describeOutputs, type FitOutputs, predictFit } from "#src/techniques/study/models/outputs.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type {

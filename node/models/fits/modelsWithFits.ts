@@ -2,10 +2,10 @@
  * The model service over both sources of models: trained ones, whose states are stored round by round, and the fits of
  * completed studies, which follow from their answers.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { findObstacle } from "../../../src/techniques/study/models/listFits.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { findObstacle } from "#src/techniques/study/models/listFits.ts";
 import type { CallContext } from "../../api/call.ts";
 import { splitAnalysis } from "../../api/jobs/fitNames.ts";
 import type {
@@ -118,7 +118,7 @@ export class ModelsWithFits implements ModelService {
 	async #findValidations(fit: FoundFit): ReturnType<Models["findValidations"]> {
 		const studies = await this.#trained.findValidations({ id: fit.id, job: fit.detail.id });
 		if (studies.length === 0) return [];
-		const { packModel } = await import("../../../src/analysis/validation/packedModel.ts");
+		const { packModel } = await import("#src/analysis/validation/packedModel.ts");
 		const digest = toHex(sha256(packModel({ fit })));
 		return studies.filter(({ spec }) => Object(spec.predictions).digest === digest);
 	}

@@ -1,12 +1,12 @@
 /** Finds the fits of completed studies. They are read from the studies' certified answers, and nothing else is stored. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
-import { kindOf } from "../../../src/techniques/study/job/analyses.ts";
-import { oneLine } from "../../../src/techniques/study/job/analysisText.ts";
-import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
-import type { StudyFit } from "../../../src/techniques/study/models/fitModel.ts";
-import { findObstacle, isModelResult } from "../../../src/techniques/study/models/listFits.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
+import { kindOf } from "#src/techniques/study/job/analyses.ts";
+import { oneLine } from "#src/techniques/study/job/analysisText.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import type { StudyFit } from "#src/techniques/study/models/fitModel.ts";
+import { findObstacle, isModelResult } from "#src/techniques/study/models/listFits.ts";
 import { splitAnalysis } from "../../api/jobs/fitNames.ts";
 import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
 import { SHORTEST_PREFIX } from "../recordedModels.ts";

@@ -1,21 +1,21 @@
 /** Exports a network in one format, together with its model card. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
-import { hasCode } from "../../../crypto/error.ts";
-import { hashInTurns } from "../../../crypto/primitives/hash.ts";
-import type { DescribedRecords } from "../../../src/learning/formats/describedRecords.ts";
-import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";
-import { createModelCard, type ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
-import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { releaseBuffer } from "#crypto/encoding/releaseMemory.ts";
+import { hasCode } from "#crypto/error.ts";
+import { hashInTurns } from "#crypto/primitives/hash.ts";
+import type { DescribedRecords } from "#src/learning/formats/describedRecords.ts";
+import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
+import { createModelCard, type ModelCardFacts } from "#src/learning/formats/modelCard.ts";
+import { exportOnnx } from "#src/learning/formats/onnx/onnx.ts";
 import {
 	type PeftAdapter,
 	writeAdapterConfig,
 	writeAdapterModel,
-} from "../../../src/learning/formats/peftAdapter.ts";
-import { recordsJson } from "../../../src/learning/formats/recordsJson.ts";
-import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
-import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
-import { exportSurvivalNetwork, type RiskRequest } from "../../../src/learning/survival/onnxRisks.ts";
+} from "#src/learning/formats/peftAdapter.ts";
+import { recordsJson } from "#src/learning/formats/recordsJson.ts";
+import { exportSafetensors } from "#src/learning/formats/safetensors.ts";
+import type { TrainedModel } from "#src/learning/formats/trainedModel.ts";
+import { exportSurvivalNetwork, type RiskRequest } from "#src/learning/survival/onnxRisks.ts";
 import { networkFormats, survivalFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { collectGarbageIfLarge } from "../../workers/collectGarbage.ts";

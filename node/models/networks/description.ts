@@ -1,6 +1,6 @@
 /** Describes a network for its card. */
-import type { ModelCard } from "../../../src/learning/formats/modelCard.ts";
-import { outputUnits } from "../../../src/learning/model.ts";
+import type { ModelCard } from "#src/learning/formats/modelCard.ts";
+import { outputUnits } from "#src/learning/model.ts";
 import type { ModelDescription } from "../report/description.ts";
 
 export function describeNetwork(card: ModelCard): ModelDescription {

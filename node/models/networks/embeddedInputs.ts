@@ -1,10 +1,10 @@
 /** What a network with text or image columns needs besides its weights: encoders, for predictions and in its export. */
 import { readFile } from "node:fs/promises";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
-import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
-import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { EmbeddedCells } from "#src/data/features/embeddedCells.ts";
+import type { EmbeddedColumn } from "#src/data/features/embeddedColumns.ts";
+import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { ModelArtifact, PredictedRow } from "../../api/jobs/models.ts";
 import { readEncoder } from "../../encoders/installed.ts";
 import { PREDICT_SCRIPT } from "../../encoders/recipe.ts";

@@ -1,21 +1,17 @@
 /** The effects of a network's columns, as figures and as a part of its export. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Figure } from "../../../src/charts/figure.ts";
-import type { CategoryName } from "../../../src/data/features/codeNames.ts";
-import { withNames } from "../../../src/data/features/featureColumns.ts";
-import { escapeMarkdown } from "../../../src/learning/formats/modelCard.ts";
-import {
-	networkEffects,
-	scoresOf,
-	whyUnexplained,
-} from "../../../src/techniques/evaluation/networkEffects.ts";
-import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { clustersOf, keepsOwnLayers } from "../../../src/techniques/training/job/personalizationChoice.ts";
-import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
-import { listDoubtfulCodes, typicalInputs } from "../../../src/techniques/training/quality/typicalInputs.ts";
-import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
-import { figuresOf } from "../../../src/techniques/trees/explanation/pictures.ts";
-import { cardSection, SECTION_TITLE } from "../../../src/techniques/trees/explanation/tables.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Figure } from "#src/charts/figure.ts";
+import type { CategoryName } from "#src/data/features/codeNames.ts";
+import { withNames } from "#src/data/features/featureColumns.ts";
+import { escapeMarkdown } from "#src/learning/formats/modelCard.ts";
+import { networkEffects, scoresOf, whyUnexplained } from "#src/techniques/evaluation/networkEffects.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { clustersOf, keepsOwnLayers } from "#src/techniques/training/job/personalizationChoice.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
+import { listDoubtfulCodes, typicalInputs } from "#src/techniques/training/quality/typicalInputs.ts";
+import type { GlobalState } from "#src/techniques/training/release/globalState.ts";
+import { figuresOf } from "#src/techniques/trees/explanation/pictures.ts";
+import { cardSection, SECTION_TITLE } from "#src/techniques/trees/explanation/tables.ts";
 import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { explanationFiles } from "../explanationFiles.ts";
 

@@ -3,31 +3,31 @@
  * organization's personal model.
  */
 
-import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Figure } from "../../../src/charts/figure.ts";
-import type { CategoryName } from "../../../src/data/features/codeNames.ts";
-import { FeatureEncoder } from "../../../src/data/features/featureEncoder.ts";
-import { createModelCard, type ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
-import { joinTensors, type TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
-import { parameterCount } from "../../../src/learning/model.ts";
-import type { RiskRequest } from "../../../src/learning/survival/onnxRisks.ts";
-import { addSurvivalFacts } from "../../../src/learning/survival/survivalCard.ts";
-import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
-import { planAdditive } from "../../../src/techniques/training/additive/additiveRound.ts";
-import { readSurvivalForm } from "../../../src/techniques/training/additive/survival/survivalModel.ts";
-import { findAdapter } from "../../../src/techniques/training/job/adapterChoice.ts";
-import { isCompact } from "../../../src/techniques/training/job/additiveChoice.ts";
-import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { clustersOf } from "../../../src/techniques/training/job/personalizationChoice.ts";
-import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
-import { trainedPart } from "../../../src/techniques/training/release/appendedSums.ts";
-import { canonicalHash } from "../../../src/techniques/training/release/canonicalHash.ts";
+import { releaseBuffer } from "#crypto/encoding/releaseMemory.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Figure } from "#src/charts/figure.ts";
+import type { CategoryName } from "#src/data/features/codeNames.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import { createModelCard, type ModelCardFacts } from "#src/learning/formats/modelCard.ts";
+import { joinTensors, type TrainedModel } from "#src/learning/formats/trainedModel.ts";
+import { parameterCount } from "#src/learning/model.ts";
+import type { RiskRequest } from "#src/learning/survival/onnxRisks.ts";
+import { addSurvivalFacts } from "#src/learning/survival/survivalCard.ts";
+import type { PortableModel } from "#src/techniques/evaluation/predictor.ts";
+import { planAdditive } from "#src/techniques/training/additive/additiveRound.ts";
+import { readSurvivalForm } from "#src/techniques/training/additive/survival/survivalModel.ts";
+import { findAdapter } from "#src/techniques/training/job/adapterChoice.ts";
+import { isCompact } from "#src/techniques/training/job/additiveChoice.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { clustersOf } from "#src/techniques/training/job/personalizationChoice.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
+import { trainedPart } from "#src/techniques/training/release/appendedSums.ts";
+import { canonicalHash } from "#src/techniques/training/release/canonicalHash.ts";
 import {
 	decodeGlobalState,
 	type GlobalState,
 	withNetwork,
-} from "../../../src/techniques/training/release/globalState.ts";
+} from "#src/techniques/training/release/globalState.ts";
 import { fittingFormat, networkFormats, survivalFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { CARD_FILE, hashesOf, qualityFiles } from "../exportedFiles.ts";

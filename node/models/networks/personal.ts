@@ -1,21 +1,18 @@
 /** Reads an organization's personal model from its local job state. */
 
-import { withExactItem } from "../../../src/catalog/disclosureText.ts";
-import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
-import type { ModelCost } from "../../../src/learning/formats/modelCost.ts";
-import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
-import { parameterCount } from "../../../src/learning/model.ts";
-import { hasNoisedLayers } from "../../../src/techniques/training/disclosure.ts";
-import { bufferCount } from "../../../src/techniques/training/job/bufferChoice.ts";
-import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { clustersOf, keepsOwnLayers } from "../../../src/techniques/training/job/personalizationChoice.ts";
-import { sharedParametersOf } from "../../../src/techniques/training/job/sharedParameters.ts";
-import {
-	decodeLocalState,
-	type PersonalEvaluation,
-} from "../../../src/techniques/training/local/localState.ts";
-import { personalParameters } from "../../../src/techniques/training/local/personalModel.ts";
-import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
+import { withExactItem } from "#src/catalog/disclosureText.ts";
+import type { ModelCardFacts } from "#src/learning/formats/modelCard.ts";
+import type { ModelCost } from "#src/learning/formats/modelCost.ts";
+import type { TrainedModel } from "#src/learning/formats/trainedModel.ts";
+import { parameterCount } from "#src/learning/model.ts";
+import { hasNoisedLayers } from "#src/techniques/training/disclosure.ts";
+import { bufferCount } from "#src/techniques/training/job/bufferChoice.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { clustersOf, keepsOwnLayers } from "#src/techniques/training/job/personalizationChoice.ts";
+import { sharedParametersOf } from "#src/techniques/training/job/sharedParameters.ts";
+import { decodeLocalState, type PersonalEvaluation } from "#src/techniques/training/local/localState.ts";
+import { personalParameters } from "#src/techniques/training/local/personalModel.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
 import type { ModelDetail } from "../../api/jobs/models.ts";
 
 export interface PersonalModel {

@@ -1,8 +1,8 @@
 /** Predicts the rows of a file in several calls, and collects the warnings of all of them. */
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { cohortTest, featureComputation } from "../../../src/data/derivation/modelInputs.ts";
-import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { cohortTest, featureComputation } from "#src/data/derivation/modelInputs.ts";
+import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { gapsWarning } from "../inputGaps.ts";
 import type { CheckedRows } from "./rowsFile.ts";

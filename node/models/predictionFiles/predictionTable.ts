@@ -1,6 +1,6 @@
 /** The decisions at a threshold, and predictions as CSV. The command line and the dashboard share both. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { type CsvValue, csvLine } from "../../../src/csv.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { type CsvValue, csvLine } from "#src/csv.ts";
 import type { Predictions } from "../../api/jobs/models.ts";
 
 /**

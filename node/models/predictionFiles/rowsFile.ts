@@ -1,11 +1,11 @@
 /** Checks every row of a file for prediction, and counts the gaps and the rows outside the cohort. */
 
 import { join } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { unlabelled } from "../../../src/data/columnOrder.ts";
-import { cohortSchema, formatsFor, inputSchema } from "../../../src/data/derivation/inputSchemas.ts";
-import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
-import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { unlabelled } from "#src/data/columnOrder.ts";
+import { cohortSchema, formatsFor, inputSchema } from "#src/data/derivation/inputSchemas.ts";
+import { fileSchema } from "#src/data/mapping/fileSchema.ts";
+import { type DatasetSchema, isEffective } from "#src/data/schema.ts";
 import { GapCounter, type InputGaps } from "../inputGaps.ts";
 import { inputCodesOf, outsideCohort } from "../rows.ts";
 import { openPass, type Pass, type Reading, refuseFile, WITH_HEADER } from "./rowPasses.ts";

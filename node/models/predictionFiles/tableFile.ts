@@ -1,9 +1,9 @@
 /** Opens a file of records that is not registered. */
 
-import type { RecordSource } from "../../../src/data/columns.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import type { Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import type { Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { UNDESCRIBED_READING } from "../../data/describing/undescribed.ts";
 import type { DurationReading } from "../../data/sources/durationUnits.ts";
 import type { StreamSettings } from "../../data/sources/location.ts";

@@ -1,7 +1,7 @@
 /** All that a model's card or report is written from. Each family of models supplies one. */
-import type { Figure } from "../../../src/charts/figure.ts";
-import type { ModelCard } from "../../../src/learning/formats/modelCard.ts";
-import type { Task } from "../../../src/learning/model.ts";
+import type { Figure } from "#src/charts/figure.ts";
+import type { ModelCard } from "#src/learning/formats/modelCard.ts";
+import type { Task } from "#src/learning/model.ts";
 import type { Part } from "./parts.ts";
 
 export interface ModelDescription {

@@ -1,23 +1,20 @@
 /** Turns each measurement of a model's performance into a part of its card or report. */
 
-import { listText } from "../../../src/jobs/results/methods.ts";
-import { drawPerformance } from "../../../src/jobs/results/performance/figures.ts";
-import { explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import { drawPerformance } from "#src/jobs/results/performance/figures.ts";
+import { explainPerformance } from "#src/jobs/results/performance/notes.ts";
 import {
 	formatEstimate,
 	listLeadingMeasures,
 	MEASURE_LABELS,
 	type ShownPerformance,
-} from "../../../src/jobs/results/performance/shown.ts";
-import { listSpreads, printPerformance } from "../../../src/jobs/results/performance/tables.ts";
-import { capitalized } from "../../../src/jobs/results/presentation.ts";
-import type { CardEvaluation, ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
-import { USUAL_THRESHOLDS } from "../../../src/learning/performance/localPlan.ts";
-import { MAX_TALLY_THRESHOLDS } from "../../../src/learning/performance/noised/releasedTallies.ts";
-import {
-	listCalibrationRows,
-	type ShownLabel,
-} from "../../../src/techniques/training/evaluation/qualityText.ts";
+} from "#src/jobs/results/performance/shown.ts";
+import { listSpreads, printPerformance } from "#src/jobs/results/performance/tables.ts";
+import { capitalized } from "#src/jobs/results/presentation.ts";
+import type { CardEvaluation, ModelCardFacts } from "#src/learning/formats/modelCard.ts";
+import { USUAL_THRESHOLDS } from "#src/learning/performance/localPlan.ts";
+import { MAX_TALLY_THRESHOLDS } from "#src/learning/performance/noised/releasedTallies.ts";
+import { listCalibrationRows, type ShownLabel } from "#src/techniques/training/evaluation/qualityText.ts";
 import { qualityFigure } from "../qualityFigure.ts";
 import type { ModelMetrics } from "../records.ts";
 

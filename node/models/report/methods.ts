@@ -1,9 +1,9 @@
 /** The methods of a model's card and report, in the order of TRIPOD+AI. They state only what the node knows. */
 
-import { explainNoisyBounds, summarizeSources } from "../../../src/data/sourceText.ts";
-import { listText } from "../../../src/jobs/results/methods.ts";
-import type { CardEvaluation } from "../../../src/learning/formats/modelCard.ts";
-import { SPLINE_KIND } from "../../../src/techniques/training/job/exactTraining.ts";
+import { explainNoisyBounds, summarizeSources } from "#src/data/sourceText.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import type { CardEvaluation } from "#src/learning/formats/modelCard.ts";
+import { SPLINE_KIND } from "#src/techniques/training/job/exactTraining.ts";
 import { findTask, isClassifier, type ModelDescription } from "./description.ts";
 import { createHeading, joinSentences, type Part } from "./parts.ts";
 

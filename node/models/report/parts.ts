@@ -1,9 +1,9 @@
 /** The pieces from which a model's card and its report are both made, and their form in each. */
-import type { Figure } from "../../../src/charts/figure.ts";
-import { type Block, paragraph, type Section, table } from "../../../src/documents/blocks.ts";
-import { fittedTables } from "../../../src/documents/columnWidths.ts";
-import type { PrintedTable } from "../../../src/jobs/results/presentation.ts";
-import { escapeMarkdown, markdownTable } from "../../../src/learning/formats/modelCard.ts";
+import type { Figure } from "#src/charts/figure.ts";
+import { type Block, paragraph, type Section, table } from "#src/documents/blocks.ts";
+import { fittedTables } from "#src/documents/columnWidths.ts";
+import type { PrintedTable } from "#src/jobs/results/presentation.ts";
+import { escapeMarkdown, markdownTable } from "#src/learning/formats/modelCard.ts";
 
 /** All text is untrusted, except that of `markdown`. A string is a paragraph. */
 export type Part =

@@ -2,10 +2,10 @@
  * A model's card and its report. Both follow the TRIPOD+AI reporting guideline (Collins et al., BMJ 2024;385:e078378), and
  * have the same sections.
  */
-import { type Figure, stackFigures } from "../../../src/charts/figure.ts";
-import { listText } from "../../../src/jobs/results/methods.ts";
-import type { CardEvaluation, ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
-import { describeTotal } from "../../../src/learning/formats/modelCost.ts";
+import { type Figure, stackFigures } from "#src/charts/figure.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import type { CardEvaluation, ModelCardFacts } from "#src/learning/formats/modelCard.ts";
+import { describeTotal } from "#src/learning/formats/modelCost.ts";
 import { writeChecklist } from "./checklist.ts";
 import { findTask, type ModelDescription } from "./description.ts";
 import { writeMethods } from "./methods.ts";

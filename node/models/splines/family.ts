@@ -1,7 +1,7 @@
 /** Boosted splines, the default model without noise. */
 
-import type { ResolvedSplineJob } from "../../../src/techniques/boostedSplines/job/splineJob.ts";
-import { LOCAL_TRAINING, SPLINE_KIND } from "../../../src/techniques/training/job/exactTraining.ts";
+import type { ResolvedSplineJob } from "#src/techniques/boostedSplines/job/splineJob.ts";
+import { LOCAL_TRAINING, SPLINE_KIND } from "#src/techniques/training/job/exactTraining.ts";
 import { splineFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelFamily } from "../family.ts";
 import { WorkerModel } from "../workerModel.ts";

@@ -1,10 +1,10 @@
 /** The hash and the size of boosted splines, as the card and the federation's signature state them. */
 
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { sumOf } from "../../../src/statistics/sumOf.ts";
-import { decodeModel } from "../../../src/techniques/boostedSplines/model/encoding.ts";
-import { readModels } from "../../../src/techniques/boostedSplines/rounds/jobState.ts";
-import { leavesOf } from "../../../src/techniques/trees/model/treeModel.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import { decodeModel } from "#src/techniques/boostedSplines/model/encoding.ts";
+import { readModels } from "#src/techniques/boostedSplines/rounds/jobState.ts";
+import { leavesOf } from "#src/techniques/trees/model/treeModel.ts";
 import type { ModelIdentity } from "../jobModel.ts";
 
 /**

@@ -1,23 +1,18 @@
 /** What the card of boosted splines says about the model, its inputs and its limits. */
 
-import { dateText, numberText } from "../../../src/charts/scales.ts";
-import { counted } from "../../../src/compliance/sentences.ts";
-import { bucketOfUnlisted } from "../../../src/data/features/buckets.ts";
-import { type CategoryName, nameBuckets } from "../../../src/data/features/codeNames.ts";
-import {
-	columnsOf,
-	type FeatureColumn,
-	isDated,
-	mayBeMissing,
-} from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
-import { addSurvivalFacts } from "../../../src/learning/survival/survivalCard.ts";
-import { sumOf } from "../../../src/statistics/sumOf.ts";
-import { isIdleTable } from "../../../src/techniques/boostedSplines/explanation/parts.ts";
-import { findSurvivalForm, listHashedInputs } from "../../../src/techniques/boostedSplines/formats/onnx.ts";
-import type { BoostedSplinesModel } from "../../../src/techniques/boostedSplines/model/model.ts";
-import { leavesOf } from "../../../src/techniques/trees/model/treeModel.ts";
+import { dateText, numberText } from "#src/charts/scales.ts";
+import { counted } from "#src/compliance/sentences.ts";
+import { bucketOfUnlisted } from "#src/data/features/buckets.ts";
+import { type CategoryName, nameBuckets } from "#src/data/features/codeNames.ts";
+import { columnsOf, type FeatureColumn, isDated, mayBeMissing } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { ModelCardFacts } from "#src/learning/formats/modelCard.ts";
+import { addSurvivalFacts } from "#src/learning/survival/survivalCard.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import { isIdleTable } from "#src/techniques/boostedSplines/explanation/parts.ts";
+import { findSurvivalForm, listHashedInputs } from "#src/techniques/boostedSplines/formats/onnx.ts";
+import type { BoostedSplinesModel } from "#src/techniques/boostedSplines/model/model.ts";
+import { leavesOf } from "#src/techniques/trees/model/treeModel.ts";
 
 const FOR_RECIPIENTS = [
 	"Anyone who has the model's files can read the values stored in them, which were computed from the records without noise. These include quantiles of the numeric columns, the frequent categories, the proportion of records in each of those categories, and the outcomes of small groups of records.",

@@ -1,22 +1,22 @@
 /** Worker tasks for stored boosted splines: the export, the model card with its explanation, and predictions. */
 
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { bucketOfUnlisted } from "../../../src/data/features/buckets.ts";
-import { withNames } from "../../../src/data/features/featureColumns.ts";
-import { withGeneralLimits } from "../../../src/learning/formats/modelCard.ts";
-import { explainSplines } from "../../../src/techniques/boostedSplines/explanation/effects.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { bucketOfUnlisted } from "#src/data/features/buckets.ts";
+import { withNames } from "#src/data/features/featureColumns.ts";
+import { withGeneralLimits } from "#src/learning/formats/modelCard.ts";
+import { explainSplines } from "#src/techniques/boostedSplines/explanation/effects.ts";
 import {
 	exportSplinesOnnx,
 	findOutputTask,
 	findSurvivalForm,
-} from "../../../src/techniques/boostedSplines/formats/onnx.ts";
-import type { ResolvedSplineJob } from "../../../src/techniques/boostedSplines/job/splineJob.ts";
-import { decodeModel } from "../../../src/techniques/boostedSplines/model/encoding.ts";
-import { type BoostedSplinesModel, predict } from "../../../src/techniques/boostedSplines/model/model.ts";
-import { readModels } from "../../../src/techniques/boostedSplines/rounds/jobState.ts";
-import { figuresOf } from "../../../src/techniques/trees/explanation/pictures.ts";
-import { cardSection } from "../../../src/techniques/trees/explanation/tables.ts";
+} from "#src/techniques/boostedSplines/formats/onnx.ts";
+import type { ResolvedSplineJob } from "#src/techniques/boostedSplines/job/splineJob.ts";
+import { decodeModel } from "#src/techniques/boostedSplines/model/encoding.ts";
+import { type BoostedSplinesModel, predict } from "#src/techniques/boostedSplines/model/model.ts";
+import { readModels } from "#src/techniques/boostedSplines/rounds/jobState.ts";
+import { figuresOf } from "#src/techniques/trees/explanation/pictures.ts";
+import { cardSection } from "#src/techniques/trees/explanation/tables.ts";
 import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { explanationFiles } from "../explanationFiles.ts";
 import { BINARY, cardFiles, hashesOf, qualityFiles } from "../exportedFiles.ts";

@@ -1,8 +1,8 @@
 /** How a trained model was developed, as far as its job tells. */
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { CardReporting } from "../../../src/learning/formats/modelCard.ts";
-import { usesAllRecords } from "../../../src/techniques/training/job/statisticsChoice.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { CardReporting } from "#src/learning/formats/modelCard.ts";
+import { usesAllRecords } from "#src/techniques/training/job/statisticsChoice.ts";
 import type { ModelSpec } from "../jobModel.ts";
 
 type Development = Omit<CardReporting, "evaluations" | "size">;

@@ -1,18 +1,14 @@
 /** Collects what the card and the report of a trained model say about its development and its performance. */
-import { distinctName } from "../../../src/audit/memberNames.ts";
-import type {
-	CardEvaluation,
-	CardReporting,
-	ModelCardFacts,
-} from "../../../src/learning/formats/modelCard.ts";
-import type { ResolvedSplineJob } from "../../../src/techniques/boostedSplines/job/splineJob.ts";
-import { readAnswer } from "../../../src/techniques/boostedSplines/rounds/jobState.ts";
-import type { SplineAnswer } from "../../../src/techniques/boostedSplines/validation/answer.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
+import type { CardEvaluation, CardReporting, ModelCardFacts } from "#src/learning/formats/modelCard.ts";
+import type { ResolvedSplineJob } from "#src/techniques/boostedSplines/job/splineJob.ts";
+import { readAnswer } from "#src/techniques/boostedSplines/rounds/jobState.ts";
+import type { SplineAnswer } from "#src/techniques/boostedSplines/validation/answer.ts";
 import {
 	listSplineReports,
 	type PerformanceReport,
-} from "../../../src/techniques/boostedSplines/validation/report.ts";
-import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
+} from "#src/techniques/boostedSplines/validation/report.ts";
+import { informative } from "#src/techniques/training/evaluation/metricText.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { LoadedModel } from "../recordedModels.ts";
 import { factsOf, type ModelMetrics, shownMetrics } from "../records.ts";

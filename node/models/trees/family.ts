@@ -1,8 +1,8 @@
 /** Explainable boosting machines and boosted trees. */
 
-import { tableOf } from "../../../src/techniques/trees/job/table.ts";
-import type { ResolvedTreeJob } from "../../../src/techniques/trees/job/treeJob.ts";
-import { summaryIn } from "../../../src/techniques/trees/state/treeState.ts";
+import { tableOf } from "#src/techniques/trees/job/table.ts";
+import type { ResolvedTreeJob } from "#src/techniques/trees/job/treeJob.ts";
+import { summaryIn } from "#src/techniques/trees/state/treeState.ts";
 import { treeFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelFamily } from "../family.ts";
 import { WorkerModel } from "../workerModel.ts";

@@ -1,7 +1,7 @@
 /** Finds the stored results that the advisories concern. It reads each log entry and each job once, also across restarts. */
 
 import { setImmediate as yieldToEvents } from "node:timers/promises";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { AdvisoryReport, AdvisoryService } from "../../api/operations/advisories.ts";
 import { StoredCache } from "../../audit/storedCache.ts";

@@ -1,5 +1,5 @@
 /** Folds the audit log into which software made each result. It goes by the order of entries, and never by a clock. */
-import type { Entry } from "../../../src/audit/entry.ts";
+import type { Entry } from "#src/audit/entry.ts";
 import type { ResultKind } from "../../api/operations/advisories.ts";
 
 export const HISTORY_TYPES = [

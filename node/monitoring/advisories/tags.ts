@@ -1,11 +1,11 @@
 /** Tags jobs and datasets for the advisories. A tag follows from public settings, and never from a record. */
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { capabilitiesOf, derivationOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { rulesOf } from "../../../src/data/features/embeddedColumns.ts";
-import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { hasSumsOfTwo } from "../../../src/jobs/smallSums.ts";
-import { findBehaviors, type RevisedJob } from "../../../src/techniques/study/contract/revisions.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { capabilitiesOf, derivationOf, traitsOf } from "#src/catalog/techniques.ts";
+import { rulesOf } from "#src/data/features/embeddedColumns.ts";
+import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { hasSumsOfTwo } from "#src/jobs/smallSums.ts";
+import { findBehaviors, type RevisedJob } from "#src/techniques/study/contract/revisions.ts";
 import { locationOf, type RegisteredDataset } from "../../data/registered.ts";
 import type { Tag } from "./list/advisory.ts";
 import { type Release, releasesWith } from "./list/releases.ts";

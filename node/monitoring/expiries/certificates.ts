@@ -2,7 +2,7 @@
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { isEndingSoon, NOTICE_DAYS } from "../../api/endingSoon.ts";
 import type { Expiry } from "../../api/operations/expiries.ts";
 import { RESTART_THE_NODE } from "../../api/restartText.ts";

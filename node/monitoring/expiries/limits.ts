@@ -1,5 +1,5 @@
 /** Warnings about limits that use reaches: a dataset's yearly quotas and deliveries, and a member's open proposals. */
-import { MAX_DELIVERIES } from "../../../src/privacy/budget/records.ts";
+import { MAX_DELIVERIES } from "#src/privacy/budget/records.ts";
 import type { Expiry } from "../../api/operations/expiries.ts";
 import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { keysPerYearOf } from "../../jobs/admission/keyQuota.ts";

@@ -1,8 +1,8 @@
 /** Warnings about dates that only the audit log holds: agreements, retention and requests to retrain. */
-import type { Entry } from "../../../src/audit/entry.ts";
-import { afterDayMs } from "../../../src/compliance/evidence/deadlines.ts";
-import { DAY_MS } from "../../../src/compliance/evidence/evidence.ts";
-import { inForceAt } from "../../../src/compliance/registers/agreements.ts";
+import type { Entry } from "#src/audit/entry.ts";
+import { afterDayMs } from "#src/compliance/evidence/deadlines.ts";
+import { DAY_MS } from "#src/compliance/evidence/evidence.ts";
+import { inForceAt } from "#src/compliance/registers/agreements.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { isEndingSoon, NOTICE_DAYS } from "../../api/endingSoon.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";

@@ -1,7 +1,7 @@
 /** Warnings about what a person has granted until a date: tokens, standing approvals, budgets and requests. */
-import { endOf } from "../../../src/audit/approvalBook.ts";
-import { DAY_MS } from "../../../src/compliance/evidence/evidence.ts";
-import type { Account } from "../../../src/privacy/budget/account.ts";
+import { endOf } from "#src/audit/approvalBook.ts";
+import { DAY_MS } from "#src/compliance/evidence/evidence.ts";
+import type { Account } from "#src/privacy/budget/account.ts";
 import type { TokenView } from "../../api/call.ts";
 import { isEndingSoon, isTokenEnding, NOTICE_DAYS } from "../../api/endingSoon.ts";
 import type { PendingRequest } from "../../api/federation/membership.ts";

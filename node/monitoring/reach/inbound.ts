@@ -1,7 +1,7 @@
 /** Tests whether members can open a connection to this node, and explains a failure from what this node can observe. */
 import { isIP } from "node:net";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { lackedBy } from "../../../protocols/version.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { lackedBy } from "#protocols/version.ts";
 import type { MemberReach, Obstacle, ReachReport } from "../../api/operations/reach.ts";
 import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { askDialBack } from "../../federation/dialBack.ts";

@@ -1,5 +1,5 @@
 /** Tests whether this node can open a connection to a member. */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { MemberReach, Obstacle } from "../../api/operations/reach.ts";
 import { NO_ADDRESS } from "../../network/diagnosis/findings.ts";
 import { chooseFailure } from "../../network/libp2p/discovery/addressKinds.ts";

@@ -1,5 +1,5 @@
 /** Tests the connections to and from every member, and derives the firewall request. */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { MemberReach, ReachReport } from "../../api/operations/reach.ts";
 import { askTime } from "../../federation/memberClocks.ts";
 import { chooseFailure, classifyHost, showAddress } from "../../network/libp2p/discovery/addressKinds.ts";

@@ -1,5 +1,5 @@
 /** Writes the firewall request, which an operator sends to the network team as plain text. */
-import { UNPRINTABLE } from "../../../src/shell.ts";
+import { UNPRINTABLE } from "#src/shell.ts";
 import type { FirewallRule } from "../../api/operations/reach.ts";
 
 const TITLES: Readonly<Record<FirewallRule["kind"], string>> = {

@@ -1,7 +1,7 @@
 /** Chooses the network on which `peer.test` runs: the node's own, or a temporary one for a ticket. */
 import { randomBytes } from "node:crypto";
-import { ticketKey } from "../../../protocols/federation/charter/ticket.ts";
-import { parseTicket, type Ticket } from "../../../protocols/federation/index.ts";
+import { ticketKey } from "#protocols/federation/charter/ticket.ts";
+import { parseTicket, type Ticket } from "#protocols/federation/index.ts";
 import type { ReachReport } from "../../api/operations/reach.ts";
 import type { Federation } from "../../federation/federation.ts";
 import { MembershipView } from "../../federation/membershipView.ts";

@@ -2,7 +2,7 @@
  * Explains the errors of dials and hellos. A library's error can quote the other side, so its message selects one of
  * the fixed texts here and is never shown.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { OutboundError } from "../../outbound/failure.ts";
 import { type Finding, outboundFinding } from "./advice.ts";
 

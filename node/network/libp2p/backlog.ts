@@ -3,7 +3,7 @@
  * Yamux answers every ping and every refused stream regardless.
  */
 import { type MessageStream, type StreamMuxerFactory, serviceCapabilities } from "@libp2p/interface";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /** A limit in bytes would not do: a frame of 12 bytes takes many times that in memory. */
 export const MAX_BACKLOG_FRAMES = 8192;

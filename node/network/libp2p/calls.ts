@@ -1,6 +1,6 @@
 /** Sends messages and requests to peers, and turns their refusals and their silence into errors. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { checkName, checkPacket } from "../channels.ts";
 import type { PayloadLimits } from "../payloadLimits.ts";
 import type { Packet, RequestOptions, SendOptions } from "../port.ts";

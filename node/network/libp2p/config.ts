@@ -13,7 +13,7 @@ import { ping } from "@libp2p/ping";
 import { prometheusMetrics } from "@libp2p/prometheus-metrics";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p, type Libp2pOptions } from "libp2p";
-import { publicKeyOf, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { publicKeyOf, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
 import { withBoundedBacklog } from "./backlog.ts";
 import type { LinkFailures } from "./discovery/linkFailures.ts";
 import type { Gate } from "./gate.ts";

@@ -7,7 +7,7 @@ import type {
 	StreamHandlerOptions,
 	Topology,
 } from "@libp2p/interface";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Conduct } from "./limits/conduct.ts";
 import type { TrafficMeter } from "./limits/traffic.ts";
 import type { PeerClass } from "./options.ts";

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { type GossipSub, type Message, TopicValidatorResult } from "@libp2p/gossipsub";
 import type { Connection } from "@libp2p/interface";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { checkName, type Handlers, tooLarge } from "../channels.ts";
 import { type AnnouncementHandler, MAX_ANNOUNCEMENT_BYTES } from "../port.ts";
 import { type Conduct, FAULT_POINTS } from "./limits/conduct.ts";

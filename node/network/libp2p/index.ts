@@ -11,7 +11,7 @@
  * ```
  */
 import { MemoryDatastore } from "datastore-core/memory";
-import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { signingKeyFromSeed } from "#crypto/primitives/identity.ts";
 import { createNode, openProtocols, privateKeyOf } from "./config.ts";
 import { openAddressBook } from "./discovery/addressBook.ts";
 import { MemberAddresses } from "./discovery/memberAddresses.ts";

@@ -1,8 +1,8 @@
 /** Keeps one link to every member, opens links to other peers on demand, and cuts off peers that lose their rights. */
 import type { Connection } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Dialer } from "./discovery/dialer.ts";
 import type { LinkFailures } from "./discovery/linkFailures.ts";
 import { Redialer } from "./discovery/redial.ts";

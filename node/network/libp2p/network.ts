@@ -1,9 +1,9 @@
 /** Assembles links, payload transfers, discovery and gossip into the network port. */
 import { performance } from "node:perf_hooks";
 import type { Connection } from "@libp2p/interface";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { SPOKEN } from "../../../protocols/version.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { SPOKEN } from "#protocols/version.ts";
 import { buildId } from "../../build.ts";
 import { Handlers, type Openness } from "../channels.ts";
 import { PayloadLimits } from "../payloadLimits.ts";

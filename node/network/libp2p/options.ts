@@ -1,8 +1,8 @@
 /** Options and default limits of the libp2p network. */
 
 import type { Registry } from "prom-client";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { OptionalCapability } from "../../../protocols/version.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { OptionalCapability } from "#protocols/version.ts";
 import type { Connector } from "../../outbound/connector.ts";
 import type { ServerCertificate } from "../../outbound/serverCertificate.ts";
 import { MAX_JOB_PAYLOAD_BYTES } from "../port.ts";

@@ -19,8 +19,8 @@
  */
 
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { OWNER_TOKEN_NAME, parseActor } from "../../../src/audit/actor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { OWNER_TOKEN_NAME, parseActor } from "#src/audit/actor.ts";
 import { actorOf } from "../../api/call.ts";
 import type { Role } from "../../api/common.ts";
 import { jsonReply, type Reply } from "../../api/http/reply.ts";

@@ -2,7 +2,7 @@
 
 import { isIPv6 } from "node:net";
 import { hostname } from "node:os";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Caller } from "../../api/call.ts";
 import type { Role } from "../../api/common.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";

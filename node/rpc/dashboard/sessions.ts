@@ -6,11 +6,11 @@
  * the secret and a restart ends all sessions. A link or session never outlives the access token that
  * requested it.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { FactsOf } from "../../../src/audit/entry.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { FactsOf } from "#src/audit/entry.ts";
 import { actorOf, type Caller } from "../../api/call.ts";
 import type { Clock } from "../../api/clock.ts";
 import type { Role } from "../../api/common.ts";

@@ -1,11 +1,6 @@
 /** Access control for the admin RPC: Host and Origin, token or session, rate limit, and role. */
-import { AlthingError } from "../../../crypto/error.ts";
-import {
-	MAX_NAME_CHARACTERS,
-	OWNER_TOKEN_NAME,
-	personName,
-	unverifiedActor,
-} from "../../../src/audit/actor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { MAX_NAME_CHARACTERS, OWNER_TOKEN_NAME, personName, unverifiedActor } from "#src/audit/actor.ts";
 import type { Caller } from "../../api/call.ts";
 import type { Clock } from "../../api/clock.ts";
 import { USER_HEADER } from "../../api/user.ts";

@@ -1,6 +1,6 @@
 /** Parses the parts of an HTTP request that the admin RPC uses. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /** How long a client that is still sending has to read the error response. */
 const LINGER_MS = 500;

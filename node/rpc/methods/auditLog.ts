@@ -1,7 +1,7 @@
 /** Methods that read the audit log. */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { anyEntrySchema, type Entry } from "../../../src/audit/entry.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { anyEntrySchema, type Entry } from "#src/audit/entry.ts";
 import { entryQuerySchema, pageOf } from "../../audit/pages.ts";
 import { defineMethod } from "../registry.ts";
 

@@ -1,6 +1,6 @@
 /** Methods for compliance controls. Auditors have read-only access. */
 import { z } from "zod";
-import { profileSchema, reason } from "../../../src/audit/declarations/organization.ts";
+import { profileSchema, reason } from "#src/audit/declarations/organization.ts";
 import * as schemas from "../../api/compliance/controls.ts";
 import { defineMethod } from "../registry.ts";
 

@@ -1,6 +1,6 @@
 /** The methods that sign a browser in to the dashboard, and that list and end its sessions. */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { role, time } from "../../api/common.ts";
 import { listedSession } from "../../api/operations/sessions.ts";
 import { defineMethod } from "../registry.ts";

@@ -1,15 +1,15 @@
 /** The `data.*` methods: this organization's datasets. */
 
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { statementSchema } from "../../../src/audit/declarations/statement.ts";
-import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
-import { schemaSourcesSchema } from "../../../src/data/fieldSources.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { statementSchema } from "#src/audit/declarations/statement.ts";
+import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
+import { schemaSourcesSchema } from "#src/data/fieldSources.ts";
 import {
 	isRehearsalSchema,
 	REHEARSAL_FEDERATION,
 	rehearsalSchemaRefusal,
-} from "../../../src/data/rehearsalSchema.ts";
+} from "#src/data/rehearsalSchema.ts";
 import { jsonObject, shortName } from "../../api/common.ts";
 import { dataset, datasetDetail } from "../../api/data/datasets.ts";
 import { extended, extension } from "../../api/data/deliveries.ts";

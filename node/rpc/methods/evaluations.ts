@@ -1,7 +1,7 @@
 /** Methods that evaluate a model on test sets or on a file. */
 
 import { basename } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { COHORT_ERRORS } from "../../api/data/queries.ts";
 import {
 	federatedEvaluationRequest,

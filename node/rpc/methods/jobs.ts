@@ -1,12 +1,12 @@
 /** The `job.*` methods. */
 
 import { z } from "zod";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { bucketNamesOf } from "../../../src/jobs/results/bucketNames.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import { keyReportSchema } from "../../../src/techniques/psi/report/schema.ts";
-import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
-import { MAX_ANALYSES } from "../../../src/techniques/study/job/limits.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { bucketNamesOf } from "#src/jobs/results/bucketNames.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { keyReportSchema } from "#src/techniques/psi/report/schema.ts";
+import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
+import { MAX_ANALYSES } from "#src/techniques/study/job/limits.ts";
 import type { CallContext } from "../../api/call.ts";
 import { jsonObject } from "../../api/common.ts";
 import { jobList, jobListRequest, newestOf } from "../../api/jobs/jobList.ts";

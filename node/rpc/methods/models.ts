@@ -1,8 +1,8 @@
 /** The `model.*` methods. Model files are downloaded with `GET /models/...` (app.ts). */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { horizonsKey } from "../../../src/data/features/derivationKeys.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { horizonsKey } from "#src/data/features/derivationKeys.ts";
 import { appendAnalysis } from "../../api/jobs/fitNames.ts";
 import {
 	analysisChoice as analysis,

@@ -1,10 +1,10 @@
 /** Methods for the compliance registers: processing statements, data subject requests, and erasure. */
 import { z } from "zod";
-import { LAWS, REQUEST_OUTCOMES, RIGHTS } from "../../../src/audit/declarations/laws.ts";
-import { statementSchema } from "../../../src/audit/declarations/statement.ts";
-import { digest } from "../../../src/audit/entryTypes/facts.ts";
-import { affectedJobSchema } from "../../../src/compliance/registers/erasure.ts";
-import { requestRecordSchema } from "../../../src/compliance/registers/requests.ts";
+import { LAWS, REQUEST_OUTCOMES, RIGHTS } from "#src/audit/declarations/laws.ts";
+import { statementSchema } from "#src/audit/declarations/statement.ts";
+import { digest } from "#src/audit/entryTypes/facts.ts";
+import { affectedJobSchema } from "#src/compliance/registers/erasure.ts";
+import { requestRecordSchema } from "#src/compliance/registers/requests.ts";
 import { actorOf } from "../../api/call.ts";
 import { shortName } from "../../api/common.ts";
 import { erasureView } from "../../api/compliance/registers.ts";

@@ -1,6 +1,6 @@
 /** Methods that apply a model to a file that the caller sends. Their roles are those of `model.predict`. */
 import { z } from "zod";
-import { JOB_REPORT_FORMATS } from "../../../src/jobs/results/reportFormats.ts";
+import { JOB_REPORT_FORMATS } from "#src/jobs/results/reportFormats.ts";
 import { appendAnalysis } from "../../api/jobs/fitNames.ts";
 import { jobReportFile } from "../../api/jobs/jobReports.ts";
 import { modelWarnings } from "../../api/jobs/models.ts";

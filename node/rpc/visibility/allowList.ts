@@ -14,7 +14,7 @@
  * | `-name` | Exact, and withheld |
  */
 
-import { COMPARED_MEASURES, MEASURES as MEASURE_NAMES } from "../../../src/learning/performance/report.ts";
+import { COMPARED_MEASURES, MEASURES as MEASURE_NAMES } from "#src/learning/performance/report.ts";
 
 const MEMBER = "peer organization";
 const COST = "epsilon delta";

@@ -1,6 +1,6 @@
 /** The public values that data scientists and auditors get for the exact fields that allowList.ts marks with `~`. */
 
-import { roundedCount } from "../../../src/data/roundedCount.ts";
+import { roundedCount } from "#src/data/roundedCount.ts";
 import type { Dataset } from "../../api/data/datasets.ts";
 import type { TrainerView } from "../../api/jobs/trainers.ts";
 import { publicSizes } from "../../data/publicSize.ts";

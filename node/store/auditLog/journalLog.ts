@@ -3,19 +3,13 @@
  * describes.
  */
 import { EventEmitter, once } from "node:events";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { leafHash, merkleRoot } from "../../../crypto/primitives/merkle.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import {
-	type Entry,
-	type EntryType,
-	encodeEntry,
-	type NewEntry,
-	SALT_BYTES,
-} from "../../../src/audit/entry.ts";
-import { type EntryFilter, matches } from "../../../src/audit/entryFilter.ts";
-import { Frontier, type TreeHead } from "../../../src/audit/tree/frontier.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { leafHash, merkleRoot } from "#crypto/primitives/merkle.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { type Entry, type EntryType, encodeEntry, type NewEntry, SALT_BYTES } from "#src/audit/entry.ts";
+import { type EntryFilter, matches } from "#src/audit/entryFilter.ts";
+import { Frontier, type TreeHead } from "#src/audit/tree/frontier.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { corruptStore } from "../../store/corruption.ts";
 import { type Journal, type JournalRecord, linesOf } from "../../store/journal.ts";

@@ -2,7 +2,7 @@
  * The audit log's Merkle tree. The hashes at or above tile level stay in memory, which takes 64 bytes per tile. Lower
  * ones are kept only for recent entries.
  */
-import { Frontier, type TreeHead } from "../../../src/audit/tree/frontier.ts";
+import { Frontier, type TreeHead } from "#src/audit/tree/frontier.ts";
 import { RECENT_ENTRIES, TILE_ENTRIES, TILE_HEIGHT } from "./tiles.ts";
 
 /** The known hashes at one height, from the subtree with index `first` on. */

@@ -3,8 +3,8 @@
  * position, plus the hash and topics of the previous tile. At startup the node reads only the marks and the
  * last tile. Missing marks are rebuilt from the entries.
  */
-import type { Entry } from "../../../src/audit/entry.ts";
-import type { EntryFilter } from "../../../src/audit/entryFilter.ts";
+import type { Entry } from "#src/audit/entry.ts";
+import type { EntryFilter } from "#src/audit/entryFilter.ts";
 import { defineRecordKind } from "../../api/restoreRules.ts";
 import type { ArchivePosition } from "../../store/journalArchive.ts";
 

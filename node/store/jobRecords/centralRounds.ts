@@ -1,6 +1,6 @@
 /** Journal records of single-organization (central DP) jobs, one for each released round. */
 import { z } from "zod";
-import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { decodeCanonical } from "#crypto/encoding/cbor.ts";
 
 /** Journal kind of these records, followed by the job's id. */
 export const ALONE = "alone/";

@@ -1,7 +1,7 @@
 /** Determines from a job's journal records, before it resumes, whether it uses hierarchical aggregation. */
 import { z } from "zod";
-import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { proposalAmong } from "../../../protocols/agreement/index.ts";
+import { decodeCanonical } from "#crypto/encoding/cbor.ts";
+import { proposalAmong } from "#protocols/agreement/index.ts";
 
 const withCohorts = z.object({ aggregation: z.object({ cohortSize: z.number() }) });
 

@@ -3,16 +3,11 @@
  * beacon due.
  */
 import { EventEmitter, once } from "node:events";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { publicKey } from "../../../crypto/threshold/keyset.ts";
-import type {
-	CurrentKey,
-	HeldRequest,
-	KeyUse,
-	Verdict,
-} from "../../../protocols/threshold/requests/index.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { publicKey } from "#crypto/threshold/keyset.ts";
+import type { CurrentKey, HeldRequest, KeyUse, Verdict } from "#protocols/threshold/requests/index.ts";
 import {
 	type BeaconOccasion,
 	beaconName,

@@ -3,9 +3,9 @@
  * early.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 
 const occasionSchema = z.strictObject({
 	jobId: z.string().max(128),

@@ -1,7 +1,7 @@
 /** Connects the uses of the federation's key on a member node: signatures, decryptions and beacons. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { CurrentKey, HeldRequest, Verdict } from "../../../protocols/threshold/requests/index.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
+import type { CurrentKey, HeldRequest, Verdict } from "#protocols/threshold/requests/index.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type {

@@ -1,6 +1,6 @@
 /** The identifier by which operators approve or reject a decryption request. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { OpeningRequest } from "../../api/federation/decryption.ts";
 
 /**

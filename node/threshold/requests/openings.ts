@@ -2,10 +2,10 @@
  * Threshold decryption of files encrypted to the federation: this organization's requests, and its decisions
  * on other members' requests. Each approval is persisted before the decryption share is sent.
  */
-import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { publicKey } from "../../../crypto/threshold/keyset.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { publicKey } from "#crypto/threshold/keyset.ts";
 import {
 	type CurrentKey,
 	type HeldRequest,
@@ -13,7 +13,7 @@ import {
 	type RequestProgress,
 	useIdOf,
 	type Verdict,
-} from "../../../protocols/threshold/requests/index.ts";
+} from "#protocols/threshold/requests/index.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type {
 	OpeningRequest,

@@ -3,10 +3,10 @@
  * to its caller.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { Effects } from "../../../protocols/contract.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { Effects } from "#protocols/contract.ts";
 import {
 	type CurrentKey,
 	decodeKeyRequestMessage,
@@ -18,7 +18,7 @@ import {
 	type RequestOutput,
 	type RequestProgress,
 	type Verdict,
-} from "../../../protocols/threshold/requests/index.ts";
+} from "#protocols/threshold/requests/index.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import { isExcused } from "../../network/excuses.ts";

@@ -4,13 +4,13 @@
  */
 
 import { z } from "zod";
-import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { publicKey } from "../../../crypto/threshold/keyset.ts";
-import type { Charter, CharterChain } from "../../../protocols/federation/index.ts";
-import { isLarge } from "../../../protocols/federation/index.ts";
-import type { CurrentKey, HeldRequest, Verdict } from "../../../protocols/threshold/requests/index.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { publicKey } from "#crypto/threshold/keyset.ts";
+import type { Charter, CharterChain } from "#protocols/federation/index.ts";
+import { isLarge } from "#protocols/federation/index.ts";
+import type { CurrentKey, HeldRequest, Verdict } from "#protocols/threshold/requests/index.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";

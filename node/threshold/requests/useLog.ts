@@ -3,7 +3,7 @@
  * before the share is used, and are visible to auditors.
  */
 import { z } from "zod";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { locateShipped } from "../../installation.ts";
 import { Obstacle } from "./obstacle.ts";
 

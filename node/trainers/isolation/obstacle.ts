@@ -1,5 +1,5 @@
 /** What keeps a node from isolating code. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 export interface Advice {
 	/** Other members read it as the reason of a refusal, so it has no path and no tool's output. */

@@ -4,10 +4,10 @@
  * ask for or be asked is about that dataset.
  */
 import { z } from "zod";
-import { equalBytes, fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { equalBytes, fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import { actorOf, type Caller } from "../../api/call.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";

@@ -4,7 +4,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { TrainerMessage } from "../../../src/techniques/training/local/trainerMessage.ts";
+import type { TrainerMessage } from "#src/techniques/training/local/trainerMessage.ts";
 import { removeDurably, replaceFile } from "../../store/durableFiles.ts";
 import { TRAINERS_FOLDER } from "../approvals.ts";
 import { packMessage, unpackMessage } from "../trainerMessage.ts";

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import type { Server } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { join, resolve } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { TrainersConfig } from "../../config/trainers.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { listen } from "../../network/listen.ts";

@@ -3,7 +3,7 @@
  * file encodes the few fields of RFC 5280, section 4.1, in DER. The key and the signature come from node:crypto.
  */
 import { generateKeyPairSync, sign, X509Certificate } from "node:crypto";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 
 /** The certificate's only name. It is independent of the node's address, which may change. RFC 6761 reserves `.invalid`. */
 export const PINNED_NAME = "node.althing.invalid";

@@ -4,8 +4,8 @@
  */
 import { isIPv6, type Socket } from "node:net";
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { TrainerMessage } from "../../../src/techniques/training/local/trainerMessage.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { TrainerMessage } from "#src/techniques/training/local/trainerMessage.ts";
 import type { Caller } from "../../api/call.ts";
 import type { GrantRequest, RemoteAccess, TrainerCredentials } from "../../api/jobs/trainers.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";

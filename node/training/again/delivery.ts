@@ -3,11 +3,11 @@
  * full export that repeats earlier records. Files that hold earlier records replace those deliveries, and keep their budget.
  */
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { statesOrder } from "../../../src/data/columnOrder.ts";
-import { labelName } from "../../../src/data/derivation/effectiveSchema.ts";
-import { overriding } from "../../../src/data/formats/statedFormats.ts";
-import { type Proposal, readProposal } from "../../../src/techniques/queries/proposal.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { statesOrder } from "#src/data/columnOrder.ts";
+import { labelName } from "#src/data/derivation/effectiveSchema.ts";
+import { overriding } from "#src/data/formats/statedFormats.ts";
+import { type Proposal, readProposal } from "#src/techniques/queries/proposal.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Extended } from "../../api/data/deliveries.ts";

@@ -1,7 +1,7 @@
 /** Remembers what each default training was asked for, so that `althing train --again` can repeat it without its flags. */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { shortList } from "#src/data/shortList.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import { type StartedTraining, type TrainPlanRequest, trainPlanRequest } from "../../api/jobs/trainings.ts";
 import { type Collection, defineCollection } from "../../store/collection.ts";

@@ -1,11 +1,11 @@
 /** The steps of `althing train --again` before its job. The dataset keeps its schema, so nothing is measured again. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { splitEventKey } from "../../../src/data/derivation/survivalColumns.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { mappingShapeFor } from "../../../src/data/mapping/check.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { readYaml } from "../../../src/yaml/read.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { splitEventKey } from "#src/data/derivation/survivalColumns.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { mappingShapeFor } from "#src/data/mapping/check.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { readYaml } from "#src/yaml/read.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FileFit, MatchRequest } from "../../api/jobs/fileFit.ts";

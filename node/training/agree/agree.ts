@@ -1,9 +1,9 @@
 /** The step "agree" at the proposer: shows what the members will see, and publishes it if the caller consents. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { listLabelColumns } from "../../../src/data/derivation/effectiveSchema.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { indexSources, stampSchema } from "../../../src/data/fieldSources.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { listLabelColumns } from "#src/data/derivation/effectiveSchema.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { indexSources, stampSchema } from "#src/data/fieldSources.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import type { Proposed } from "../../api/jobs/jointTraining.ts";
 import { isForAdditive } from "../read/filePlan.ts";
 import type { Prepared, Run } from "../run.ts";

@@ -1,15 +1,11 @@
 /** The jobs of a proposal: the members' joint measurement, and the training that the proposer submits afterward. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { DEFAULT_SAMPLED_ROWS } from "../../../src/jobs/keys/personLimits.ts";
-import {
-	buildTargetKeys,
-	type Measuring,
-	measuredColumnsOf,
-} from "../../../src/techniques/queries/followedBy.ts";
-import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { DEFAULT_SAMPLED_ROWS } from "#src/jobs/keys/personLimits.ts";
+import { buildTargetKeys, type Measuring, measuredColumnsOf } from "#src/techniques/queries/followedBy.ts";
+import { multiplierOf } from "#src/techniques/queries/plan.ts";
+import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
 import type { JointRun, OwnProposal } from "../runs/runs.ts";
 import type { Training } from "../train/trainingJob.ts";
 

@@ -1,10 +1,10 @@
 /** Refuses a training that the charter or this organization's policy forbids, before its file is read. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { JOB_CAPABILITIES } from "../../../src/jobs/capabilities.ts";
-import { NO_RECIPIENT } from "../../../src/jobs/keys/recipientKey.ts";
-import { checkValue } from "../../../src/yaml/issues.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { normalText } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { JOB_CAPABILITIES } from "#src/jobs/capabilities.ts";
+import { NO_RECIPIENT } from "#src/jobs/keys/recipientKey.ts";
+import { checkValue } from "#src/yaml/issues.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";

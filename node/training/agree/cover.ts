@@ -2,25 +2,25 @@
  * Decides whether the approval of a measurement covers a training. The proposer is not trusted: the training must have the
  * schema that this node derived itself, reveal only what the measurement's statement lists, and stay within its epsilon.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { type Charter, listMembersWithRecords } from "../../../protocols/federation/index.ts";
-import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isSameValue } from "../../../src/data/schemaDifferences.ts";
-import type { Disclosure } from "../../../src/jobs/disclosure.ts";
-import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
-import { composed, gaussian, selfComposed } from "../../../src/privacy/accounting/events.ts";
-import { rdpOf } from "../../../src/privacy/accounting/rdp.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import type { PlannedJob } from "../../../src/privacy/budget/plans.ts";
-import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
-import { filterFor } from "../../../src/privacy/budget/statement.ts";
-import { partitionsOf } from "../../../src/privacy/budget/units.ts";
-import { DELTA_RESERVE } from "../../../src/privacy/slack.ts";
-import { buildTargetKeys, type Measuring } from "../../../src/techniques/queries/followedBy.ts";
-import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { type Charter, listMembersWithRecords } from "#protocols/federation/index.ts";
+import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { isSameValue } from "#src/data/schemaDifferences.ts";
+import type { Disclosure } from "#src/jobs/disclosure.ts";
+import { MODEL_KINDS } from "#src/learning/modelKinds.ts";
+import { composed, gaussian, selfComposed } from "#src/privacy/accounting/events.ts";
+import { rdpOf } from "#src/privacy/accounting/rdp.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import type { PlannedJob } from "#src/privacy/budget/plans.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import { filterFor } from "#src/privacy/budget/statement.ts";
+import { partitionsOf } from "#src/privacy/budget/units.ts";
+import { DELTA_RESERVE } from "#src/privacy/slack.ts";
+import { buildTargetKeys, type Measuring } from "#src/techniques/queries/followedBy.ts";
+import { multiplierOf } from "#src/techniques/queries/plan.ts";
 import type { RegisteredDataset } from "../../data/datasets.ts";
 import { type Follower, filterOf } from "../../jobs/admission/followUps.ts";
 import { hasHardLimit } from "../../jobs/tasks/hardLimit.ts";

@@ -1,9 +1,9 @@
 /** Finds an earlier proposal of the same file, which a repeated command must not pay for again. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { overriding } from "../../../src/data/formats/statedFormats.ts";
-import { isSameValue } from "../../../src/data/schemaDifferences.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { overriding } from "#src/data/formats/statedFormats.ts";
+import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { isFinal } from "../../api/jobs/jobEnds.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import type { FileRequest } from "../run.ts";

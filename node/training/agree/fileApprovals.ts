@@ -1,9 +1,9 @@
 /** Tells admission which jobs need a member's file, and accepts the one training that an approval covers. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import type { PlannedJob } from "../../../src/privacy/budget/plans.ts";
-import { readProposal } from "../../../src/techniques/queries/proposal.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import type { PlannedJob } from "#src/privacy/budget/plans.ts";
+import { readProposal } from "#src/techniques/queries/proposal.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { Follower, FollowUps } from "../../jobs/admission/followUps.ts";
 import type { FileTrainings, TrainingLimit } from "../../models/cost/fileTrainings.ts";

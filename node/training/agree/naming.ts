@@ -3,14 +3,14 @@
  * of a dataset that the members have measured, or joins a dataset as a delivery for a later training.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { listLabelColumns } from "../../../src/data/derivation/effectiveSchema.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { stampFileSchema } from "../../../src/data/fieldSources.ts";
-import { allowsFileNotices } from "../../../src/techniques/queries/fileNotices.ts";
-import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
-import { type Proposal, readProposal } from "../../../src/techniques/queries/proposal.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { listLabelColumns } from "#src/data/derivation/effectiveSchema.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { stampFileSchema } from "#src/data/fieldSources.ts";
+import { allowsFileNotices } from "#src/techniques/queries/fileNotices.ts";
+import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
+import { type Proposal, readProposal } from "#src/techniques/queries/proposal.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FileFit, FitChoices, MatchRequest } from "../../api/jobs/fileFit.ts";

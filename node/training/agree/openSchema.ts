@@ -3,15 +3,15 @@
  * classes. It follows from the proposer's registered schema, and reads no record. No cell can violate it, and the label is
  * one of its features, so that it may be missing at any member and no member needs to say so.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { listLabelColumns } from "../../../src/data/derivation/effectiveSchema.ts";
-import { bucketName } from "../../../src/data/features/bucketName.ts";
-import { bucketOfText } from "../../../src/data/features/buckets.ts";
-import { columnsOf, type FeatureColumn, isDated } from "../../../src/data/features/featureColumns.ts";
-import { keepsNa, VALUE_WORDS } from "../../../src/data/features/valueWords.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isSameValue } from "../../../src/data/schemaDifferences.ts";
-import { formatOption } from "../../../src/shell.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { listLabelColumns } from "#src/data/derivation/effectiveSchema.ts";
+import { bucketName } from "#src/data/features/bucketName.ts";
+import { bucketOfText } from "#src/data/features/buckets.ts";
+import { columnsOf, type FeatureColumn, isDated } from "#src/data/features/featureColumns.ts";
+import { keepsNa, VALUE_WORDS } from "#src/data/features/valueWords.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { isSameValue } from "#src/data/schemaDifferences.ts";
+import { formatOption } from "#src/shell.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import { UNNAMED_CLASS, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
 import { WIDE } from "../../data/measuring/ranges.ts";

@@ -2,12 +2,12 @@
  * The schema that `train.outline` returns and `train.propose` takes. `train.outline` has no epsilon, so it knows only the
  * header and the declarations. Every other column is a placeholder, which `train.propose` measures with noise.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { isIdentifierName } from "../../../src/data/identifierNames.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { isIdentifierName } from "#src/data/identifierNames.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { shortList } from "#src/data/shortList.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Outline, OutlineRequest, ProposeRequest } from "../../api/jobs/jointTraining.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";

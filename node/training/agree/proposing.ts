@@ -1,15 +1,15 @@
 /** Publishes a proposal: registers the members' dataset here, and submits the job that measures their files. */
 
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { overriding } from "../../../src/data/formats/statedFormats.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { formatOption } from "../../../src/shell.ts";
-import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
-import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { overriding } from "#src/data/formats/statedFormats.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { formatOption } from "#src/shell.ts";
+import type { Measuring } from "#src/techniques/queries/followedBy.ts";
+import { multiplierOf } from "#src/techniques/queries/plan.ts";
 import type { CallContext } from "../../api/call.ts";
 import { registerFile } from "../member/ownFile.ts";
 import { describeSharedNames, readSharedNames } from "../member/sharedNames.ts";

@@ -1,7 +1,7 @@
 /** Describes an open schema in words, so that a proposer sees what it is about to publish. */
-import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { ProposedRange } from "../../../src/jobs/keys/proposedRanges.ts";
+import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { ProposedRange } from "#src/jobs/keys/proposedRanges.ts";
 import { describeCoarseRange } from "../match/ranges.ts";
 import { isOpen } from "./openSchema.ts";
 

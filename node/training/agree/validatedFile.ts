@@ -1,8 +1,8 @@
 /** Reads this organization's file for a federated validation with the model's schema. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { overriding, sameName } from "../../../src/data/formats/statedFormats.ts";
-import { isSameValue } from "../../../src/data/schemaDifferences.ts";
-import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { overriding, sameName } from "#src/data/formats/statedFormats.ts";
+import { isSameValue } from "#src/data/schemaDifferences.ts";
+import type { Proposal } from "#src/techniques/queries/proposal.ts";
 import type { FitChoices } from "../../api/jobs/fileFit.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { convertsFile } from "../../models/inputFormats.ts";

@@ -1,8 +1,8 @@
 /** What the flags of `althing data describe` declare about columns, and what the draft then says of each. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { MIDDLE } from "../../../src/data/features/middles.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { namesCodes } from "../../../src/data/identifierNames.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { MIDDLE } from "#src/data/features/middles.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { namesCodes } from "#src/data/identifierNames.ts";
 import { type ColumnLook, valuesIn } from "../../data/describing/columnLook.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import type { FileLook } from "../../data/describing/fileLook.ts";

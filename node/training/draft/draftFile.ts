@@ -1,5 +1,5 @@
 /** `data.draft`, which runs on a worker thread. As on the command line, bounds and categories are never inferred. */
-import { overriding } from "../../../src/data/formats/statedFormats.ts";
+import { overriding } from "#src/data/formats/statedFormats.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { DraftRequest, SchemaDraft } from "../../api/data/schemaDraft.ts";
 import { likelyLabel, openIn, type SchemaChoice } from "../../data/describing/proposal.ts";

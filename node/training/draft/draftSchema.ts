@@ -1,10 +1,10 @@
 /** Drafts a schema from a file's columns and a person's declarations, for `althing data describe` and `data.draft`. */
 import { basename } from "node:path";
 import { parse } from "yaml";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { DEFAULT_TIME_UNIT, timeUnitIn } from "../../../src/data/features/durations.ts";
-import type { EmbeddedColumn } from "../../../src/data/features/embeddedColumns.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import { DEFAULT_TIME_UNIT, timeUnitIn } from "#src/data/features/durations.ts";
+import type { EmbeddedColumn } from "#src/data/features/embeddedColumns.ts";
 import { type ColumnLook, lookNotices } from "../../data/describing/columnLook.ts";
 import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
 import {

@@ -1,5 +1,5 @@
 /** Finds candidates among a file's columns for each column of a schema that the file lacks by name. */
-import { isDated } from "../../../src/data/features/featureColumns.ts";
+import { isDated } from "#src/data/features/featureColumns.ts";
 import { countCells, type Pair } from "./findings.ts";
 import { translateFlag } from "./flags.ts";
 import { findNegation } from "./spellings.ts";

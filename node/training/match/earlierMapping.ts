@@ -1,7 +1,7 @@
 /** Suggests again what the operator has accepted for the same file in another job, as far as it fits this job's schema. */
-import { valueReader } from "../../../src/data/features/cellCodes.ts";
-import type { ColumnMapping } from "../../../src/data/mapping/keys.ts";
-import { changesUnit } from "../../../src/data/mapping/units.ts";
+import { valueReader } from "#src/data/features/cellCodes.ts";
+import type { ColumnMapping } from "#src/data/mapping/keys.ts";
+import { changesUnit } from "#src/data/mapping/units.ts";
 import type { Answers, Finding, Outcome, Pair } from "./findings.ts";
 import { findCoarseRange, measureDistance, readNumbers } from "./ranges.ts";
 import { listValues, sortCells } from "./values.ts";

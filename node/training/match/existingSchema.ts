@@ -1,10 +1,10 @@
 /** Checks for a file that is registered with an existing schema, such as one that another member has published. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { statesOrder } from "../../../src/data/columnOrder.ts";
-import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { ignoredBy, type Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { statesOrder } from "#src/data/columnOrder.ts";
+import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { ignoredBy, type Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { suggestsPerson } from "../../data/describing/repeatedIds.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** The types that the parts of the matcher share. */
-import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import type { ColumnMapping } from "../../../src/data/mapping/keys.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import type { ColumnMapping } from "#src/data/mapping/keys.ts";
 import type { Mismatch } from "../../api/jobs/fileFit.ts";
 
 /** The count of each distinct cell of a column. */

@@ -1,5 +1,5 @@
 /** Handles flags that a proposal describes as numbers, because a noisy measurement cannot show that a column holds only 0 and 1. */
-import type { ColumnMapping } from "../../../src/data/mapping/keys.ts";
+import type { ColumnMapping } from "#src/data/mapping/keys.ts";
 import { type Answers, type Cells, findAnswer, type Outcome, type Pair } from "./findings.ts";
 import { readNumbers } from "./ranges.ts";
 import { pairOpposites } from "./spellings.ts";

@@ -2,15 +2,15 @@
  * Compares a file with the schema that a job asks for, and drafts the mapping that would read it. It finds all mismatches
  * in one pass. The results depend on the records, so they are only for the file's operator.
  */
-import { columnsNamed } from "../../../src/data/columnOrder.ts";
-import { ANY_NUMBER } from "../../../src/data/features/cellCodes.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { mayBeAbsent } from "../../../src/data/mapping/check.ts";
-import { type ColumnMapping, entriesOf, type Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
+import { columnsNamed } from "#src/data/columnOrder.ts";
+import { ANY_NUMBER } from "#src/data/features/cellCodes.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { mayBeAbsent } from "#src/data/mapping/check.ts";
+import { type ColumnMapping, entriesOf, type Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { Proposal } from "#src/techniques/queries/proposal.ts";
 import type { Mismatch } from "../../api/jobs/fileFit.ts";
 import { addCounts } from "../../data/describing/columnLook.ts";
 import { statedCodeTest } from "../../data/describing/distinctValues.ts";

@@ -1,5 +1,5 @@
 /** Detects that an export now has the schema's codes, which an earlier delivery's mapping would shift or drop. */
-import type { ColumnMapping } from "../../../src/data/mapping/keys.ts";
+import type { ColumnMapping } from "#src/data/mapping/keys.ts";
 import type { Outcome, Pair } from "./findings.ts";
 import { isFlagRecoding } from "./flags.ts";
 

@@ -1,9 +1,9 @@
 /** Decides which of a file's columns is read as each column of a schema, and writes the result as a mapping. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { columnsNamed } from "../../../src/data/columnOrder.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { type ColumnMapping, entriesOf, ignoredBy, type Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { columnsNamed } from "#src/data/columnOrder.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { type ColumnMapping, entriesOf, ignoredBy, type Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { Answers } from "./findings.ts";
 import { quoted } from "./warningText.ts";
 

@@ -1,5 +1,5 @@
 /** Summarizes a column's numbers as a proposal does, so that the two can be compared. */
-import { normalText } from "../../../src/data/features/text.ts";
+import { normalText } from "#src/data/features/text.ts";
 import { readerOf } from "../../data/describing/columnLook.ts";
 import { type Cells, countCells, type Range } from "./findings.ts";
 

@@ -1,10 +1,10 @@
 /** Reads a file for the matcher. These tasks run on a worker thread. */
-import { columnsNamed } from "../../../src/data/columnOrder.ts";
-import { entriesOf, fileNamer, ignoredBy, type Mapping } from "../../../src/data/mapping/keys.ts";
-import { inSchemaUnit } from "../../../src/data/mapping/units.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { ProposedRange } from "../../../src/jobs/keys/proposedRanges.ts";
-import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
+import { columnsNamed } from "#src/data/columnOrder.ts";
+import { entriesOf, fileNamer, ignoredBy, type Mapping } from "#src/data/mapping/keys.ts";
+import { inSchemaUnit } from "#src/data/mapping/units.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { ProposedRange } from "#src/jobs/keys/proposedRanges.ts";
+import type { Proposal } from "#src/techniques/queries/proposal.ts";
 import { countFirstCells } from "../../data/describing/fileLook.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed } from "../../data/describing/undescribed.ts";
 import { listDecodedColumns, type Match, type MatchOptions, matchFile } from "./matchFile.ts";

@@ -1,6 +1,6 @@
 /** Describes each mismatch to the operator of the file. */
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { nameConversion } from "./conversionName.ts";
 import type { Finding, Range } from "./findings.ts";
 import { describeCoarseRange } from "./ranges.ts";

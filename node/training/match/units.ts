@@ -2,8 +2,8 @@
  * Detects whether a column's unit differs from the schema's. Populations differ too, so the values alone suggest a
  * conversion only if the column's name says what it measures, and one well-known factor explains the whole range.
  */
-import type { ColumnMapping } from "../../../src/data/mapping/keys.ts";
-import { changesUnit } from "../../../src/data/mapping/units.ts";
+import type { ColumnMapping } from "#src/data/mapping/keys.ts";
+import { changesUnit } from "#src/data/mapping/units.ts";
 import type { Mismatch } from "../../api/jobs/fileFit.ts";
 import { nameConversion } from "./conversionName.ts";
 import { type Answers, findAnswer, type Outcome, type Pair, type Range } from "./findings.ts";

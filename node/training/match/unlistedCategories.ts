@@ -1,12 +1,12 @@
 /** Finds the categories of a file that a schema does not list, and counts who holds them. It runs on a worker thread. */
-import { categoryIndex, categoryKey } from "../../../src/data/features/categories.ts";
-import { codeOf } from "../../../src/data/features/cellCodes.ts";
-import { listOpenCategories } from "../../../src/data/features/codeNames.ts";
-import type { CategoryColumn } from "../../../src/data/features/featureColumns.ts";
-import { caseless, normalText } from "../../../src/data/features/text.ts";
-import { isRecordKeyName } from "../../../src/data/identifierNames.ts";
-import { entriesOf, fileNamer, listAbsentColumns, type Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { categoryIndex, categoryKey } from "#src/data/features/categories.ts";
+import { codeOf } from "#src/data/features/cellCodes.ts";
+import { listOpenCategories } from "#src/data/features/codeNames.ts";
+import type { CategoryColumn } from "#src/data/features/featureColumns.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
+import { isRecordKeyName } from "#src/data/identifierNames.ts";
+import { entriesOf, fileNamer, listAbsentColumns, type Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { statedCodeTest } from "../../data/describing/distinctValues.ts";
 import {
 	type NamedFile,

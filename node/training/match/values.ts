@@ -1,7 +1,7 @@
 /** Compares the values of a file's column with the schema's: categories, classes, and cells of another kind. */
-import { categoryIndex } from "../../../src/data/features/categories.ts";
-import { isMissingWord, valueReader } from "../../../src/data/features/cellCodes.ts";
-import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import { categoryIndex } from "#src/data/features/categories.ts";
+import { isMissingWord, valueReader } from "#src/data/features/cellCodes.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
 import { readerOf } from "../../data/describing/columnLook.ts";
 import { valuesAmong } from "../../data/describing/distinctValues.ts";
 import { MAX_STRAY_LABEL_SHARE } from "../options.ts";

@@ -1,5 +1,5 @@
 /** Writes the values and shares in the warnings about a member's file. */
-import { shortList } from "../../../src/data/shortList.ts";
+import { shortList } from "#src/data/shortList.ts";
 
 const MAX_QUOTED = 5;
 

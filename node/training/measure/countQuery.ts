@@ -1,7 +1,7 @@
 /** The step "measure" at one organization: the noisy queries that the job's settings follow. Both read only the cohort. */
-import { derivationKeysOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { RowCountsAnswer } from "../../../src/techniques/queries/rowCounts.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import { derivationKeysOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { RowCountsAnswer } from "#src/techniques/queries/rowCounts.ts";
+import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { type Prepared, paying, type Run } from "../run.ts";
 import { buildCountQuery, selectLabeled } from "../shares.ts";

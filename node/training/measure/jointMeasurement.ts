@@ -1,13 +1,13 @@
 /** The step "measure" in a federation: takes the members' joint measurement, and gives this node's dataset its schema. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { JobAgreement } from "../../../protocols/agreement/index.ts";
-import { stampRefinedSchema } from "../../../src/data/fieldSources.ts";
-import { isSameValue } from "../../../src/data/schemaDifferences.ts";
-import { isEdition5 } from "../../../src/jobs/edition.ts";
-import { MAX_NAMED } from "../../../src/jobs/keys/waitingKeys.ts";
-import type { ColumnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
-import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { JobAgreement } from "#protocols/agreement/index.ts";
+import { stampRefinedSchema } from "#src/data/fieldSources.ts";
+import { isSameValue } from "#src/data/schemaDifferences.ts";
+import { isEdition5 } from "#src/jobs/edition.ts";
+import { MAX_NAMED } from "#src/jobs/keys/waitingKeys.ts";
+import type { ColumnsAnswer } from "#src/techniques/queries/columnGrids.ts";
+import type { Measuring } from "#src/techniques/queries/followedBy.ts";
 import type { CallContext } from "../../api/call.ts";
 import { isEnd, isOverHere } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";

@@ -3,22 +3,22 @@
  * is post-processing. Every member must get the same schema from the same answer, so a change of its results, also through
  * those rules, needs a new job capability.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { bucketName } from "../../../src/data/features/bucketName.ts";
-import { bucketOfText } from "../../../src/data/features/buckets.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { bucketName } from "#src/data/features/bucketName.ts";
+import { bucketOfText } from "#src/data/features/buckets.ts";
 import {
 	type CategoryColumn,
 	columnsOf,
 	type DatedColumn,
 	type FeatureColumn,
 	isDated,
-} from "../../../src/data/features/featureColumns.ts";
-import type { CycleName } from "../../../src/data/features/timestamps.ts";
-import { keepsNa } from "../../../src/data/features/valueWords.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { formatOption } from "../../../src/shell.ts";
-import type { ColumnCounts, ColumnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
-import type { TrainingTerms } from "../../../src/techniques/queries/followedBy.ts";
+} from "#src/data/features/featureColumns.ts";
+import type { CycleName } from "#src/data/features/timestamps.ts";
+import { keepsNa } from "#src/data/features/valueWords.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { formatOption } from "#src/shell.ts";
+import type { ColumnCounts, ColumnsAnswer } from "#src/techniques/queries/columnGrids.ts";
+import type { TrainingTerms } from "#src/techniques/queries/followedBy.ts";
 import { codeColumnsAmong, cyclesFor, REPEATED_SHARE } from "../../data/describing/richColumns.ts";
 import {
 	type Bulk,

@@ -1,6 +1,6 @@
 /** Keeps a file registered for a federated validation, until the job ends. */
-import { stampFileSchema } from "../../../src/data/fieldSources.ts";
-import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
+import { stampFileSchema } from "#src/data/fieldSources.ts";
+import type { Proposal } from "#src/techniques/queries/proposal.ts";
 import type { CallContext } from "../../api/call.ts";
 import { isOverHere } from "../../api/jobs/jobEnds.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";

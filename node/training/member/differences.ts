@@ -4,23 +4,23 @@
  * this organization's records, so they are only shown to its operator, and the node never acts on them.
  */
 
-import { bucketName } from "../../../src/data/features/bucketName.ts";
-import { bucketOfText } from "../../../src/data/features/buckets.ts";
-import { isMissingMark } from "../../../src/data/features/cellCodes.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { entriesOf, fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { ProposedRange } from "../../../src/jobs/keys/proposedRanges.ts";
-import { sumOf } from "../../../src/statistics/sumOf.ts";
+import { bucketName } from "#src/data/features/bucketName.ts";
+import { bucketOfText } from "#src/data/features/buckets.ts";
+import { isMissingMark } from "#src/data/features/cellCodes.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { entriesOf, fileNamer, type Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { ProposedRange } from "#src/jobs/keys/proposedRanges.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import {
 	type ColumnCounts,
 	type ColumnsAnswer,
 	cellsText,
 	EDGES,
 	FILLED_BUCKET,
-} from "../../../src/techniques/queries/columnGrids.ts";
-import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
+} from "#src/techniques/queries/columnGrids.ts";
+import type { Proposal } from "#src/techniques/queries/proposal.ts";
 import type { OwnFindings } from "../../api/jobs/jointTraining.ts";
 import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import type { SeenFile } from "../match/matchFile.ts";

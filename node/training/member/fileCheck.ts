@@ -1,9 +1,9 @@
 /** Compares a member's file with what a job expects, and decides through which mapping it is read. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Misfit } from "../../../protocols/agreement/index.ts";
-import { listLabelColumns } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { Mapping } from "../../../src/data/mapping/keys.ts";
-import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Misfit } from "#protocols/agreement/index.ts";
+import { listLabelColumns } from "#src/data/derivation/effectiveSchema.ts";
+import type { Mapping } from "#src/data/mapping/keys.ts";
+import type { Proposal } from "#src/techniques/queries/proposal.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FileFit, FitChoices, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
 import { mappingFrom, schemaFrom } from "../../data/declarations.ts";

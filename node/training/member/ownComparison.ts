@@ -1,10 +1,10 @@
 /** Counts this organization's records exactly, and stores how they differ from the measurement, for its operator alone. */
-import type { Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { VALUE_STEPS } from "../../../src/privacy/kernel/cells.ts";
-import { type ColumnsAnswer, columnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
-import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
-import { type Proposal, readProposal } from "../../../src/techniques/queries/proposal.ts";
+import type { Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
+import { type ColumnsAnswer, columnsAnswer } from "#src/techniques/queries/columnGrids.ts";
+import type { Measuring } from "#src/techniques/queries/followedBy.ts";
+import { type Proposal, readProposal } from "#src/techniques/queries/proposal.ts";
 import { mappingOf, type RegisteredDataset } from "../../data/registered.ts";
 import { matchFile, type SeenFile } from "../match/matchFile.ts";
 import { describeCoarseRange } from "../match/ranges.ts";

@@ -1,12 +1,12 @@
 /** Registers this organization's file for a joint training: first with the open schema, and then with the measured one. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { SchemaSources } from "../../../src/data/fieldSources.ts";
-import { withFileNames } from "../../../src/data/mapping/fileFormats.ts";
-import { fileNamer, type Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { formatOption } from "../../../src/shell.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { SchemaSources } from "#src/data/fieldSources.ts";
+import { withFileNames } from "#src/data/mapping/fileFormats.ts";
+import { fileNamer, type Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { formatOption } from "#src/shell.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { FitChoices } from "../../api/jobs/fileFit.ts";
 import type { NameFileRequest } from "../../api/jobs/jointTraining.ts";

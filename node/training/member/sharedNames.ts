@@ -2,13 +2,13 @@
  * The names that this organization gives to a training without noise: those of its frequent categories that the proposal
  * does not list. They are read when a file is given, and sent with the acceptance of each such training on its dataset.
  */
-import { type AcceptanceFacts, fitNamedCategories } from "../../../protocols/agreement/index.ts";
-import { listOpenCategories } from "../../../src/data/features/codeNames.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { Mapping } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { DEFAULT_SMALLEST_CELL } from "../../../src/jobs/traits.ts";
-import { findNamingThreshold } from "../../../src/techniques/boostedSplines/disclosure.ts";
+import { type AcceptanceFacts, fitNamedCategories } from "#protocols/agreement/index.ts";
+import { listOpenCategories } from "#src/data/features/codeNames.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
+import { findNamingThreshold } from "#src/techniques/boostedSplines/disclosure.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import type { Follower } from "../../jobs/admission/followUps.ts";
 import type { HeldCategory } from "../match/unlistedCategories.ts";

@@ -1,9 +1,9 @@
 /** Removes everything that depends on records from a rehearsed schema, so that it can be checked before the charge. */
-import { effectiveSchema, findEvent } from "../../../src/data/derivation/effectiveSchema.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isFraction } from "../../../src/techniques/training/job/additiveChoice.ts";
+import { effectiveSchema, findEvent } from "#src/data/derivation/effectiveSchema.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { isFraction } from "#src/techniques/training/job/additiveChoice.ts";
 
 /** Returns a schema for a model of the same size, without any value or bound from the records. */
 export function anonymizeSchema(schema: DatasetSchema): DatasetSchema {

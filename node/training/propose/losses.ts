@@ -3,10 +3,10 @@
  * must never reach a job, a model or its card.
  */
 
-import { codeOf } from "../../../src/data/features/cellCodes.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import { codeOf } from "#src/data/features/cellCodes.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { shortList } from "#src/data/shortList.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { LIMIT_ADVICE, readerOf } from "../../data/describing/columnLook.ts";
 import { missingCodesBeside, readingNotices } from "../../data/describing/distinctValues.ts";

@@ -3,11 +3,11 @@
  * it without noise for an exact training. Only the final schema reaches the node's store.
  */
 
-import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { MAX_DRAFTED_IGNORED_COLUMNS } from "../../../src/data/features/sourceColumns.ts";
-import { type FieldSource, stampFileSchema } from "../../../src/data/fieldSources.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { ColumnFormat } from "#src/data/features/columnFormat.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { MAX_DRAFTED_IGNORED_COLUMNS } from "#src/data/features/sourceColumns.ts";
+import { type FieldSource, stampFileSchema } from "#src/data/fieldSources.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";

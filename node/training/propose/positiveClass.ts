@@ -1,7 +1,7 @@
 /** Warns the operator if a binary model will treat an unexpected class as the event. */
-import { quotedName, quotedText } from "../../../src/data/expressions/syntax.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { formatOption } from "../../../src/shell.ts";
+import { quotedName, quotedText } from "#src/data/expressions/syntax.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { formatOption } from "#src/shell.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import { UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
 import { isExactReading, type MeasuringPlan } from "../../data/measuring/measuringPlan.ts";

@@ -1,6 +1,6 @@
 /** The step "propose": gives the file a schema and registers it, unless an earlier registration is reused. */
-import { hasCode } from "../../../crypto/error.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { hasCode } from "#crypto/error.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import { leavesRoomForJob } from "../../data/measuring/schemaMeasurements.ts";
 import { addDataset } from "../../rpc/addDataset.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";

@@ -2,10 +2,10 @@
  * Names the columns that an estimated schema leaves out or uses only in part, each with the reason and what would help. The
  * reasons rest on exact counts, so they are for the operator only.
  */
-import { categoryIndex } from "../../../src/data/features/categories.ts";
-import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { isCodeName, isIdentifierName, namesCodes } from "../../../src/data/identifierNames.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { categoryIndex } from "#src/data/features/categories.ts";
+import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { isCodeName, isIdentifierName, namesCodes } from "#src/data/identifierNames.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { lookOf } from "../../data/describing/columnLook.ts";
 import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import { mayHoldCodes } from "../../data/describing/repeatedIds.ts";

@@ -1,4 +1,4 @@
-import { shortList } from "../../../src/data/shortList.ts";
+import { shortList } from "#src/data/shortList.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 
 /** Reports what a given schema loses of a file, because a training shows no table of its cells. */

@@ -1,8 +1,8 @@
 /** The format of the file that a training reads: what it inherits, and what its owner is shown. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import type { EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
-import { shortList } from "../../../src/data/shortList.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import type { EarlierFormat } from "#src/data/formats/decideFormats.ts";
+import { shortList } from "#src/data/shortList.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { FileFormat } from "../../api/data/fileFormat.ts";
 import type { InheritedFormat } from "../../data/files/textFormat.ts";

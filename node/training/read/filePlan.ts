@@ -1,10 +1,10 @@
 /** Plans the measurement of a file without a schema, and rejects what would fail after its charge. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { tokensOf } from "../../../src/data/expressions/tokens.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { isIdentifierName } from "../../../src/data/identifierNames.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { tokensOf } from "#src/data/expressions/tokens.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { isIdentifierName } from "#src/data/identifierNames.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { networkFormats } from "../../api/jobs/modelFormats.ts";
 import { MAX_DESCRIBED_COLUMNS, tooManyToDescribe } from "../../data/files/limits.ts";
 import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";

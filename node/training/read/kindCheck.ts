@@ -2,8 +2,8 @@
  * Compares the kinds that a private measurement is expected to find with those of the exact cells, before it is paid for.
  * The exact kinds reach only the operator, and never the schema.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { codeNotice } from "../../../src/data/survey/likelyCodes.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { codeNotice } from "#src/data/survey/likelyCodes.ts";
 import {
 	areCodes,
 	type ColumnLook,

@@ -2,16 +2,16 @@
 
 import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "../../../crypto/error.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import { readableColumns } from "../../../src/data/derivation/compile.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
-import { mappingShapeFor } from "../../../src/data/mapping/check.ts";
-import { ignoredBy, mappingShape } from "../../../src/data/mapping/keys.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import { DEFAULT_DELTA } from "../../../src/techniques/training/job/openTraining.ts";
-import { readYaml } from "../../../src/yaml/read.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { readableColumns } from "#src/data/derivation/compile.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { sharedSchema } from "#src/data/formats/statedFormats.ts";
+import { mappingShapeFor } from "#src/data/mapping/check.ts";
+import { ignoredBy, mappingShape } from "#src/data/mapping/keys.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { DEFAULT_DELTA } from "#src/techniques/training/job/openTraining.ts";
+import { readYaml } from "#src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { FileFormat } from "../../api/data/fileFormat.ts";

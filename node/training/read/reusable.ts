@@ -1,6 +1,6 @@
 /** Decides whether a training may reuse a registration of its file, based on the sources of the registered schema. */
-import { hasCode } from "../../../crypto/error.ts";
-import { isSameValue } from "../../../src/data/schemaDifferences.ts";
+import { hasCode } from "#crypto/error.ts";
+import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { leavesRoomForJob } from "../../data/measuring/schemaMeasurements.ts";
 import type { ResultOf } from "../../rpc/methods/index.ts";
 import { fileLabel } from "../cohort.ts";

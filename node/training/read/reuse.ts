@@ -1,19 +1,19 @@
 /** Finds the earlier registrations of a file, and decides whether a training can reuse one. */
 
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "../../../crypto/error.ts";
-import { labelName } from "../../../src/data/derivation/effectiveSchema.ts";
-import { isCodePage } from "../../../src/data/encodingNames.ts";
-import type { ColumnFormat, StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { columnsOf, type FeatureColumn, isLenient } from "../../../src/data/features/featureColumns.ts";
-import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
-import { caseless, normalText } from "../../../src/data/features/text.ts";
-import { overriding } from "../../../src/data/formats/statedFormats.ts";
-import { isIdentifierName } from "../../../src/data/identifierNames.ts";
-import { fileNamer, mappingShape } from "../../../src/data/mapping/keys.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { labelName } from "#src/data/derivation/effectiveSchema.ts";
+import { isCodePage } from "#src/data/encodingNames.ts";
+import type { ColumnFormat, StatedFormats } from "#src/data/features/columnFormat.ts";
+import { DEFAULT_TIME_UNIT } from "#src/data/features/durations.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { columnsOf, type FeatureColumn, isLenient } from "#src/data/features/featureColumns.ts";
+import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
+import { overriding } from "#src/data/formats/statedFormats.ts";
+import { isIdentifierName } from "#src/data/identifierNames.ts";
+import { fileNamer, mappingShape } from "#src/data/mapping/keys.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
 import { featureOf, labelFeatureOf, labelOf, looksMeasured } from "../../data/measuring/measuredSchema.ts";

@@ -1,5 +1,5 @@
 /** Adds the person of `--person` to a stated schema. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { JsonObject } from "../../api/common.ts";
 
 /**

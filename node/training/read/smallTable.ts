@@ -4,14 +4,14 @@
  * suggest.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { categoryIndex } from "../../../src/data/features/categories.ts";
-import { isDoubtfulWord } from "../../../src/data/features/cellCodes.ts";
-import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { MIDDLE } from "../../../src/data/features/middles.ts";
-import { isCodeName } from "../../../src/data/identifierNames.ts";
-import { sumOf } from "../../../src/statistics/sumOf.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { categoryIndex } from "#src/data/features/categories.ts";
+import { isDoubtfulWord } from "#src/data/features/cellCodes.ts";
+import { DEFAULT_TIME_UNIT } from "#src/data/features/durations.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { MIDDLE } from "#src/data/features/middles.ts";
+import { isCodeName } from "#src/data/identifierNames.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { valuesAmong } from "../../data/describing/distinctValues.ts";
 import { type ColumnChoice, labelChoice, proposalText } from "../../data/describing/proposal.ts";
 import { isYesOrNo, PUBLIC_WORDS } from "../../data/describing/publicWords.ts";

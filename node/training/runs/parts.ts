@@ -1,9 +1,9 @@
 /** What the steps of a joint training work with. */
 
-import { hasCode } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";

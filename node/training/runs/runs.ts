@@ -1,7 +1,7 @@
 /** The stored state of the joint trainings and validations for which this organization has named a file, by the name of their dataset. */
 import { z } from "zod";
-import { proposedRangesSchema } from "../../../src/jobs/keys/proposedRanges.ts";
-import { followedBySchema } from "../../../src/techniques/queries/followedBy.ts";
+import { proposedRangesSchema } from "#src/jobs/keys/proposedRanges.ts";
+import { followedBySchema } from "#src/techniques/queries/followedBy.ts";
 import type { Caller } from "../../api/call.ts";
 import { role } from "../../api/common.ts";
 import { trainingChoices } from "../../api/jobs/jointTraining.ts";

@@ -1,5 +1,5 @@
 /** The file inspections of a federated training, and of a schema's draft. They run on a worker thread. */
-import { normalText } from "../../../src/data/features/text.ts";
+import { normalText } from "#src/data/features/text.ts";
 import type { OutlineRequest } from "../../api/jobs/jointTraining.ts";
 import { countFirstCells, type FileLook } from "../../data/describing/fileLook.ts";
 import type { NamedFile } from "../../data/describing/undescribed.ts";

@@ -1,6 +1,6 @@
 /** The description of the job of a training on a file, which its model card repeats. */
 
-import { type DatasetSchema, privacyUnitOf } from "../../../src/data/schema.ts";
+import { type DatasetSchema, privacyUnitOf } from "#src/data/schema.ts";
 import type { CommonOptions } from "../options.ts";
 import type { Shares } from "../shares.ts";
 

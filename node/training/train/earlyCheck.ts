@@ -1,7 +1,7 @@
 /** Has the node check a private training before anything is charged for it, while its dataset may not be registered yet. */
 
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { modelChoices } from "../../../src/techniques/training/job/plannedJob.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { modelChoices } from "#src/techniques/training/job/plannedJob.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { buildWishes } from "../models.ts";
 import { isPrivate, type PrivateOptions } from "../options.ts";

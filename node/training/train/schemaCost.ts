@@ -1,8 +1,8 @@
 /** Works out how much of a private training's epsilon the schema of a registered dataset has already used. */
-import type { SchemaSources } from "../../../src/data/fieldSources.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { describeExactFields } from "../../../src/data/sourceText.ts";
-import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import type { SchemaSources } from "#src/data/fieldSources.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { describeExactFields } from "#src/data/sourceText.ts";
+import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import { looksCopiedFromMeasurement } from "../../data/measuredForm.ts";
 import {
 	leavesRoomForJob,

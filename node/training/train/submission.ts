@@ -1,5 +1,5 @@
 /** The step "train": plans the job and submits it. Alone, the caller waits for it. Together, the stored run records it. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { StartedTraining } from "../../api/jobs/trainings.ts";

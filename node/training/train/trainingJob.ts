@@ -1,10 +1,10 @@
 /** Builds the job of every default training: on a file or a registered dataset, alone or together, with or without noise. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { derivationKeysOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { FilterLimits } from "../../../src/privacy/accounting/filter.ts";
-import { buildOpenExactJob, type ExactRequest } from "../../../src/techniques/training/job/exactTraining.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { derivationKeysOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { FilterLimits } from "#src/privacy/accounting/filter.ts";
+import { buildOpenExactJob, type ExactRequest } from "#src/techniques/training/job/exactTraining.ts";
+import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { TrainingPlanView } from "../../api/jobs/trainingPlan.ts";

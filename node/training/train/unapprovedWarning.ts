@@ -1,5 +1,5 @@
 /** Finds out whether a training without noise would run without a second person's approval. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { TRAINING_UNAPPROVED } from "../../jobs/status/unapproved.ts";
 import { buildWishes } from "../models.ts";
 import type { NodeSteps } from "../run.ts";

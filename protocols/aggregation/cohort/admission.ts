@@ -1,5 +1,5 @@
 /** Roster admission: which members may contribute, and how the seats of a buffered round are assigned. */
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Advert } from "../wire/messages.ts";
 import { DOMAIN } from "../wire/sessionId.ts";

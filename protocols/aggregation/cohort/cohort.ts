@@ -1,17 +1,12 @@
 /** The public state of a session (the roster and the secret sharings), its checks and its Merkle trees. */
 
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { copyBytes } from "../../../crypto/encoding/columns.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { isLowOrder } from "../../../crypto/primitives/keyAgreement.ts";
-import {
-	hashesOfLeaves,
-	leafHash,
-	type MerkleTree,
-	treeOfHashes,
-} from "../../../crypto/primitives/merkle.ts";
-import { subsetProof, verifySubset } from "../../../crypto/primitives/merkleSubset.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { copyBytes } from "#crypto/encoding/columns.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { isLowOrder } from "#crypto/primitives/keyAgreement.ts";
+import { hashesOfLeaves, leafHash, type MerkleTree, treeOfHashes } from "#crypto/primitives/merkle.ts";
+import { subsetProof, verifySubset } from "#crypto/primitives/merkleSubset.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers, encodeMembers } from "../../memberSet.ts";
 import { type Advert, type Bundle, EDGE_BYTES, type InputMeta } from "../wire/messages.ts";

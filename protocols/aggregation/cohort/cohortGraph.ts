@@ -4,8 +4,8 @@
  * neighbor counts as a dropout.
  */
 import { scryptSync } from "node:crypto";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import { DOMAIN } from "../wire/sessionId.ts";
 import type { CohortParameters, RingCohort } from "./cohortParameters.ts";

@@ -13,8 +13,8 @@
  * bound on random dropouts, since here the coordinator sees the graph and may choose who drops out.
  * All comparisons are of integers: every processor finds the same numbers, which go into session ids.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { MAX_HOLDERS } from "../../../crypto/sharing/verifiableSharing.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { MAX_HOLDERS } from "#crypto/sharing/verifiableSharing.ts";
 import { MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "../wire/limits.ts";
 
 /** Every pair of members shares a mask and exchanges shares. The threshold is a majority of the roster. */

@@ -1,7 +1,7 @@
 /** The sizes and corruption bounds of a job's cohorts. Admission derives the job's noise and guarantee from them. */
 
-import { PAIR } from "../../../crypto/aggregation/limits.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { PAIR } from "#crypto/aggregation/limits.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { MAX_COMPLETE_COHORT } from "../wire/limits.ts";
 import { type CohortParameters, cohortParameters, corruptionAmong } from "./cohortParameters.ts";
 

@@ -1,6 +1,6 @@
 /** One dealer's encrypted shares, from which the dealer or the coordinator sends each neighbor its own. */
-import type { MerkleTree } from "../../../crypto/primitives/merkle.ts";
-import { SEALED_SHARE_BYTES, sharingTree } from "../../../crypto/sharing/verifiableSharing.ts";
+import type { MerkleTree } from "#crypto/primitives/merkle.ts";
+import { SEALED_SHARE_BYTES, sharingTree } from "#crypto/sharing/verifiableSharing.ts";
 
 /** An encrypted share with its Merkle path. Both are empty for a mate that holds no share. */
 interface EncryptedShare {

@@ -1,13 +1,13 @@
 /** The configuration and outputs of a secure aggregation session. */
 
-import { MIN_PROJECTED_COORDINATES } from "../../../crypto/aggregation/leakageBound.ts";
-import { MIN_HONEST, minSafeSurvivors, PAIR } from "../../../crypto/aggregation/limits.ts";
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { isModulusBits, type ModulusBits } from "../../../crypto/masking/ringPacking.ts";
-import { largestProjectedNorm } from "../../../crypto/masking/signProjection.ts";
-import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
-import { isPeerId, type SigningKey } from "../../../crypto/primitives/identity.ts";
+import { MIN_PROJECTED_COORDINATES } from "#crypto/aggregation/leakageBound.ts";
+import { MIN_HONEST, minSafeSurvivors, PAIR } from "#crypto/aggregation/limits.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isModulusBits, type ModulusBits } from "#crypto/masking/ringPacking.ts";
+import { largestProjectedNorm } from "#crypto/masking/signProjection.ts";
+import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
+import { isPeerId, type SigningKey } from "#crypto/primitives/identity.ts";
 import type { PeerId, RandomBytes } from "../../contract.ts";
 import { type Electorate, quorum } from "../../decision/index.ts";
 import type { BufferRules, IdleSeats } from "../cohort/admission.ts";

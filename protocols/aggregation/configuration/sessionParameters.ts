@@ -1,7 +1,7 @@
 /** The parameters that all members of a session must agree on, and their hash. */
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { ModulusBits } from "../../../crypto/masking/ringPacking.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { ModulusBits } from "#crypto/masking/ringPacking.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Electorate } from "../../decision/index.ts";
 import type { CohortParameters } from "../cohort/cohortParameters.ts";

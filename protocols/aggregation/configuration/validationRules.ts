@@ -1,5 +1,5 @@
 /** The rules and the outcome of input validation. */
-import type { ModulusBits } from "../../../crypto/masking/ringPacking.ts";
+import type { ModulusBits } from "#crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
 import { LENGTH_CLASSES } from "../wire/limits.ts";
 

@@ -3,16 +3,12 @@
  * arrival.
  */
 
-import { KEPT_INPUT_BYTES } from "../../../crypto/aggregation/limits.ts";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { column, rowOf } from "../../../crypto/encoding/columns.ts";
-import { isPacked, packedSize } from "../../../crypto/masking/ringPacking.ts";
-import type { MerkleTree } from "../../../crypto/primitives/merkle.ts";
-import {
-	MAX_PROOF_BYTES,
-	SEALED_SHARE_BYTES,
-	SHARE_LEAF_BYTES,
-} from "../../../crypto/sharing/verifiableSharing.ts";
+import { KEPT_INPUT_BYTES } from "#crypto/aggregation/limits.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { column, rowOf } from "#crypto/encoding/columns.ts";
+import { isPacked, packedSize } from "#crypto/masking/ringPacking.ts";
+import type { MerkleTree } from "#crypto/primitives/merkle.ts";
+import { MAX_PROOF_BYTES, SEALED_SHARE_BYTES, SHARE_LEAF_BYTES } from "#crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import { fillBuffer, isBufferFull } from "../cohort/admission.ts";

@@ -1,6 +1,6 @@
 /** The coordinator's phases 0 to 2: keys, verifiable secret sharing and masked inputs. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../crypto/error.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { hasCode } from "#crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Roster } from "../cohort/cohort.ts";
 import type { Outbox } from "../runtime/outbox.ts";

@@ -2,7 +2,7 @@
  * The running sum of masked inputs. Only the sum and a short queue are kept, so the coordinator's memory does
  * not grow with the cohort.
  */
-import { packedSize } from "../../../crypto/masking/ringPacking.ts";
+import { packedSize } from "#crypto/masking/ringPacking.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import { type AggregationTaskResult, runAggregationTask } from "../tasks/tasks.ts";

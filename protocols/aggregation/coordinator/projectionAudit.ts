@@ -3,9 +3,9 @@
  * are requested again, a few at a time, and checked against their signed hashes. The comparison continues
  * without survivors that do not reply.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { isPacked } from "../../../crypto/masking/ringPacking.ts";
-import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { isPacked } from "#crypto/masking/ringPacking.ts";
+import { PROJECTIONS } from "#crypto/masking/ringProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";

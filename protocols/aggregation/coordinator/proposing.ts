@@ -1,5 +1,5 @@
 /** The coordinator's phase 3: proposes the masked sum and checks it before the vote. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import { ApartEdges, type Sharing } from "../cohort/cohort.ts";

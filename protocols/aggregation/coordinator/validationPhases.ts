@@ -1,6 +1,6 @@
 /** The coordinator's input validation phases, between collecting the inputs and proposing their sum. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { isPacked } from "../../../crypto/masking/ringPacking.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { isPacked } from "#crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
 import { ValidationCoordinator } from "../inputValidation/index.ts";
 import type { Outbox } from "../runtime/outbox.ts";

@@ -1,7 +1,7 @@
 /** The public state of a fast session. Every participant can derive it, including one that does not contribute. */
 
-import { MIN_SCATTERED_LENGTH } from "../../../crypto/aggregation/fastSums.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { MIN_SCATTERED_LENGTH } from "#crypto/aggregation/fastSums.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";

@@ -1,10 +1,10 @@
 /** A member's own part in a fast session: its dealing and its masked input. */
 
-import type { FastInput } from "../../../crypto/aggregation/fastSums.ts";
-import { joined } from "../../../crypto/encoding/byteParts.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { wordCount } from "../../../crypto/masking/wideRing.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
+import type { FastInput } from "#crypto/aggregation/fastSums.ts";
+import { joined } from "#crypto/encoding/byteParts.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { wordCount } from "#crypto/masking/wideRing.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
 import { validatedNorm } from "../configuration/validationRules.ts";

@@ -1,8 +1,8 @@
 /** Deals a self seed among the members of a fast session, and checks and opens the others' dealings. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { columnOf } from "../../../crypto/encoding/columns.ts";
-import { openEach, sealEach } from "../../../crypto/primitives/aeadEach.ts";
-import { deriveKey } from "../../../crypto/primitives/keyAgreement.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { columnOf } from "#crypto/encoding/columns.ts";
+import { openEach, sealEach } from "#crypto/primitives/aeadEach.ts";
+import { deriveKey } from "#crypto/primitives/keyAgreement.ts";
 import {
 	checkShare,
 	type DealtShare,
@@ -11,7 +11,7 @@ import {
 	SHARE_BYTES,
 	SHARE_LEAF_BYTES,
 	sharingTree,
-} from "../../../crypto/sharing/verifiableSharing.ts";
+} from "#crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import { hasEdge, TAG_BYTES } from "../cohort/cohort.ts";
 import type { Bundle } from "../wire/messages.ts";

@@ -1,7 +1,7 @@
 /** The write-ahead state of a fast session. A member stores it encrypted before it votes. */
 import { z } from "zod";
-import { type ByteParts, joined } from "../../../crypto/encoding/byteParts.ts";
-import { decodeCanonical, encodeCanonicalParts } from "../../../crypto/encoding/cbor.ts";
+import { type ByteParts, joined } from "#crypto/encoding/byteParts.ts";
+import { decodeCanonical, encodeCanonicalParts } from "#crypto/encoding/cbor.ts";
 import { bytesUpTo, hashBytes } from "../../wire.ts";
 import { unreadableHeld } from "../participant/heldSession.ts";
 import { canonical } from "../wire/statements.ts";

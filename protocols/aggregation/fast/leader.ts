@@ -1,6 +1,6 @@
 /** The leader's part in a fast session: collects every member's dealing and statement, and makes the proposal. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { hashOf } from "../../../crypto/primitives/hash.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { hashOf } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Wait } from "../../wait.ts";
 import { ValidationCoordinator, type ValidationScope } from "../inputValidation/index.ts";

@@ -1,7 +1,7 @@
 /** The slices of a fast session's masked sum that this node has. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { isPacked } from "../../../crypto/masking/ringPacking.ts";
-import { hashOf } from "../../../crypto/primitives/hash.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { isPacked } from "#crypto/masking/ringPacking.ts";
+import { hashOf } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { FastContext } from "./context.ts";
 import type { FastProposal } from "./messages.ts";

@@ -1,7 +1,7 @@
 /** The wire messages of a fast session. Vectors travel beside them as payloads. */
 import { z } from "zod";
-import { MAX_FAST_MEMBERS } from "../../../crypto/aggregation/fastSums.ts";
-import { SEALED_SHARE_BYTES, SHARE_LEAF_BYTES } from "../../../crypto/sharing/verifiableSharing.ts";
+import { MAX_FAST_MEMBERS } from "#crypto/aggregation/fastSums.ts";
+import { SEALED_SHARE_BYTES, SHARE_LEAF_BYTES } from "#crypto/sharing/verifiableSharing.ts";
 import { bytesUpTo, decodeMessageOf, hashBytes } from "../../wire.ts";
 import { MAX_MESSAGE_BYTES, sessionParts } from "../wire/messages.ts";
 

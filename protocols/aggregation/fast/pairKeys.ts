@@ -2,7 +2,7 @@
  * The pair keys K that let a job's rounds skip the key exchange. They come from the channel keys of a full session,
  * which are never shared or revealed. They are kept in memory only, so a member that restarts cannot reuse a mask.
  */
-import { deriveKey } from "../../../crypto/primitives/keyAgreement.ts";
+import { deriveKey } from "#crypto/primitives/keyAgreement.ts";
 import type { PeerId } from "../../contract.ts";
 import { DOMAIN } from "../wire/sessionId.ts";
 

@@ -1,6 +1,6 @@
 /** The hash of a fast session's proposal, and the checks that need no secret. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { transcriptFlaw, type ValidationScope } from "../inputValidation/index.ts";
 import type { ProposalHeader } from "../wire/messages.ts";
 import { DOMAIN } from "../wire/sessionId.ts";

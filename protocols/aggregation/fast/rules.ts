@@ -7,7 +7,7 @@
  * most n - q + f < q members can still skip, so no other value can be decided.
  */
 
-import { type FastSet, MAX_FAST_MEMBERS } from "../../../crypto/aggregation/fastSums.ts";
+import { type FastSet, MAX_FAST_MEMBERS } from "#crypto/aggregation/fastSums.ts";
 import { type Electorate, quorum } from "../../decision/electorate.ts";
 import type { Own } from "../../decision/rules.ts";
 

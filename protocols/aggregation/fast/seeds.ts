@@ -1,11 +1,6 @@
 /** Collects the self seeds of a decided fast proposal, from their owners or from shares. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import {
-	checkPart,
-	type DealtShare,
-	openPart,
-	reconstruct,
-} from "../../../crypto/sharing/verifiableSharing.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { checkPart, type DealtShare, openPart, reconstruct } from "#crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Bundle, OpenedPartMessage } from "../wire/messages.ts";
 import { seedCommitment, sharingContext } from "../wire/sessionId.ts";

@@ -3,9 +3,9 @@
  * the arguments, and docs/reference/protocol/fast-rounds.md the rules.
  */
 
-import type { FastInput } from "../../../crypto/aggregation/fastSums.ts";
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import type { FastInput } from "#crypto/aggregation/fastSums.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
 import type { Effects, PeerId } from "../../contract.ts";
 import { quorum } from "../../decision/index.ts";
 import type { Wait } from "../../wait.ts";

@@ -2,7 +2,7 @@
  * Passes slices of the masked sum on to members that lack them. Before the decision the leader does so, because it holds
  * every slice that it proposed. A slice's owner could otherwise starve the voters and get the leader replaced.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { ReplyQuota } from "../../replyQuota.ts";
 import { vectorTimeMs } from "../runtime/vectorTime.ts";

@@ -1,5 +1,5 @@
 /** An owner's part in a fast session: sums its slices of all masked inputs, and checks its own arithmetic. */
-import { isPacked } from "../../../crypto/masking/ringPacking.ts";
+import { isPacked } from "#crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
 import type { AggregationTaskResult } from "../tasks/tasks.ts";
 import type { FastContext, FastOutbox } from "./context.ts";

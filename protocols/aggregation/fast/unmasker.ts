@@ -2,7 +2,7 @@
  * The last phase of a fast session: reveals this node's secrets, fetches what it lacks and unmasks the decided sum.
  * Every member does so itself, and serves the others.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { ReplyQuota } from "../../replyQuota.ts";
 import type { ValidationOutcome } from "../configuration/validationRules.ts";

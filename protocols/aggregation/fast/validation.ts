@@ -2,7 +2,7 @@
  * A member's side of input validation in a fast session. Every input must pass. Otherwise a full session follows, which
  * settles disputes and convicts offenders.
  */
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
 import { accusation, type ValidationOutcome } from "../configuration/validationRules.ts";
 import {
 	basisOf,

@@ -1,6 +1,6 @@
 /** A member's copy of a fast proposal: checks it, and stores what unmasking needs before the member votes. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import type { DealtShare } from "../../../crypto/sharing/verifiableSharing.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import type { DealtShare } from "#crypto/sharing/verifiableSharing.ts";
 import type { FastContext, FastOutbox } from "./context.ts";
 import { dealingsFlaw, type FastSecrets, sharesIn } from "./dealing.ts";
 import { encodeHeldFast, type HeldFastSession } from "./heldSession.ts";

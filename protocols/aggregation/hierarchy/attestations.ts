@@ -1,6 +1,6 @@
 /** Attestations: signed statements of fact by cohort members, collected into quorum certificates. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
 import type { PeerId } from "../../contract.ts";
 import {
 	type Certificate,

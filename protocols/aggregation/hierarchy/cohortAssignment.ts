@@ -2,9 +2,9 @@
  * Assigns members to cohorts, each with its own aggregation session. The assignment is a public function of
  * the beacon, so no member can choose its cohort.
  */
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import { cohortShapes } from "../cohort/cohortShapes.ts";
 import type { AssignedCohort, HierarchyRules } from "../sum/treeProtocol.ts";

@@ -2,7 +2,7 @@
  * The speaker's role: collects its cohort's attestations into certificates and relays messages to and from
  * the combiner. The speaker is untrusted.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Certificate, SignedStatement } from "../../decision/index.ts";
 import type { AssignedCohort, RoundName } from "../sum/treeProtocol.ts";

@@ -3,11 +3,11 @@
  * projections of each under a seed derived from those hashes. A member that holds one part and the total can
  * check the addition. The root is proven only if every cohort checks the same additions at its own index.
  */
-import { encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { isPacked, packRing, unpackedSum, unpackRing } from "../../../crypto/masking/ringPacking.ts";
-import { PROJECTIONS, projectRing } from "../../../crypto/masking/ringProjection.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isPacked, packRing, unpackedSum, unpackRing } from "#crypto/masking/ringPacking.ts";
+import { PROJECTIONS, projectRing } from "#crypto/masking/ringProjection.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 
 const DOMAIN = "althing/hierarchy/1";
 

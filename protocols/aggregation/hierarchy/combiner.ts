@@ -2,8 +2,8 @@
  * The combiner's role: adds certified cohort sums and has every included cohort check the root. A cohort that
  * does not reply is excluded from the next root, if a majority remains. The combiner is untrusted, and any member can take over.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { isPacked } from "../../../crypto/masking/ringPacking.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { isPacked } from "#crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";
 import { OWN_COMPUTATIONS, type PublicComputations } from "../index.ts";

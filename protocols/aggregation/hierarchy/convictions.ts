@@ -3,7 +3,7 @@
  * dealer corrupted the sum, so its members attest to it. The combiner collects a quorum of attestations and
  * broadcasts it.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";
 import { OWN_COMPUTATIONS } from "../index.ts";

@@ -1,8 +1,8 @@
 /** Wire messages between members of a hierarchy: canonical CBOR, every field bounded. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
-import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import { PROJECTIONS } from "#crypto/masking/ringProjection.ts";
 import { certificateSchema, MAX_ELECTORATE, signedStatementSchema } from "../../decision/index.ts";
 import { bytesUpTo, decodeMessageOf, hashBytes, peerId } from "../../wire.ts";
 import { MAX_COHORTS } from "../cohort/cohortShapes.ts";

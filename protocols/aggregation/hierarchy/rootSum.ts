@@ -2,9 +2,9 @@
  * Takes a member from its cohort's sum to the round's root, which is decided by quorums of more than half of
  * the cohorts. A certified conviction can be decided in place of a root.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { packRing } from "../../../crypto/masking/ringPacking.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { packRing } from "#crypto/masking/ringPacking.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { Effects, PeerId } from "../../contract.ts";
 import { type Certificate, quorumOfMostCohorts } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";

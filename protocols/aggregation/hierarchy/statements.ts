@@ -2,8 +2,8 @@
  * The values and slots that cohort members attest to: their cohort's sum, a root that includes it, or a
  * conviction.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import { type Certificate, isCertified, quorumOfAll, type Slot } from "../../decision/index.ts";
 import { decodeMembers, type PublicComputations } from "../index.ts";

@@ -3,8 +3,8 @@
  * speaker (cohortRelay.ts) and the combiner (combiner.ts) only collect and relay. rootSum.ts appoints both
  * and decides on the root.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { packedSize, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { packedSize, unpackRing } from "#crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
 import type { SignedStatement, Slot } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";

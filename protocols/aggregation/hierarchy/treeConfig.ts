@@ -1,5 +1,5 @@
 /** The configuration and effect types that all roles in a cohort tree share. */
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
 import type { Effects } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import type { PublicComputations } from "../index.ts";

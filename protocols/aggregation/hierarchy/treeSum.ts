@@ -2,7 +2,7 @@
  * One member's side of a round of hierarchical aggregation: secure aggregation within its cohort, then the
  * combination of the cohorts' sums at the root.
  */
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Certificate, Slot } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";

@@ -2,8 +2,8 @@
  * The checks that are possible only after unmasking: stated masks against the revealed seeds, stated inputs against the
  * masked sum, and the exact norm of the sum.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { packRing, unpackRing } from "#crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
 import { type Offence, projectionBits, type ValidationOutcome } from "../configuration/validationRules.ts";
 import type { ValidationTranscript } from "../wire/messages.ts";

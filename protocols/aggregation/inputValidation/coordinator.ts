@@ -2,9 +2,9 @@
  * The coordinator's side of input validation: collects statements, compares them with the masked inputs and
  * resolves disputes.
  */
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { packRing, unpackRing } from "#crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
 import { revealsProjections } from "../configuration/validationRules.ts";
 import type { Context } from "../runtime/context.ts";

@@ -8,9 +8,9 @@
  * This file catches invalid proofs and pairwise masks that contradict a mate's statement. The coordinator
  * catches a false <R, y_u>, and afterUnmasking.ts checks the rest.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { unpackRing } from "../../../crypto/masking/ringPacking.ts";
-import { centredResidue, SIGN_PROJECTIONS, SQUARES_LIMIT } from "../../../crypto/masking/signProjection.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { unpackRing } from "#crypto/masking/ringPacking.ts";
+import { centredResidue, SIGN_PROJECTIONS, SQUARES_LIMIT } from "#crypto/masking/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
 import {

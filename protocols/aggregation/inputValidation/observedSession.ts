@@ -3,7 +3,7 @@
  * to vote, because the roster may be smaller than a quorum.
  */
 
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
 import { decodeMembers } from "../../memberSet.ts";
 import {
 	advertFlaw,

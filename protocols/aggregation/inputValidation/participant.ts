@@ -2,8 +2,8 @@
  * The participant's side of input validation: makes one statement about its own input, answers disputes, and
  * evaluates transcripts before voting.
  */
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import { cohortTree, maskMates, metaLeaf, type Sharing } from "../cohort/cohort.ts";
 import {

@@ -1,5 +1,5 @@
 /** Caches the results of norm proof verification, so that a node's roles verify each proof only once. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
 import type { AggregationTaskResult } from "../tasks/tasks.ts";
 import type { ValidationStatement } from "../wire/messages.ts";
 import { statementHash } from "../wire/statements.ts";

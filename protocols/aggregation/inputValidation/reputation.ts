@@ -5,9 +5,9 @@
  * total.
  */
 
-import { excludedByReputation, nextReputations } from "../../../crypto/aggregation/directionReputation.ts";
-import { DIRECTION_ROUNDING } from "../../../crypto/masking/directionProjection.ts";
-import { SIGN_PROJECTIONS } from "../../../crypto/masking/signProjection.ts";
+import { excludedByReputation, nextReputations } from "#crypto/aggregation/directionReputation.ts";
+import { DIRECTION_ROUNDING } from "#crypto/masking/directionProjection.ts";
+import { SIGN_PROJECTIONS } from "#crypto/masking/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import { DIRECTION_LENGTH, type ValidationRules } from "../configuration/validationRules.ts";
 

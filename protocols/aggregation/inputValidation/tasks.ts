@@ -1,6 +1,6 @@
 /** Builds the worker tasks of input validation: projecting vectors, and creating and verifying norm proofs. */
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
 import { lengthClassesOf, projectionBits, revealsProjections } from "../configuration/validationRules.ts";

@@ -2,11 +2,11 @@
  * The validation transcript: the signed inputs, nonce and statements that a proposal refers to by hash. This file derives
  * the projection rows from it and checks that it is well formed.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { isPacked, type ModulusBits } from "../../../crypto/masking/ringPacking.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { ELEMENT_BYTES } from "../../../crypto/primitives/ristretto255.ts";
-import { SHORT_VECTOR_PROOF_BYTES } from "../../../crypto/proofs/shortVectorProof.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { isPacked, type ModulusBits } from "#crypto/masking/ringPacking.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { ELEMENT_BYTES } from "#crypto/primitives/ristretto255.ts";
+import { SHORT_VECTOR_PROOF_BYTES } from "#crypto/proofs/shortVectorProof.ts";
 import type { PeerId } from "../../contract.ts";
 import { maskMates, type Sharing } from "../cohort/cohort.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";

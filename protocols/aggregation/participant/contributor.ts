@@ -1,14 +1,10 @@
 /** A participant's phases 0 to 2: keys, verifiable sharing, masked input. */
 
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { columnOf, rowOf } from "../../../crypto/encoding/columns.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { openEach, sealEach } from "../../../crypto/primitives/aeadEach.ts";
-import {
-	type AgreementKey,
-	agreeWithEach,
-	generateAgreementKey,
-} from "../../../crypto/primitives/keyAgreement.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { columnOf, rowOf } from "#crypto/encoding/columns.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { openEach, sealEach } from "#crypto/primitives/aeadEach.ts";
+import { type AgreementKey, agreeWithEach, generateAgreementKey } from "#crypto/primitives/keyAgreement.ts";
 import {
 	type CommittedShare,
 	checkShare,
@@ -21,7 +17,7 @@ import {
 	type SealedShare,
 	SHARE_BYTES,
 	type UnsealedShare,
-} from "../../../crypto/sharing/verifiableSharing.ts";
+} from "#crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers, encodeMembers } from "../../memberSet.ts";
 import {

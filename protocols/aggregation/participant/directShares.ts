@@ -2,9 +2,9 @@
  * On a ring, dealers send their sharings straight to their neighbors (AGG-15). A neighbor uses only those that
  * the coordinator lists, so it verifies the same sharings as if the coordinator had forwarded them.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { column, rowOf } from "../../../crypto/encoding/columns.ts";
-import { committedShares } from "../../../crypto/sharing/verifiableSharing.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { column, rowOf } from "#crypto/encoding/columns.ts";
+import { committedShares } from "#crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Roster } from "../cohort/cohort.ts";
 import { EncryptedShares } from "../cohort/encryptedShares.ts";

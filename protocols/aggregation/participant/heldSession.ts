@@ -3,11 +3,11 @@
  * before voting and keeps it until the next decision, so a decided sum survives a restart of all members.
  */
 import { z } from "zod";
-import { type ByteParts, joined } from "../../../crypto/encoding/byteParts.ts";
-import { decodeCanonical, encodeCanonicalParts } from "../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { DealtShare } from "../../../crypto/sharing/verifiableSharing.ts";
+import { type ByteParts, joined } from "#crypto/encoding/byteParts.ts";
+import { decodeCanonical, encodeCanonicalParts } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { DealtShare } from "#crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers, encodeMembers } from "../../memberSet.ts";
 import { hashBytes, peerId } from "../../wire.ts";

@@ -4,7 +4,7 @@ import {
 	MAX_PROOF_BYTES,
 	SHARE_BYTES,
 	SHARE_SALT_BYTES,
-} from "../../../crypto/sharing/verifiableSharing.ts";
+} from "#crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 
 const PROOF_AT = SHARE_BYTES + SHARE_SALT_BYTES;

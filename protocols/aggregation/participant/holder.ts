@@ -1,8 +1,8 @@
 /**
  * Reveals secrets of the decided sum to any participant that asks, but only one kind of secret per member.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { openPart } from "../../../crypto/sharing/verifiableSharing.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { openPart } from "#crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
 import type { Contributor } from "../participant/contributor.ts";

@@ -1,7 +1,7 @@
 /** The masks of one input, and the checks on a caller's vector. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { isReduced } from "../../../crypto/masking/ringPacking.ts";
-import { wordCount } from "../../../crypto/masking/wideRing.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isReduced } from "#crypto/masking/ringPacking.ts";
+import { wordCount } from "#crypto/masking/wideRing.ts";
 import type { PeerId } from "../../contract.ts";
 import { selfMaskKey } from "../wire/sessionId.ts";
 

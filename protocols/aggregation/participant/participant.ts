@@ -2,8 +2,8 @@
  * The participant role, which every member runs. It routes messages to the contributor, validator, voter,
  * holder and unmasker.
  */
-import { equalBytes, fromHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { equalBytes, fromHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers } from "../../memberSet.ts";
 import { CHECK_WORK, InputValidator, STATE_WORK } from "../inputValidation/index.ts";

@@ -1,6 +1,6 @@
 /** A participant's last phase: verifies the revealed secrets and removes the masks from the decided sum. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import type { AggregationOutput } from "../configuration/configuration.ts";
 import { accusation, type Offender } from "../configuration/validationRules.ts";

@@ -1,6 +1,6 @@
 /** A participant's phase 3: checks proposals and stores the data of those that it can vote for. */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { isPacked } from "../../../crypto/masking/ringPacking.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { isPacked } from "#crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
 import type { InputValidator, ShownSession } from "../inputValidation/index.ts";
 import { evidenceFlaw, proposalFlaw, proposalHash } from "../proposal.ts";

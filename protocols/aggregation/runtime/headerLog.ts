@@ -1,5 +1,5 @@
 /** Detects equivocation: a coordinator that signs two different rosters, share sets or proposals. */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Header } from "../wire/messages.ts";
 import { canonical, isAuthentic } from "../wire/statements.ts";

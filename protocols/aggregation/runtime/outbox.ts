@@ -1,5 +1,5 @@
 /** Collects the effects of one step for the driver. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Effects, Fault, Outgoing, PeerId, Timer, Work } from "../../contract.ts";
 import type { AggregationOutput } from "../configuration/configuration.ts";
 import type { AggregationTask } from "../tasks/tasks.ts";

@@ -2,7 +2,7 @@
  * Stores and fetches the unmasked parts of inputs, for rules that need every vector. Authors sign each part's
  * hash. A member votes only when it holds all parts, so any voter can serve missing ones.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { InputMeta } from "../wire/messages.ts";
 import { vectorHash } from "../wire/sessionId.ts";

@@ -2,7 +2,7 @@
  * Spreads a payload that every member needs, the masked sum or its secrets, through about √n members (AGG-16).
  * Receivers verify the payload against the proposal, so a faulty relay only delays them.
  */
-import { packedSize } from "../../../crypto/masking/ringPacking.ts";
+import { packedSize } from "#crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Context } from "./context.ts";
 import { transferTimeMs } from "./vectorTime.ts";

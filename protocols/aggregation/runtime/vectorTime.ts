@@ -1,5 +1,5 @@
 /** Extra time for transferring and processing vectors, without which large models would always time out. */
-import { type ModulusBits, packedSize } from "../../../crypto/masking/ringPacking.ts";
+import { type ModulusBits, packedSize } from "#crypto/masking/ringPacking.ts";
 
 /** The assumed speed of a leader's link and of vector processing: 80 Mbit/s. */
 const BYTES_PER_MS = 10_000;

@@ -1,5 +1,5 @@
 /** Records what a round's sessions report, fast or full, and passes it on to consensus and to the caller. */
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
 import type { Effects, PeerId } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import type { AggregationOutput } from "../configuration/configuration.ts";

@@ -3,7 +3,7 @@
  * voter checks this, because a leader that could omit the key would know the next ranking while it chooses
  * the survivors.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Electorate } from "../../decision/index.ts";
 

@@ -1,10 +1,10 @@
 /** Decides whether a round begins with a fast session (specification, FAST-1 and FAST-2), and holds that session. */
 
-import type { FastSet } from "../../../crypto/aggregation/fastSums.ts";
-import { KEPT_INPUT_BYTES } from "../../../crypto/aggregation/limits.ts";
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { packedSize } from "../../../crypto/masking/ringPacking.ts";
+import type { FastSet } from "#crypto/aggregation/fastSums.ts";
+import { KEPT_INPUT_BYTES } from "#crypto/aggregation/limits.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { packedSize } from "#crypto/masking/ringPacking.ts";
 import type { Outgoing, PeerId } from "../../contract.ts";
 import { countNeeded } from "../cohort/roundNeeds.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";

@@ -1,7 +1,7 @@
 /** The full sessions of one round at one member, one for each iteration: opens, feeds and retires them. */
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import { ReplyQuota } from "../../replyQuota.ts";
 import { countNeeded } from "../cohort/roundNeeds.ts";

@@ -1,7 +1,7 @@
 /** The interface of one round's aggregation. */
 
-import type { FastInput, FastSet } from "../../../crypto/aggregation/fastSums.ts";
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
+import type { FastInput, FastSet } from "#crypto/aggregation/fastSums.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
 import type { Effects, Machine, PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";
 import type { Wait } from "../../wait.ts";

@@ -26,8 +26,8 @@
  * docs/reference/protocol/aggregation.md has the rules. {@link RoundSum} documents the public methods.
  */
 
-import type { FastInput } from "../../../crypto/aggregation/fastSums.ts";
-import { hasCode } from "../../../crypto/error.ts";
+import type { FastInput } from "#crypto/aggregation/fastSums.ts";
+import { hasCode } from "#crypto/error.ts";
 import type { Effects, PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";

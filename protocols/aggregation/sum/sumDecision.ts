@@ -2,8 +2,8 @@
  * BFT consensus on a round's sum and on the state that it starts from: voting, leader timeouts and
  * write-ahead records. The caller produces the candidate sums.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
 import type { PeerId } from "../../contract.ts";
 import {
 	type Certificate,

@@ -1,6 +1,6 @@
 /** The options of one round of secure aggregation, and the session configuration and timeouts that follow from them. */
 
-import { MAX_FAST_MEMBERS } from "../../../crypto/aggregation/fastSums.ts";
+import { MAX_FAST_MEMBERS } from "#crypto/aggregation/fastSums.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";
 import { vectorTimeMs } from "../runtime/vectorTime.ts";
 import type { PublicComputations } from "../wire/computations.ts";

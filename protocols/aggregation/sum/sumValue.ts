@@ -1,6 +1,6 @@
 /** The value that consensus decides in each step: the starting state and the sum that follows it. */
 import { z } from "zod";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { hashBytes } from "../../wire.ts";
 
 export const sumValueSchema = z.strictObject({

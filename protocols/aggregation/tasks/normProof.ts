@@ -2,20 +2,20 @@
  * Zero-knowledge norm proofs over Pedersen commitments to the projections of an input's masks. Both ends of a
  * pairwise mask know its key, so they compute the same commitment.
  */
-import { integerOf } from "../../../crypto/encoding/littleEndian.ts";
-import { applyMasks } from "../../../crypto/masking/maskStream.ts";
-import { type ModulusBits, unpackRing } from "../../../crypto/masking/ringPacking.ts";
-import { SIGN_PROJECTIONS, SQUARES_LIMIT } from "../../../crypto/masking/signProjection.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { type Element, hashToScalar } from "../../../crypto/primitives/ristretto255.ts";
-import { commitVector } from "../../../crypto/proofs/commitment.ts";
+import { integerOf } from "#crypto/encoding/littleEndian.ts";
+import { applyMasks } from "#crypto/masking/maskStream.ts";
+import { type ModulusBits, unpackRing } from "#crypto/masking/ringPacking.ts";
+import { SIGN_PROJECTIONS, SQUARES_LIMIT } from "#crypto/masking/signProjection.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { type Element, hashToScalar } from "#crypto/primitives/ristretto255.ts";
+import { commitVector } from "#crypto/proofs/commitment.ts";
 import {
 	proveShortVector,
 	type ShortVectorStatement,
 	verifyShortVector,
-} from "../../../crypto/proofs/shortVectorProof.ts";
-import { Transcript } from "../../../crypto/proofs/transcript.ts";
-import { Verification } from "../../../crypto/proofs/verification.ts";
+} from "#crypto/proofs/shortVectorProof.ts";
+import { Transcript } from "#crypto/proofs/transcript.ts";
+import { Verification } from "#crypto/proofs/verification.ts";
 import type { PeerId } from "../../contract.ts";
 
 const CLASS_RATIO = 1.1;

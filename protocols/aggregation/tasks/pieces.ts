@@ -3,9 +3,9 @@
  * model's vector would use too much memory. tasks.ts composes them into tasks on whole vectors.
  */
 
-import { releaseBuffer, releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
-import { projectOnDirection, roundedDirection } from "../../../crypto/masking/directionProjection.ts";
-import { ALIGNMENT, applyMasks, maskPacked, maskWords } from "../../../crypto/masking/maskStream.ts";
+import { releaseBuffer, releaseMemory } from "#crypto/encoding/releaseMemory.ts";
+import { projectOnDirection, roundedDirection } from "#crypto/masking/directionProjection.ts";
+import { ALIGNMENT, applyMasks, maskPacked, maskWords } from "#crypto/masking/maskStream.ts";
 import {
 	type ModulusBits,
 	packedSize,
@@ -14,12 +14,12 @@ import {
 	requirePacked,
 	unpackedSum,
 	unpackRing,
-} from "../../../crypto/masking/ringPacking.ts";
-import { projectEachPacked, projectRing } from "../../../crypto/masking/ringProjection.ts";
-import { projectSigns, projectSignsOfEach } from "../../../crypto/masking/signProjection.ts";
-import { isSumOf } from "../../../crypto/masking/sumCheck.ts";
-import { addWide, WIDE_BITS, wordCount } from "../../../crypto/masking/wideRing.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
+} from "#crypto/masking/ringPacking.ts";
+import { projectEachPacked, projectRing } from "#crypto/masking/ringProjection.ts";
+import { projectSigns, projectSignsOfEach } from "#crypto/masking/signProjection.ts";
+import { isSumOf } from "#crypto/masking/sumCheck.ts";
+import { addWide, WIDE_BITS, wordCount } from "#crypto/masking/wideRing.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
 import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./normProof.ts";
 
 /** The maximum number of values in a piece, over all its vectors. */

@@ -3,20 +3,20 @@
  * the vectors hands a worker one slice at a time and combines the results.
  */
 
-import { type ByteParts, partsOf as bytePartsOf, sizeOf } from "../../../crypto/encoding/byteParts.ts";
-import { releaseBuffer, releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { type ByteParts, partsOf as bytePartsOf, sizeOf } from "#crypto/encoding/byteParts.ts";
+import { releaseBuffer, releaseMemory } from "#crypto/encoding/releaseMemory.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	type ModulusBits,
 	packedSize,
 	packRing,
 	requirePacked,
 	unpackRing,
-} from "../../../crypto/masking/ringPacking.ts";
-import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
-import { SIGN_PROJECTIONS } from "../../../crypto/masking/signProjection.ts";
-import { wordCount } from "../../../crypto/masking/wideRing.ts";
-import { rememberHash } from "../../../crypto/primitives/hash.ts";
+} from "#crypto/masking/ringPacking.ts";
+import { PROJECTIONS } from "#crypto/masking/ringProjection.ts";
+import { SIGN_PROJECTIONS } from "#crypto/masking/signProjection.ts";
+import { wordCount } from "#crypto/masking/wideRing.ts";
+import { rememberHash } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import { pairSeeds, selfMaskKeysOf } from "../wire/sessionId.ts";
 import { derivePad, type NormStatement } from "./normProof.ts";

@@ -3,8 +3,8 @@
  * already has them. In a sparse cohort, another collector asks each member for its own, or the neighbors of
  * members that are gone.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import type { MerkleTree } from "../../../crypto/primitives/merkle.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import type { MerkleTree } from "#crypto/primitives/merkle.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import {

@@ -2,7 +2,7 @@
  * Collects the secrets that unmask the decided sum and broadcasts them. The deciding leader does this first.
  * If it withholds them, any other participant can take over.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Wait } from "../../wait.ts";
 import type { Sharing } from "../cohort/cohort.ts";

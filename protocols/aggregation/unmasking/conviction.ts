@@ -3,9 +3,9 @@
  * shares cannot unmask the sum. The dealer is excluded from later sums, so it can spoil only one round.
  */
 
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { agreementPublicKey } from "../../../crypto/primitives/keyAgreement.ts";
-import { checkPart, reconstruct } from "../../../crypto/sharing/verifiableSharing.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { agreementPublicKey } from "#crypto/primitives/keyAgreement.ts";
+import { checkPart, reconstruct } from "#crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
 import {

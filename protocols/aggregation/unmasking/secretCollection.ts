@@ -1,6 +1,6 @@
 /** The collector's store of revealed secrets and shares, each verified on arrival. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { checkPart, reconstruct, type SharedPart } from "../../../crypto/sharing/verifiableSharing.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { checkPart, reconstruct, type SharedPart } from "#crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import { hasEdge, type Sharing } from "../cohort/cohort.ts";
 import { droppedOf, survivorsOf } from "../proposal.ts";

@@ -4,9 +4,9 @@
  * strings for fast parsing.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { agreementPublicKey } from "../../../crypto/primitives/keyAgreement.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { agreementPublicKey } from "#crypto/primitives/keyAgreement.ts";
 import type { PeerId } from "../../contract.ts";
 import { decodeMembers, encodeMembers } from "../../memberSet.ts";
 import { bytesUpTo, hashBytes, peerId } from "../../wire.ts";

@@ -1,10 +1,10 @@
 /** Wire messages: canonical CBOR, every field bounded, every statement signed by its author. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
-import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
-import { SIGN_PROJECTIONS } from "../../../crypto/masking/signProjection.ts";
-import { SHORT_VECTOR_PROOF_BYTES } from "../../../crypto/proofs/shortVectorProof.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import { PROJECTIONS } from "#crypto/masking/ringProjection.ts";
+import { SIGN_PROJECTIONS } from "#crypto/masking/signProjection.ts";
+import { SHORT_VECTOR_PROOF_BYTES } from "#crypto/proofs/shortVectorProof.ts";
 import {
 	MAX_HOLDERS,
 	MAX_PROOF_BYTES,
@@ -13,7 +13,7 @@ import {
 	SHARE_BYTES,
 	SHARE_LEAF_BYTES,
 	SHARE_SALT_BYTES,
-} from "../../../crypto/sharing/verifiableSharing.ts";
+} from "#crypto/sharing/verifiableSharing.ts";
 import { decodeMessageOf } from "../../wire.ts";
 import { OWN_COMPUTATIONS, type PublicComputations } from "./computations.ts";
 import { LENGTH_CLASSES, MAX_COHORT, MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "./limits.ts";

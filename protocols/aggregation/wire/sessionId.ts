@@ -9,9 +9,9 @@
  * | cb | {@link seedCommitment} |
  */
 
-import { type Column, columnOf, rowOf } from "../../../crypto/encoding/columns.ts";
-import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
-import { agreeWithEach, deriveKey } from "../../../crypto/primitives/keyAgreement.ts";
+import { type Column, columnOf, rowOf } from "#crypto/encoding/columns.ts";
+import { hashFields, sha256 } from "#crypto/primitives/hash.ts";
+import { agreeWithEach, deriveKey } from "#crypto/primitives/keyAgreement.ts";
 import type { PeerId } from "../../contract.ts";
 
 /** Version of the wire format and of every derivation below. */

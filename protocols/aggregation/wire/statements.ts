@@ -1,9 +1,9 @@
 /** Signing, verifying, decoding and forwarding of signed statements. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { type SigningKey, verification, verifySignature } from "../../../crypto/primitives/identity.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { type SigningKey, verification, verifySignature } from "#crypto/primitives/identity.ts";
 import { decodeMessageOf } from "../../wire.ts";
 import type { PublicComputations } from "./computations.ts";
 import { DOMAIN } from "./sessionId.ts";

@@ -1,6 +1,6 @@
 /** Tracks the entries that a sender has presented until it proves their inclusion in its witnessed log. */
-import { verifyLeafHash } from "../../../crypto/primitives/merkle.ts";
-import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
+import { verifyLeafHash } from "#crypto/primitives/merkle.ts";
+import type { TreeHead } from "#src/audit/tree/frontier.ts";
 import { MAX_PROOFS, type Question } from "./messages.ts";
 
 interface Claim {

@@ -3,8 +3,8 @@
  * other.
  */
 import { z } from "zod";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { bytes, bytesUpTo, decodeMessageOf } from "../../wire.ts";
 
 /** These limits keep an answer within the size of one network message. */

@@ -2,12 +2,12 @@
  * The receiver's side of reconciliation: compares the messages received from one member with that member's
  * log. README.md explains why an honest sender is never disputed.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { leafHash } from "../../../crypto/primitives/merkle.ts";
-import { decodeEntry, type Entry, type NewEntry } from "../../../src/audit/entry.ts";
-import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { leafHash } from "#crypto/primitives/merkle.ts";
+import { decodeEntry, type Entry, type NewEntry } from "#src/audit/entry.ts";
+import type { TreeHead } from "#src/audit/tree/frontier.ts";
 import { Claims } from "./claims.ts";
 import {
 	type Answer,

@@ -2,7 +2,7 @@
  * The sender's side of reconciliation: batches the messages to one member by job, and repeats each batch's
  * statement until it is acknowledged.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
 import {
 	type Answer,
 	type Cursor,

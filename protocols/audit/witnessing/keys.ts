@@ -3,23 +3,18 @@
  * other members.
  */
 
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import {
 	type PeerId,
 	publicKeyOf,
 	type SigningKey,
 	signingKeyFromSeed,
 	verifySignatures,
-} from "../../../crypto/primitives/identity.ts";
-import { deriveKey } from "../../../crypto/primitives/keyAgreement.ts";
-import { formatCheckpoint } from "../../../src/audit/notes/checkpoint.ts";
-import {
-	formatNote,
-	isSignedBy,
-	type VerifierKey,
-	verifierKey,
-} from "../../../src/audit/notes/signedNote.ts";
-import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
+} from "#crypto/primitives/identity.ts";
+import { deriveKey } from "#crypto/primitives/keyAgreement.ts";
+import { formatCheckpoint } from "#src/audit/notes/checkpoint.ts";
+import { formatNote, isSignedBy, type VerifierKey, verifierKey } from "#src/audit/notes/signedNote.ts";
+import type { TreeHead } from "#src/audit/tree/frontier.ts";
 import type { Cosignature, MemberKeys, SignedHead } from "./messages.ts";
 
 export interface AuditKeys {

@@ -1,7 +1,7 @@
 /** The wire messages and stored records of the witnessing protocol. */
 import { z } from "zod";
-import { alarmReason } from "../../../src/audit/entryTypes/checkpoints.ts";
-import { COSIGNATURE_BYTES } from "../../../src/audit/notes/signedNote.ts";
+import { alarmReason } from "#src/audit/entryTypes/checkpoints.ts";
+import { COSIGNATURE_BYTES } from "#src/audit/notes/signedNote.ts";
 import { bytes, decodeMessageOf, hashBytes, peerId, signatureBytes } from "../../wire.ts";
 
 /** Heads in one message. */

@@ -2,7 +2,7 @@
  * A member's durable state for its own log and the logs that it witnesses. It changes only by applying
  * records.
  */
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import { type AuditKeys, areSameKeys } from "./keys.ts";

@@ -2,9 +2,9 @@
  * The log owner's role: signs tree heads, proves their consistency to each witness, and collects
  * cosignatures.
  */
-import { isSignedBy } from "../../../src/audit/notes/signedNote.ts";
-import { verifyConsistency } from "../../../src/audit/tree/consistency.ts";
-import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
+import { isSignedBy } from "#src/audit/notes/signedNote.ts";
+import { verifyConsistency } from "#src/audit/tree/consistency.ts";
+import type { TreeHead } from "#src/audit/tree/frontier.ts";
 import type { PeerId } from "../../contract.ts";
 import { areBound, isAuthentic, signHead, textOf, witnessKeyOf } from "./keys.ts";
 import type { ConsistencyProof, Cosignature, SignedHead } from "./messages.ts";

@@ -1,7 +1,7 @@
 /** The witness's role: cosigns a tree head only if it is consistent with every known head of that log. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { cosign } from "../../../src/audit/notes/signedNote.ts";
-import { verifyConsistency } from "../../../src/audit/tree/consistency.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { cosign } from "#src/audit/notes/signedNote.ts";
+import { verifyConsistency } from "#src/audit/tree/consistency.ts";
 import type { PeerId } from "../../contract.ts";
 import { areSameKeys, isAuthentic, textOf } from "./keys.ts";
 import { type ConsistencyProof, MAX_HEADS, type SignedHead } from "./messages.ts";

@@ -2,7 +2,7 @@
  * Members cosign checkpoints of one another's audit logs, by the rules of c2sp.org/tlog-witness, and compare what they
  * were shown. ../README.md has the threat model. A node without a federation runs it with no witnesses.
  */
-import type { TreeHead } from "../../../src/audit/tree/frontier.ts";
+import type { TreeHead } from "#src/audit/tree/frontier.ts";
 import type { Effects, Machine, PeerId } from "../../contract.ts";
 import type { Electorate } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";

@@ -1,7 +1,7 @@
 /** Handles change requests at one member: stores them, forwards them and signs the organization's verdict. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
 import type { CharterChain } from "../charter/chain.ts";
 import {
 	type Change,

@@ -1,7 +1,7 @@
 /** Pending change requests and the verdicts received so far. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { type CharterChain, requireSponsored } from "../charter/chain.ts";
 import { type ChangeRequest, requestIdOf, type Verdict, verifyVerdict } from "../charter/changeRequest.ts";
 import { MAX_CHANGES } from "../charter/charter.ts";

@@ -14,9 +14,9 @@
  * so rules, members and names cannot change silently.
  */
 import { z } from "zod";
-import { encodeCanonical, equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { type PeerId, type SigningKey, verifySignature } from "../../../crypto/primitives/identity.ts";
+import { encodeCanonical, equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { type PeerId, type SigningKey, verifySignature } from "#crypto/primitives/identity.ts";
 import {
 	type Certificate,
 	certificateSchema,

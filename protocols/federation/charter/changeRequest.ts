@@ -4,10 +4,10 @@
  */
 
 import { z } from "zod";
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { type SigningKey, verifySignature } from "../../../crypto/primitives/identity.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { type SigningKey, verifySignature } from "#crypto/primitives/identity.ts";
 import { peerId, signatureBytes } from "../../wire.ts";
 import { declarationSchema, federationIdText, organizationName } from "./declaration.ts";
 import { grantSchema } from "./grant.ts";

@@ -3,11 +3,11 @@
  * from its predecessor by signed changes only.
  */
 import { z } from "zod";
-import { minSafeSurvivors } from "../../../crypto/aggregation/limits.ts";
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { minSafeSurvivors } from "#crypto/aggregation/limits.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Electorate } from "../../decision/index.ts";
 import { hashBytes, peerId } from "../../wire.ts";
 import { type ChangeRequest, changeRequestSchema } from "./changeRequest.ts";

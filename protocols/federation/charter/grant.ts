@@ -3,8 +3,8 @@
  * may have voted since the backup was taken.
  */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { type PeerId, type SigningKey, verifySignature } from "../../../crypto/primitives/identity.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { type PeerId, type SigningKey, verifySignature } from "#crypto/primitives/identity.ts";
 import { peerId, signatureBytes } from "../../wire.ts";
 
 export const grantSchema = z.strictObject({

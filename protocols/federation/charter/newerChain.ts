@@ -1,7 +1,7 @@
 /** Salvages a `chain` message that holds a charter version in a format that this build cannot read. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
 import { certificateSchema, isCertified, quorumOfAll } from "../../decision/index.ts";
 import { type ChainLink, type CharterChain, chainLinkSchema, charterSlot } from "./chain.ts";
 

@@ -1,5 +1,5 @@
 /** Summarizes a charter's threat model for operators. */
-import { MIN_ADDING } from "../../../src/techniques/training/selection/cohort.ts";
+import { MIN_ADDING } from "#src/techniques/training/selection/cohort.ts";
 import { quorum } from "../../decision/index.ts";
 import { type Charter, corruptionAt, electorateOf, minimumSurvivorsOf } from "./charter.ts";
 import { MAX_MEMBERS, memberLimitOf } from "./rules.ts";

@@ -1,8 +1,8 @@
 /** The rules of a federation, which bind every job and member. */
 
 import { z } from "zod";
-import { MAX_SITES_PER_PERSON } from "../../../src/jobs/keys/privacyUnit.ts";
-import { lifetime } from "../../../src/jobs/keys/waitingKeys.ts";
+import { MAX_SITES_PER_PERSON } from "#src/jobs/keys/privacyUnit.ts";
+import { lifetime } from "#src/jobs/keys/waitingKeys.ts";
 import { MAX_ELECTORATE } from "../../decision/index.ts";
 import { organizationName } from "./declaration.ts";
 

@@ -1,5 +1,5 @@
 /** A succession gives a member's seat to the new key of a node that was restored from the member's backup. */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { type Electorate, quorum, type Slot } from "../../decision/index.ts";
 import type { ChangeRequest } from "./changeRequest.ts";
 import type { Charter } from "./charter.ts";

@@ -4,14 +4,9 @@
  */
 import { multiaddr } from "@multiformats/multiaddr";
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import {
-	isPeerId,
-	type PeerId,
-	type SigningKey,
-	verifySignature,
-} from "../../../crypto/primitives/identity.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isPeerId, type PeerId, type SigningKey, verifySignature } from "#crypto/primitives/identity.ts";
 import { bytes, peerId, signatureBytes } from "../../wire.ts";
 import { addresses, federationIdText, federationName, organizationName } from "./declaration.ts";
 

@@ -2,7 +2,7 @@
  * The members that a charter marks as holding no records, such as a coordinating centre. The rule lists organizations'
  * names, so that it can be agreed before they join and still applies to a member that returns from a backup.
  */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Charter, Member } from "./charter.ts";
 import type { Rules } from "./rules.ts";
 

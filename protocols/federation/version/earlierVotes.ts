@@ -4,8 +4,8 @@
  * version, and honor any certificate that they form.
  */
 import { z } from "zod";
-import { equalBytes, fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { equalBytes, fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { ballotSchema, quorum, verifyBallot } from "../../decision/index.ts";
 import { peerId, signatureBytes } from "../../wire.ts";
 import { type ChainLink, type CharterChain, charterSlot } from "../charter/chain.ts";

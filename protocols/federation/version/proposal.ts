@@ -1,9 +1,9 @@
 /** A proposed charter version with the approvals that its changes require, and its validation. */
 
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { quorum } from "../../decision/index.ts";
 import { type CharterChain, requireSigned } from "../charter/chain.ts";
 import {

@@ -5,9 +5,9 @@
  * corrupt. A party that cannot continue announces that itself. If no party can be blamed, the round is
  * repeated in a different order, a limited number of times.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
 import {
 	Decision,
 	type DecisionMessage,

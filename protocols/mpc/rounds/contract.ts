@@ -1,5 +1,5 @@
 /** The options, tasks and outputs of the {@link MpcRounds} state machine. */
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
 import type { PersistedStep } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import type { MpcOptions, MpcTask, MpcTaskResult } from "../contract.ts";

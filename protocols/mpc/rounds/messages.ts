@@ -1,6 +1,6 @@
 /** Wire messages of MPC rounds: those of a round's computation, and those of the consensus after an abort. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { type DecisionMessage, decisionMessageSchema } from "../../decision/index.ts";
 import { bytesUpTo, decodeMessageOf } from "../../wire.ts";
 import { decodeMpcMessage, encodeMpcMessage, INLINE_BYTES, type MpcMessage } from "../messages.ts";

@@ -6,10 +6,10 @@
  * outputs can request them. A failed round is repeated, without the cheater if one can be identified
  * (abortRecovery.ts).
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields, sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Machine, PersistedStep } from "../../contract.ts";
 import { type DecisionMessage, type DecisionSink, type Kept, quorum } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";

@@ -3,9 +3,9 @@
  * state.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
 import type { PersistedStep } from "../../contract.ts";
 import { type Kept, keptSchema } from "../../decision/index.ts";
 import type { ReleaseReader } from "../../releaseReader.ts";

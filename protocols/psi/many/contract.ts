@@ -1,5 +1,5 @@
 /** The options, tasks and outputs of the multi-party PSI state machines. */
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
 import type { PersistedStep, RandomBytes } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import type { ListLength } from "../contract.ts";

@@ -2,8 +2,8 @@
  * One party's side of over-threshold PSI (`results.atLeast`). Each recipient is the hub of its own session,
  * in which it finds the keys that enough other parties hold. The sessions run concurrently.
  */
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Effects, Machine, PersistedStep } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";
 import type { Learned } from "../writeAhead.ts";

@@ -3,16 +3,16 @@
  * to the recipients.
  */
 
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { generateAgreementKey } from "../../../crypto/primitives/keyAgreement.ts";
-import { type Blind, drawBlind } from "../../../crypto/psi/blindedFunction.ts";
-import { countIn } from "../../../crypto/psi/commonList.ts";
-import { namesIn, tableBytes } from "../../../crypto/psi/keyValueStore.ts";
-import type { Threshold } from "../../../crypto/psi/thresholdShares.ts";
-import { MAX_EXCHANGES } from "../../../src/jobs/traits.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { generateAgreementKey } from "#crypto/primitives/keyAgreement.ts";
+import { type Blind, drawBlind } from "#crypto/psi/blindedFunction.ts";
+import { countIn } from "#crypto/psi/commonList.ts";
+import { namesIn, tableBytes } from "#crypto/psi/keyValueStore.ts";
+import type { Threshold } from "#crypto/psi/thresholdShares.ts";
+import { MAX_EXCHANGES } from "#src/jobs/traits.ts";
 import type { Collector, ManyOptions } from "./contract.ts";
 import type { KeyWork } from "./keyWork.ts";
 import { type Card, type MessageOf, PIECE_BYTES, type SideMessage } from "./messages.ts";

@@ -2,12 +2,12 @@
  * The computations of multi-party PSI on hashed keys. They depend only on their arguments, so any thread can
  * run them.
  */
-import { valuesOf } from "../../../crypto/psi/blindedFunction.ts";
-import { commonList } from "../../../crypto/psi/commonList.ts";
-import { addTo, keyedSums, namesOf, VALUE_BYTES } from "../../../crypto/psi/keyedValues.ts";
-import { encodeTable, valuesIn } from "../../../crypto/psi/keyValueStore.ts";
-import { namesOfEnough, type Threshold, thresholdShares } from "../../../crypto/psi/thresholdShares.ts";
-import { multiplyPoints, pointsOfHashes } from "../../../crypto/psi/x25519Points.ts";
+import { valuesOf } from "#crypto/psi/blindedFunction.ts";
+import { commonList } from "#crypto/psi/commonList.ts";
+import { addTo, keyedSums, namesOf, VALUE_BYTES } from "#crypto/psi/keyedValues.ts";
+import { encodeTable, valuesIn } from "#crypto/psi/keyValueStore.ts";
+import { namesOfEnough, type Threshold, thresholdShares } from "#crypto/psi/thresholdShares.ts";
+import { multiplyPoints, pointsOfHashes } from "#crypto/psi/x25519Points.ts";
 
 /** The source of this party's shares: its pairwise secrets, or the keys of the sets that it belongs to. */
 export type Shared = readonly Uint8Array[] | HeldKeys;

@@ -1,8 +1,8 @@
 /** The wire messages between the hub and the spokes of multi-party PSI. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { MAX_EXCHANGES } from "../../../src/jobs/traits.ts";
-import { MAX_COMPARED } from "../../../src/techniques/psi/organizations.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { MAX_EXCHANGES } from "#src/jobs/traits.ts";
+import { MAX_COMPARED } from "#src/techniques/psi/organizations.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, signatureBytes } from "../../wire.ts";
 import { CHUNK_KEYS } from "../messages.ts";
 

@@ -1,6 +1,6 @@
 /** The error that ends a multi-party PSI job after too many restarts. It names the parties that restarted. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 
 /**
  * @param restarted for each restart, the party that caused it

@@ -1,9 +1,9 @@
 /** A multi-party PSI session: its parties, their session keys and their pairwise secrets. */
 
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { type PeerId, type SigningKey, verifySignature } from "../../../crypto/primitives/identity.ts";
-import { type AgreementKey, agree, deriveKey, isLowOrder } from "../../../crypto/primitives/keyAgreement.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { type PeerId, type SigningKey, verifySignature } from "#crypto/primitives/identity.ts";
+import { type AgreementKey, agree, deriveKey, isLowOrder } from "#crypto/primitives/keyAgreement.ts";
 import type { Card } from "./messages.ts";
 
 export function cardOf(self: SigningKey, plan: Uint8Array, nonce: Uint8Array, publicKey: Uint8Array): Card {

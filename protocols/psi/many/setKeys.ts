@@ -3,10 +3,10 @@
  * the key and encrypts it for each other member, because the hub forwards the keys and must not learn them.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { open, seal } from "../../../crypto/primitives/aead.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { setsWithKeys, type Threshold } from "../../../crypto/psi/thresholdShares.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { open, seal } from "#crypto/primitives/aead.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { setsWithKeys, type Threshold } from "#crypto/psi/thresholdShares.ts";
 import type { HeldKeys } from "./keyWork.ts";
 
 const KEY_BYTES = 32;

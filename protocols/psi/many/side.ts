@@ -2,9 +2,9 @@
  * The behavior that the hub and the spokes share: tracking tasks, detecting silent parties and ending the
  * session.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { HASH_BYTES } from "../../../crypto/psi/keyHash.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { HASH_BYTES } from "#crypto/psi/keyHash.ts";
 import type { Machine, PersistedStep } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";
 import { isOfProtocol } from "../failures.ts";

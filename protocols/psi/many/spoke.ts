@@ -3,16 +3,16 @@
  * keys, and encodes its shares in an oblivious key-value store.
  */
 
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type AgreementKey, generateAgreementKey } from "../../../crypto/primitives/keyAgreement.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { isCommonList } from "../../../crypto/psi/commonList.ts";
-import { tableBytes } from "../../../crypto/psi/keyValueStore.ts";
-import { BLIND_BYTES, POINT_BYTES } from "../../../crypto/psi/x25519Points.ts";
-import { MAX_EXCHANGES } from "../../../src/jobs/traits.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { type AgreementKey, generateAgreementKey } from "#crypto/primitives/keyAgreement.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { isCommonList } from "#crypto/psi/commonList.ts";
+import { tableBytes } from "#crypto/psi/keyValueStore.ts";
+import { BLIND_BYTES, POINT_BYTES } from "#crypto/psi/x25519Points.ts";
+import { MAX_EXCHANGES } from "#src/jobs/traits.ts";
 import { CHUNK_KEYS } from "../messages.ts";
 import type { Collector, ManyOptions } from "./contract.ts";
 import type { Shared } from "./keyWork.ts";

@@ -1,7 +1,7 @@
 /** The write-ahead records of multi-party PSI. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { bytesUpTo, hashBytes } from "../../wire.ts";
 import { type Learned, learnedSchema } from "../writeAhead.ts";
 

@@ -1,5 +1,5 @@
 /** Receives one of the other party's lists. Chunks are requested in order and processed as they arrive. */
-import { TRANSFER_LISTS, type TransferList } from "../../../src/techniques/psi/transfer/lists.ts";
+import { TRANSFER_LISTS, type TransferList } from "#src/techniques/psi/transfer/lists.ts";
 
 /**
  * The number of chunks in flight or in progress. More would wait in memory, and fewer would leave a worker

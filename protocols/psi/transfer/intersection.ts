@@ -2,10 +2,10 @@
  * One party's side of PSI by oblivious transfer (Kolesnikov, Kumaresan, Rosulek and Trieu 2016). The receiver
  * computes the intersection, and sends it to the sender if the sender is also a recipient.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { binCount } from "../../../crypto/psi/transfer/bins.ts";
-import { COLUMNS } from "../../../crypto/psi/transfer/obliviousFunction.ts";
-import type { TransferList } from "../../../src/techniques/psi/transfer/lists.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { binCount } from "#crypto/psi/transfer/bins.ts";
+import { COLUMNS } from "#crypto/psi/transfer/obliviousFunction.ts";
+import type { TransferList } from "#src/techniques/psi/transfer/lists.ts";
 import type { CommonResult, HashTask, PairCollector } from "../contract.ts";
 import type { MessageOf } from "../messages.ts";
 import { PairSession } from "../pairSession.ts";

@@ -4,13 +4,13 @@
  * framed.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { type PeerId, type SigningKey, verifySignature } from "../../../crypto/primitives/identity.ts";
-import { isOpeningShare } from "../../../crypto/threshold/encryption.ts";
-import { type Keyset, publicKey } from "../../../crypto/threshold/keyset.ts";
-import { isSignatureShare, type NonceCommitment } from "../../../crypto/threshold/signing.ts";
-import { isValueShare } from "../../../crypto/threshold/uniqueValue.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { type PeerId, type SigningKey, verifySignature } from "#crypto/primitives/identity.ts";
+import { isOpeningShare } from "#crypto/threshold/encryption.ts";
+import { type Keyset, publicKey } from "#crypto/threshold/keyset.ts";
+import { isSignatureShare, type NonceCommitment } from "#crypto/threshold/signing.ts";
+import { isValueShare } from "#crypto/threshold/uniqueValue.ts";
 import type { Fault } from "../../contract.ts";
 import { signatureBytes } from "../../wire.ts";
 import { type Answer, answerSchema, commitmentSchema } from "./messages.ts";

@@ -1,6 +1,6 @@
 /** Buffers beacon shares that arrive before this node requests the value. They are verified when it does. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { MessageOf } from "./messages.ts";
 
 /**

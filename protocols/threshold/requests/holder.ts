@@ -1,11 +1,11 @@
 /** The holder's side of a key request. It answers only requests that its organization has allowed. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import { openingShare } from "../../../crypto/threshold/encryption.ts";
-import type { KeyShare, Keyset } from "../../../crypto/threshold/keyset.ts";
-import { SigningNonces, signatureShare } from "../../../crypto/threshold/signing.ts";
-import { valueShare } from "../../../crypto/threshold/uniqueValue.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
+import { openingShare } from "#crypto/threshold/encryption.ts";
+import type { KeyShare, Keyset } from "#crypto/threshold/keyset.ts";
+import { SigningNonces, signatureShare } from "#crypto/threshold/signing.ts";
+import { valueShare } from "#crypto/threshold/uniqueValue.ts";
 import type { RandomBytes } from "../../contract.ts";
 import { type Question, signAnswer } from "./answers.ts";
 import type { Answer, KeyRequestMessage, MessageOf } from "./messages.ts";

@@ -4,14 +4,14 @@
  * The machine persists nothing. The node persists an approval before it allows a request. After a restart,
  * the requester starts over, and holders that had approved answer again.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
 import {
 	type PeerId,
 	peerIdFromPublicKey,
 	type SigningKey,
 	verifySignature,
-} from "../../../crypto/primitives/identity.ts";
-import { type KeyShare, type Keyset, publicKey } from "../../../crypto/threshold/keyset.ts";
+} from "#crypto/primitives/identity.ts";
+import { type KeyShare, type Keyset, publicKey } from "#crypto/threshold/keyset.ts";
 import type { Effects, RandomBytes } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";
 import { EarlyShares } from "./earlyShares.ts";

@@ -3,7 +3,7 @@
  * receipt.
  */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes, signatureBytes } from "../../wire.ts";
 import { MAX_HOLDERS } from "../epoch.ts";
 import { keyUseSchema, MAX_SUBJECT_BYTES } from "./uses.ts";

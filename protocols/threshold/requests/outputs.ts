@@ -1,5 +1,5 @@
 /** The outputs that the key request protocol reports to the node. */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { EffectCollector } from "../../effects.ts";
 import type { KeyRequestMessage } from "./messages.ts";
 import type { KeyUse } from "./uses.ts";

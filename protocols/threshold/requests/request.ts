@@ -5,17 +5,13 @@
  * signature needs a second round with the same t holders. A holder that is silent or wrong in that round is
  * left out of the next attempt.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { ElementShare } from "../../../crypto/threshold/elementShares.ts";
-import { openKey } from "../../../crypto/threshold/encryption.ts";
-import type { Keyset } from "../../../crypto/threshold/keyset.ts";
-import {
-	combineSignature,
-	isNonceCommitment,
-	type NonceCommitment,
-} from "../../../crypto/threshold/signing.ts";
-import { uniqueValue } from "../../../crypto/threshold/uniqueValue.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { ElementShare } from "#crypto/threshold/elementShares.ts";
+import { openKey } from "#crypto/threshold/encryption.ts";
+import type { Keyset } from "#crypto/threshold/keyset.ts";
+import { combineSignature, isNonceCommitment, type NonceCommitment } from "#crypto/threshold/signing.ts";
+import { uniqueValue } from "#crypto/threshold/uniqueValue.ts";
 import { isRightAnswer, isSignedAnswer, wrongAnswer } from "./answers.ts";
 import type { Answer, MessageOf } from "./messages.ts";
 import type { RequestEffects, RequestProgress } from "./outputs.ts";

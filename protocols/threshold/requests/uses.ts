@@ -1,8 +1,8 @@
 /** The operations that a member can request from the key's holders. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { Purpose } from "../../../crypto/threshold/keyset.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { Purpose } from "#crypto/threshold/keyset.ts";
 import { bytes, bytesUpTo, hashBytes } from "../../wire.ts";
 
 /** A statement or a description has a few hundred bytes. */

@@ -3,10 +3,10 @@
  * It believes a result only with a certificate from a quorum of the participants, and a state only if it has the hash that
  * this result names. It neither votes nor contributes, so no participant ever waits for it.
  */
-import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Machine, PersistedStep } from "../../contract.ts";
 import { type Electorate, quorumOfAll } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";

@@ -2,8 +2,8 @@
  * A participant's side of delivering a job's result to its recipient, a member without records. The recipient gets each
  * round's certified result, which holds no sum, and the state after the last round only.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { ReplyQuota } from "../../replyQuota.ts";
 import type { CheckpointChain } from "../checkpointChain.ts";
 import type { Collector } from "../contract.ts";

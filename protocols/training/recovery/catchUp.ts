@@ -2,9 +2,9 @@
  * Detects that other participants are ahead or started from a different result, and fetches the missing
  * result with its state. The result must be certified, or named by f + 1 participants or by this node's own journal.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Electorate, QuorumRule } from "../../decision/index.ts";
 import { ReplyQuota } from "../../replyQuota.ts";
 import { type CertifiedResult, isCertifiedResult, type JobName } from "../certified.ts";

@@ -4,10 +4,10 @@
  * A holder is asked for more only as it delivers. Once every part has been asked for, a holder that owes nothing is asked
  * for what others still owe. A slow or silent holder therefore delays nothing, and no timeout has to guess the link's speed.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { RunningHash } from "../../../crypto/primitives/runningHash.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { RunningHash } from "#crypto/primitives/runningHash.ts";
 import type { Collector } from "../contract.ts";
 import type { TrainingMessage } from "../messages.ts";
 import { resultHash } from "../result.ts";

@@ -1,5 +1,5 @@
 /** Brings a node that fell behind, or continued from the wrong result, back to the job's certified checkpoint. */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { type Checkpoint, checkpointAfter } from "../checkpoint.ts";
 import type { CheckpointChain } from "../checkpointChain.ts";
 import type { Collector } from "../contract.ts";

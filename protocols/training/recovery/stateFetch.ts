@@ -5,9 +5,9 @@
  * memory only if f + 1 holders made it, or if it has passed a check: a first pass that hashes the parts and drops them.
  * Different offers proceed side by side, so a false one cannot make the true one wait.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields, rememberHash } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields, rememberHash } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Collector } from "../contract.ts";
 import type { TrainingMessage } from "../messages.ts";
 import { type RoundResult, resultHash } from "../result.ts";

@@ -5,8 +5,8 @@
  * stands until another result replaces it. Corrupt participants can lend their voices to two results in turn, so a
  * replacement stands for as long as all choices before it together, and soon one outlasts the transfer.
  */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Checkpoint } from "../checkpoint.ts";
 
 /** A participant's round, and the hash of the result that the round starts from. */

@@ -2,7 +2,7 @@
  * Defends jobs without noise against a differencing attack. After a lost sum, a second sum over other participants would
  * reveal the difference, so the job waits until this organization consents (`althing job continue`).
  */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Checkpoint, Restored } from "../checkpoint.ts";
 import type { Collector } from "../contract.ts";
 import type { RoundRules } from "../roundRules.ts";

@@ -1,9 +1,9 @@
 /** This node's contribution to one round: its vector, and the budget charge that precedes sending it. */
 
-import type { FastSet } from "../../../crypto/aggregation/fastSums.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { RoundOutput } from "../../../src/jobs/sumRounds.ts";
-import type { Noised, Released } from "../../../src/privacy/kernel/opaque.ts";
+import type { FastSet } from "#crypto/aggregation/fastSums.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { RoundOutput } from "#src/jobs/sumRounds.ts";
+import type { Noised, Released } from "#src/privacy/kernel/opaque.ts";
 import type { Checkpoint } from "../checkpoint.ts";
 import type { Collector } from "../contract.ts";
 import type { JobState } from "../jobState.ts";

@@ -1,7 +1,7 @@
 /** Buffers the messages for the next round that arrive while this node is still computing the current result. */
-import { sizeOf } from "../../../crypto/encoding/byteParts.ts";
-import { packedSize } from "../../../crypto/masking/ringPacking.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { sizeOf } from "#crypto/encoding/byteParts.ts";
+import { packedSize } from "#crypto/masking/ringPacking.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { MAX_SLICES } from "../../aggregation/index.ts";
 import type { JobParticipants } from "../contract.ts";
 import type { TrainingMessage } from "../messages.ts";

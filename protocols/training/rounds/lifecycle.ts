@@ -3,10 +3,10 @@
  * that result when the next round's decision names it.
  */
 
-import { PAIR } from "../../../crypto/aggregation/limits.ts";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { blobName } from "../../../crypto/primitives/blobName.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { PAIR } from "#crypto/aggregation/limits.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { blobName } from "#crypto/primitives/blobName.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import {
 	findShortfall,
 	type RoundEffects,

@@ -1,9 +1,9 @@
 /** The rounds whose aggregation is open at this node: the current one, and the previous one, which peers may still unmask. */
-import { partsOf } from "../../../crypto/encoding/byteParts.ts";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { blobName } from "../../../crypto/primitives/blobName.ts";
-import { LARGE_BYTES } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { partsOf } from "#crypto/encoding/byteParts.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { blobName } from "#crypto/primitives/blobName.ts";
+import { LARGE_BYTES } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import {
 	DEFAULT_TIMING,
 	PairKeys,

@@ -1,8 +1,8 @@
 /** Turns a decided round into its result: draws the beacon, then applies the unmasked sum or voids the round. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashOf } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashOf } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { SumOutput } from "../../aggregation/index.ts";
 import {
 	nextExclusion,

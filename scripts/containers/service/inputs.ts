@@ -2,8 +2,8 @@
 import { cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { bytesOf, DICOM } from "../../../test/node/encoders/fixtures.ts";
-import { IMAGE_MODEL } from "../../../test/node/encoders/tinyEncoders.ts";
+import { bytesOf, DICOM } from "#test/node/encoders/fixtures.ts";
+import { IMAGE_MODEL } from "#test/node/encoders/tinyEncoders.ts";
 import { run } from "../programs.ts";
 
 const TEST = join(import.meta.dirname, "../../../test");

@@ -1,8 +1,8 @@
 /** Writes althing(1) in the macros of man(7), from the commands' own help. */
 import type { Command } from "commander";
-import { pathOf } from "../../../node/cli/common/commandTree.ts";
-import { exampleLines } from "../../../node/cli/help/examples.ts";
-import { publicCommands } from "../../../node/cli/help/overview.ts";
+import { pathOf } from "#node/cli/common/commandTree.ts";
+import { exampleLines } from "#node/cli/help/examples.ts";
+import { publicCommands } from "#node/cli/help/overview.ts";
 
 const FILES = {
 	"/var/lib/althing": "The service's keys, data and configuration (node.yaml).",

@@ -72,8 +72,8 @@ function writeFile(folder: string, name: string, content: string | Buffer): stri
 
 /** The package owns nothing in /etc or /var, so that no package manager can delete anything there. */
 async function listContents({ directory, version, modifiedAt, scratch }: FormInput, { zshFolder }: Packager) {
-	const { buildProgram } = await import("../../../node/cli/main.ts");
-	const { completionScript } = await import("../../../node/cli/operations/completionScript.ts");
+	const { buildProgram } = await import("#node/cli/main.ts");
+	const { completionScript } = await import("#node/cli/operations/completionScript.ts");
 	const { writeManPage } = await import("./manPage.ts");
 	const program = buildProgram(() => undefined);
 	const read = (path: string) => readFileSync(join(directory, path), "utf8");

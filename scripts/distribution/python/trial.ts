@@ -16,7 +16,7 @@ import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { gunzipSync } from "node:zlib";
-import { VERSION } from "../../../node/version.ts";
+import { VERSION } from "#node/version.ts";
 import { run } from "../../containers/programs.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");

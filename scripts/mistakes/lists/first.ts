@@ -53,7 +53,7 @@ export const FIRST: readonly Mistake[] = [
 		name: "Trains on the test set",
 		file: "src/techniques/training/local/roundStatistic.ts",
 		right: "type ClippingKeys",
-		wrong: 'import { recordsOf } from "../../../jobs/kernel/records.ts";\ntype ClippingKeys',
+		wrong: 'import { recordsOf } from "#src/jobs/kernel/records.ts";\ntype ClippingKeys',
 		probe: "sgd",
 		standIn: "A technique names no partition, so it opens the records. The original file is trusted",
 		atFirst: "Got through",

@@ -1,6 +1,6 @@
 /** The forms of job files. Each has its own keys, and therefore its own page. */
-import type { Technique } from "../../../src/jobs/technique.ts";
-import { OF_OTHERS } from "../../../src/techniques/training/central/technique.ts";
+import type { Technique } from "#src/jobs/technique.ts";
+import { OF_OTHERS } from "#src/techniques/training/central/technique.ts";
 import { type JsonSchema, jsonSchemaOf, type KeyRow, keyRows, topLevelKey, variantsOf } from "../keys.ts";
 
 export interface Form {

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import type { Technique } from "../../../src/jobs/technique.ts";
+import type { Technique } from "#src/jobs/technique.ts";
 import { code, codes, markers, type Parts, paragraphs, table } from "../format.ts";
 import { type Form, formsOf } from "./forms.ts";
 import { layOut } from "./sharing.ts";

@@ -1,11 +1,11 @@
 /** The specification's message tables, from the schemas that check messages on arrival. */
 import type { z } from "zod";
-import { FRAME } from "../../../node/network/libp2p/wire/frames.ts";
-import { fastMessageSchema } from "../../../protocols/aggregation/fast/messages.ts";
-import { aggregationMessageSchema } from "../../../protocols/aggregation/wire/messages.ts";
-import { agreementMessageSchema } from "../../../protocols/agreement/messages.ts";
-import { federationMessageSchema } from "../../../protocols/federation/messages.ts";
-import { trainingMessageSchema } from "../../../protocols/training/messages.ts";
+import { FRAME } from "#node/network/libp2p/wire/frames.ts";
+import { fastMessageSchema } from "#protocols/aggregation/fast/messages.ts";
+import { aggregationMessageSchema } from "#protocols/aggregation/wire/messages.ts";
+import { agreementMessageSchema } from "#protocols/agreement/messages.ts";
+import { federationMessageSchema } from "#protocols/federation/messages.ts";
+import { trainingMessageSchema } from "#protocols/training/messages.ts";
 import { code, paragraphs, table } from "../format.ts";
 import { WireTypes } from "./wireTypes.ts";
 

@@ -1,8 +1,8 @@
 /** Describes wire schemas in the notation of docs/reference/protocol/messages.md. */
 import { z } from "zod";
-import { carriedSchemas } from "../../../protocols/aggregation/wire/statements.ts";
-import { peerId } from "../../../protocols/wire.ts";
-import { capitalized } from "../../../src/jobs/results/presentation.ts";
+import { carriedSchemas } from "#protocols/aggregation/wire/statements.ts";
+import { peerId } from "#protocols/wire.ts";
+import { capitalized } from "#src/jobs/results/presentation.ts";
 import { code } from "../format.ts";
 
 type Schema = z.core.$ZodType;

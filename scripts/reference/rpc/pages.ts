@@ -1,7 +1,7 @@
 /** The reference of the admin RPC: each method once, with its calls in Python, JavaScript and R. */
 import { join } from "node:path";
-import { methods } from "../../../node/rpc/methods/index.ts";
-import type { Method } from "../../../node/rpc/registry.ts";
+import { methods } from "#node/rpc/methods/index.ts";
+import type { Method } from "#node/rpc/registry.ts";
 import { slug } from "../../markdown.ts";
 import { formatPythonCalls } from "../../pythonMethods.ts";
 import { formatRCall } from "../../rMethods.ts";

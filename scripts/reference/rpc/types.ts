@@ -4,9 +4,9 @@
  */
 import { type Checker, SymbolFlags, type Type, type Symbol as TypeSymbol } from "typescript/sync";
 import { z } from "zod";
-import { predictions } from "../../../node/api/jobs/models.ts";
-import { methods } from "../../../node/rpc/methods/index.ts";
-import type { Method } from "../../../node/rpc/registry.ts";
+import { predictions } from "#node/api/jobs/models.ts";
+import { methods } from "#node/rpc/methods/index.ts";
+import type { Method } from "#node/rpc/registry.ts";
 import { docText, readSources, type Sources } from "../compiler.ts";
 import { code, sentence } from "../format.ts";
 import type { JsonSchema } from "../keys.ts";

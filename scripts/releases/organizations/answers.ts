@@ -1,7 +1,7 @@
 /** Collects what a release's nodes answer about their stored data, while each runs alone. */
 import { basename } from "node:path";
-import type { ReleasedOrganizations } from "../../../test/released/organizations.ts";
-import { until } from "../../../testnet/deadline.ts";
+import type { ReleasedOrganizations } from "#test/released/organizations.ts";
+import { until } from "#testnet/deadline.ts";
 
 const COMMANDS = [
 	"approval ls",

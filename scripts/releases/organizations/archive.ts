@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readdirSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { Level } from "level";
-import type { Fleet } from "../../../test/daemon/fleet.ts";
+import type { Fleet } from "#test/daemon/fleet.ts";
 
 const MAX_BYTES = 2_000_000;
 /** A node creates these again when it starts. */

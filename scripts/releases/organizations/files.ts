@@ -1,8 +1,8 @@
 /** Gives the organizations their generated records. Each row and each column adds to the size of the archive. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Fleet } from "../../../test/daemon/fleet.ts";
-import { buildClinicSchema, simulateClinic } from "../../../testnet/simulate/clinicTable.ts";
+import type { Fleet } from "#test/daemon/fleet.ts";
+import { buildClinicSchema, simulateClinic } from "#testnet/simulate/clinicTable.ts";
 
 const COLUMNS = ["age", "crp", "sex", "days", "died", "ill"];
 /** The number of rows in the files that every organization has. */

@@ -1,7 +1,7 @@
 /** Runs the jobs whose stored state a release's record contains. Each round adds to the size of the archive. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import type { Fleet, FleetNode } from "../../../test/daemon/fleet.ts";
+import type { Fleet, FleetNode } from "#test/daemon/fleet.ts";
 
 const FEATURES = ["age", "sex"];
 const JOB_LIMIT_MS = 600_000;

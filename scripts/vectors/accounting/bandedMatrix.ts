@@ -1,11 +1,6 @@
 /** Banded matrix factorisation with Poisson sampling inside groups of records (Choquette-Choo et al. 2023). */
-import { AlthingError } from "../../../crypto/error.ts";
-import {
-	gaussian,
-	type PrivacyEvent,
-	poissonSampled,
-	selfComposed,
-} from "../../../src/privacy/accounting/events.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { gaussian, type PrivacyEvent, poissonSampled, selfComposed } from "#src/privacy/accounting/events.ts";
 
 /**
  * Returns the event for `iterations` steps with noise of `bands` bands. The records are split into `bands`

@@ -6,10 +6,10 @@
  * Jobs are not charged this way, because `integerNoise.ts` proves a tighter bound for the same noise shares.
  * The papers' bounds serve for comparison and for sizing an encoding.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { mechanismRdp } from "../../../src/privacy/accounting/rdp/mechanisms.ts";
-import { integerOrderBound } from "../../../src/privacy/accounting/rdp/poissonSampling.ts";
-import { epsilonFromRdp } from "../../../src/privacy/accounting/rdp.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { mechanismRdp } from "#src/privacy/accounting/rdp/mechanisms.ts";
+import { integerOrderBound } from "#src/privacy/accounting/rdp/poissonSampling.ts";
+import { epsilonFromRdp } from "#src/privacy/accounting/rdp.ts";
 
 /** The integer orders of the papers' accountant. The bounds for sampling exist only at integer orders. */
 const DISTRIBUTED_ORDERS: readonly number[] = [...Array.from({ length: 127 }, (_, i) => i + 2), 256];

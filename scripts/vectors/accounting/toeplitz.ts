@@ -1,6 +1,6 @@
 /** Sensitivity and prefix-sum error of the matrix mechanism with a Toeplitz strategy. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { requireCount } from "../../../src/privacy/accounting/matrixMechanism.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { requireCount } from "#src/privacy/accounting/matrixMechanism.ts";
 
 /** How often, and how far apart, one record may enter the sum. */
 export interface Participation {

@@ -2,9 +2,9 @@
  * Trade-off curves from the privacy loss distribution: an attacker's highest true positive rate at each false
  * positive rate.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
-import { type PldOptions, pldEpsilon } from "../../../src/privacy/accounting/pld/index.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PrivacyEvent } from "#src/privacy/accounting/events.ts";
+import { type PldOptions, pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
 
 /** Each of these deltas gives one line that bounds the trade-off curve. More lines give a tighter bound. */
 const DELTAS = Array.from({ length: 150 }, (_, i) => 10 ** (-9 + (9 * i) / 149)).filter((delta) => delta < 1);

@@ -7,13 +7,13 @@
  * the step is analyzed under replacement (Ganesh et al. 2025, arXiv:2508.15089). The analysis allows it to be
  * known whether the batch is full.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	composedBounds,
 	type PldBounds,
 	type RepeatedStep,
-} from "../../../src/privacy/accounting/pld/composition.ts";
-import { gaussianPair, replacedSampledGaussianPair } from "../../../src/privacy/accounting/pld/lossPair.ts";
+} from "#src/privacy/accounting/pld/composition.ts";
+import { gaussianPair, replacedSampledGaussianPair } from "#src/privacy/accounting/pld/lossPair.ts";
 
 export interface TruncatedPoissonSteps {
 	/** The number of records in the dataset, >= 1. */

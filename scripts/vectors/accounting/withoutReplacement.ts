@@ -5,10 +5,10 @@
  * size to number of records, so no such bound holds there. The bound is also far weaker than that of Poisson
  * sampling (Lebeda, Regehr, Kamath, Steinke 2024), which must not be used to charge for this mechanism.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Adjacency } from "../../../src/privacy/accounting/adjacency.ts";
-import { log1pExp, logAdd, logExpm1 } from "../../../src/privacy/accounting/rdp/mechanisms.ts";
-import { interpolated, logFactorialsTo } from "../../../src/privacy/accounting/rdp/poissonSampling.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Adjacency } from "#src/privacy/accounting/adjacency.ts";
+import { log1pExp, logAdd, logExpm1 } from "#src/privacy/accounting/rdp/mechanisms.ts";
+import { interpolated, logFactorialsTo } from "#src/privacy/accounting/rdp/poissonSampling.ts";
 
 /**
  * Above this order, only each term's first bound is used, because the second requires a quadrature per term.

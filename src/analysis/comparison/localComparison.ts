@@ -3,7 +3,7 @@
  * organization.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
 import { type DatasetSchema, labelNamesOf } from "../../data/schema.ts";
 import { changed } from "../../data/split/split.ts";

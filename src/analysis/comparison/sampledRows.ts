@@ -1,5 +1,5 @@
 /** Draws bounded samples of a dataset's training and test rows in one pass. The same file gives the same samples. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { chunksUntil } from "../../data/cancellation.ts";
 import type { ColumnChunk, RecordSource } from "../../data/columns.ts";
 import { ChunkDeriver } from "../../data/derivation/deriveChunk.ts";

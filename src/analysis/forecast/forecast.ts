@@ -2,7 +2,7 @@
  * Forecasts a job's utility by simulating it on stand-in records. No private record is read: the inputs are
  * the job, public sizes, public records and released results.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
 import { overSeeds, student95 } from "../../learning/measures/seeds.ts";
 import { type Estimated, reachAbove, reachBelow, withinUnit } from "../../learning/measures/shares.ts";

@@ -1,6 +1,6 @@
 /** Trains with canaries, and scores each by an attacker's belief that it was included. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Batch } from "../../learning/batch.ts";
 import { sitesOf } from "../../privacy/planning/severalSites.ts";
 import { inDoubles } from "../../privacy/values.ts";

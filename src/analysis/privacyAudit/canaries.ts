@@ -2,8 +2,8 @@
  * Canaries for membership inference. The auditor includes each canary with probability 1/2, trains through
  * the same code path as for real records, and then guesses which ones were included.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import type { Dataset } from "../../data/dataset.ts";
 
 /**

@@ -1,5 +1,5 @@
 /** Exact confidence bounds on a probability from a count (Clopper, Pearson 1934). */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { logBinomialLowerTail } from "./binomial.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** Puts Dirac canaries into a round's sum: before the kernel clips a unit's vector, or as a clipped gradient. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
 import { contributionBound } from "../../learning/clipping.ts";
 import type { Batch, Trainer } from "../../learning/trainer.ts";

@@ -6,7 +6,7 @@
  * guesses the membership of some of them. Under (epsilon, delta)-DP, no guessing strategy is correct more
  * often than the bound below allows.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { logBinomialMass, logBinomialUpperTail } from "./binomial.ts";
 import { requireSignificance } from "./clopperPearson.ts";
 

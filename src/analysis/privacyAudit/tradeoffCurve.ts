@@ -2,7 +2,7 @@
  * Converts the accountant's claims about an event to a trade-off curve: the minimum false positive rate of a
  * membership test at each true positive rate.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { deltaBounds, epsilonBounds } from "../../privacy/accounting/accountant.ts";
 import type { PrivacyEvent } from "../../privacy/accounting/events.ts";
 import type { MinFalsePositiveRate } from "./oneRunTradeoff.ts";

@@ -4,7 +4,7 @@
  * everything except the inclusion coins then guesses which canaries were present.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../../privacy/accounting/events.ts";
 import type { ResolvedJobSpec } from "../../techniques/training/job/jobSpec.ts";
 import type { SharedNoise } from "../../techniques/training/job/privacyChoice.ts";

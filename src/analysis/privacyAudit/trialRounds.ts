@@ -1,7 +1,7 @@
 /** Runs an audited job's rounds in one process, with the code that participants use. Nothing is charged or sent. */
 
-import type { FastSet } from "../../../crypto/aggregation/fastSums.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import type { FastSet } from "#crypto/aggregation/fastSums.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import type { Dataset } from "../../data/dataset.ts";
 import type { WriteRow } from "../../jobs/kernel/statistic.ts";
 import { knownShares, type Participation } from "../../jobs/participation.ts";

@@ -1,5 +1,5 @@
 /** Turns an audit that refutes a privacy claim into an error. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { TrainingAudit } from "./trainingAudit.ts";
 
 /** The fields of an audit result that determine the verdict. */

@@ -4,8 +4,8 @@
  * secure aggregation.
  */
 
-import type { FastSet } from "../../../crypto/aggregation/fastSums.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import type { FastSet } from "#crypto/aggregation/fastSums.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { OpenedSum } from "../../jobs/sumRounds.ts";
 import type { Trainer } from "../../learning/trainer.ts";
 import { decodedValues } from "../../privacy/fixedPoint.ts";

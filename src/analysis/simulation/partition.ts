@@ -1,5 +1,5 @@
 /** Partitions a public dataset among simulated participants. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { seededRandomForTests } from "../../data/testnetPartition.ts";
 import { HELD_OUT_FRACTION } from "../../techniques/training/local/localData.ts";
 

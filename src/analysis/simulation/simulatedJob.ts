@@ -1,6 +1,6 @@
 /** Determines which jobs can be simulated in one process, and how many records they imply. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { techniqueOf } from "../../catalog/techniques.ts";
 import type { Specification } from "../../jobs/specification.ts";
 import { isSplineJob } from "../../techniques/boostedSplines/job/opaque.ts";

@@ -4,7 +4,7 @@
  * specifies it.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
 import { BUCKETS, unlistedCode } from "../../data/features/buckets.ts";
 import type { Bounds } from "../../data/features/featureColumns.ts";

@@ -3,8 +3,8 @@
  * in plaintext.
  */
 
-import { packRing, unpackedSum } from "../../../crypto/masking/ringPacking.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { packRing, unpackedSum } from "#crypto/masking/ringPacking.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import type { SplitDataset } from "../../data/split/partition.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import type { AppliedSum } from "../../jobs/sumRounds.ts";

@@ -1,7 +1,7 @@
 /**
  * Global sensitivity analysis: how strongly, and in which direction, each parameter affects a job's score.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { overSeeds } from "../../learning/measures/seeds.ts";
 import { haltonPoints } from "./halton.ts";
 import { minPoints } from "./polynomialChaos.ts";

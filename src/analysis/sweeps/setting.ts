@@ -1,5 +1,5 @@
 /** The parameters that a sweep varies, and their mapping to job file keys. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { checkAnyJob } from "../../catalog/specification.ts";
 import { epsilonBounds } from "../../privacy/accounting/accountant.ts";
 import { roundEvent } from "../../privacy/accounting/calibration.ts";

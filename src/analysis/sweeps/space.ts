@@ -1,5 +1,5 @@
 /** The search space of a sweep, and the candidate settings drawn from it. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type SimulatedJob, trainsTrees } from "../simulation/simulatedJob.ts";
 import { haltonPoints } from "./halton.ts";
 import {

@@ -1,5 +1,5 @@
 /** The core shared by all sweeps: trial requests, seed ranges, and estimates from fresh seeds. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Distance } from "../../learning/measures/distance.ts";
 import { type OverSeeds, overSeeds } from "../../learning/measures/seeds.ts";
 import type { Measures } from "../../learning/measures/testMetrics.ts";

@@ -1,7 +1,7 @@
 /**
  * Tunes for a target: the best score at a given epsilon, or the smallest epsilon that reaches a given score.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { OverSeeds } from "../../learning/measures/seeds.ts";
 import { race } from "./race.ts";
 import { type Setting, writtenSetting } from "./setting.ts";

@@ -1,5 +1,5 @@
 /** Runs the trials of a sweep and evaluates their models. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type Dataset, gather } from "../../data/dataset.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";

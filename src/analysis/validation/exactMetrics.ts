@@ -1,5 +1,5 @@
 /** A model's exact metrics on this organization's test set, for its operator. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { labelNamesOf } from "../../data/schema.ts";
 import { widthOf } from "../../learning/measures/predictions.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";

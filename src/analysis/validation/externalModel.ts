@@ -1,5 +1,5 @@
 /** A model that no job has made: a regression that is given by its coefficients, or a column of scores. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { labelName } from "../../data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import type { SourceSpec } from "../../techniques/study/performance/sources/keys.ts";

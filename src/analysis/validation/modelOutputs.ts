@@ -1,5 +1,5 @@
 /** Describes a stored model for the key `predictions` of a study. It reads no record, and runs no network. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { listLabelColumns } from "../../data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { type PortableModel, predictorOf } from "../../techniques/evaluation/predictor.ts";

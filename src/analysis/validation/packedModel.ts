@@ -1,7 +1,7 @@
 /** The form in which a model travels to the members that validate it. Equal models have equal bytes. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { checkSignedJob, resolveSpecification } from "../../catalog/specification.ts";
 import { traitsOf } from "../../catalog/techniques.ts";
 import { float32FromBytes, float32ToBytes } from "../../learning/littleEndian.ts";

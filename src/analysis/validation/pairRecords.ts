@@ -1,5 +1,5 @@
 /** Joins a model's scored rows with what another model, or a column of scores, predicts for the same rows. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type ScoredRows, selectValues } from "../../learning/performance/localRows.ts";
 import { type RecordsToMeasure, selectRecords } from "./measureRecords.ts";
 import { readScoresOfOwnRows } from "./scoreColumn.ts";

@@ -1,5 +1,5 @@
 /** Reads a source once, and keeps the prediction and the outcome of every row that has both. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ColumnChunk } from "../../data/columns.ts";
 import { evaluate } from "../../data/expressions/evaluate.ts";
 import type { Expression } from "../../data/expressions/expression.ts";

@@ -1,5 +1,5 @@
 /** Applies the model of a study's key `predictions` to a participant's records. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type ColumnChunk, delegatingTo, type RecordSource } from "../../data/columns.ts";
 import { sideDealer } from "../../data/derivation/cohortSource.ts";
 import { readableColumns } from "../../data/derivation/compile.ts";

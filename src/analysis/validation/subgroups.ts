@@ -1,5 +1,5 @@
 /** The subgroups of a validation. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { ANY_NUMBER, isMissingWord, type ReadColumn } from "../../data/features/cellCodes.ts";
 import type { FeatureColumn } from "../../data/features/featureColumns.ts";
 import { caseless, normalText } from "../../data/features/text.ts";

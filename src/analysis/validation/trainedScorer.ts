@@ -1,6 +1,6 @@
 /** Scores rows with a trained model, as `model predict` does. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { buildLabelReader } from "../../data/derivation/deriveChunk.ts";
 import { listLabelColumns } from "../../data/derivation/effectiveSchema.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";

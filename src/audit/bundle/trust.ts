@@ -2,7 +2,7 @@
  * The auditor's trust anchors, and the validation of checkpoints against them. Nothing in a bundle is
  * trusted.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type Checkpoint, parseCheckpoint } from "../notes/checkpoint.ts";
 import { isQuorum, type Policy } from "../notes/policy.ts";
 import { cosignedSeconds, isSignedBy, parseNote, type VerifierKey } from "../notes/signedNote.ts";

@@ -2,9 +2,9 @@
  * Verifies a bundle or an inclusion proof offline, in one pass and constant memory. The Python verifier,
  * sdk/python/src/althing_node/audit.py, reports the same error for every file.
  */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { leafHash, verifyMerkleProof } from "../../../crypto/primitives/merkle.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { leafHash, verifyMerkleProof } from "#crypto/primitives/merkle.ts";
 import type { Checkpoint } from "../notes/checkpoint.ts";
 import { malformed, parseUtf8, toBase64 } from "../notes/syntax.ts";
 import { verifyConsistency } from "../tree/consistency.ts";

@@ -2,8 +2,8 @@
  * Witness policies (c2sp.org/tlog-policy), which define the signatures that an auditor requires on a
  * checkpoint.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { formatVerifierKey, parseVerifierKey, type VerifierKey } from "./signedNote.ts";
 import { malformed, parseUtf8 } from "./syntax.ts";
 

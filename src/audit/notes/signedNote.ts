@@ -1,11 +1,7 @@
 /** Text with Ed25519 signatures and cosignatures: c2sp.org/signed-note and c2sp.org/tlog-cosignature. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import {
-	peerIdFromPublicKey,
-	type SigningKey,
-	verifySignature,
-} from "../../../crypto/primitives/identity.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { peerIdFromPublicKey, type SigningKey, verifySignature } from "#crypto/primitives/identity.ts";
 import { malformed, parseBase64, toBase64 } from "./syntax.ts";
 
 const SIGNATURE_TYPES = { log: 0x01, witness: 0x04 } as const;

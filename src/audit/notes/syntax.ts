@@ -1,6 +1,6 @@
 /** Parses numbers and bytes in transparency log formats. Non-canonical encodings throw `audit.malformed`. */
 import { isUtf8 } from "node:buffer";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { HASH_BYTES } from "../tree/frontier.ts";
 
 export function malformed(what: string): AlthingError {

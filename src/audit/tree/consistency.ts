@@ -1,6 +1,6 @@
 /** Verifies Merkle consistency proofs (RFC 9162, section 2.1.4.2), which show that a tree is append-only. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { nodeHash } from "../../../crypto/primitives/merkle.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { nodeHash } from "#crypto/primitives/merkle.ts";
 import { HASH_BYTES, subtreeHeights, type TreeHead } from "./frontier.ts";
 
 /**

@@ -1,9 +1,9 @@
 /**
  * The right edge of an RFC 6962 tree. Its log2(size) hashes are enough to append leaves and compute the root.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { nodeHash } from "../../../crypto/primitives/merkle.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { nodeHash } from "#crypto/primitives/merkle.ts";
 
 export const HASH_BYTES = 32;
 

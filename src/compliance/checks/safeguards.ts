@@ -1,7 +1,7 @@
 /** Checks of the node's configuration, and of what it has observed of its storage, its network and its cryptography. */
 
 import { z } from "zod";
-import { PASSPHRASE_COST } from "../../../crypto/primitives/passphraseEncryption.ts";
+import { PASSPHRASE_COST } from "#crypto/primitives/passphraseEncryption.ts";
 import { counted, minuteText, series } from "../sentences.ts";
 import { reworded } from "../wordings.ts";
 import { anyOf, type Check, firstFew, judged, latestState, type Problem, unknown } from "./check.ts";

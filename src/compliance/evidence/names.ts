@@ -3,7 +3,7 @@
  * missing evidence.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { ambiguity, membersNamed, type NamedMember } from "../../audit/memberNames.ts";
 import type { Scope } from "../assessment.ts";
 import type { Evidence } from "./evidence.ts";

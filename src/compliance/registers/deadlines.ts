@@ -2,7 +2,7 @@
  * Statutory deadlines for data subject requests, as ISO dates. Holidays are ignored, so a deadline is never
  * too late.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Law, Right } from "../../audit/declarations/laws.ts";
 
 interface TimeLimit {

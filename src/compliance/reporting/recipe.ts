@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { LAWS } from "../../audit/declarations/laws.ts";
 import { digest } from "../../audit/entryTypes/facts.ts";
 import { WORDING } from "../wordings.ts";

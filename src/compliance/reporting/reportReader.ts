@@ -1,7 +1,7 @@
 /** Builds a report from a log's leaves in one pass. The node and the offline verifier share this code. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { leafHash } from "../../../crypto/primitives/merkle.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { leafHash } from "#crypto/primitives/merkle.ts";
 import { decodeEntry } from "../../audit/entry.ts";
 import { Frontier } from "../../audit/tree/frontier.ts";
 import { assessEvidence } from "../assess.ts";

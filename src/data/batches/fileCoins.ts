@@ -3,7 +3,7 @@
  * the same sample, and races cannot favour small ones. The seed must be new for each pass, and never stored.
  */
 import { createCipheriv } from "node:crypto";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 
 export const SEED_BYTES = 32;

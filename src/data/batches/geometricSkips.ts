@@ -6,7 +6,7 @@
  * its first 53 bits, and on a tie with as many bits as the largest denominator requires. A run of failures
  * beyond the table restarts the draw, which is exact because the geometric distribution is memoryless.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 
 const UNIT = 2n ** 53n;

@@ -6,7 +6,7 @@
  * Vitter 1985). Memory is therefore bounded by the chosen persons and `rowsPerPerson`, however many rows they have.
  */
 
-import { SipHash } from "../../../crypto/primitives/sipHash.ts";
+import { SipHash } from "#crypto/primitives/sipHash.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { drawIndices } from "../persons/drawRows.ts";
 import { personAt, personKey } from "../persons/personHash.ts";

@@ -5,7 +5,7 @@
  * node without noise, and an empty batch still releases noise.
  */
 import { randomFillSync } from "node:crypto";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 const BLOCK_RECORDS = 16_384;
 /** A coin is a uniform 53-bit integer. Its first byte decides unless it equals the threshold's, once in 256 coins. */

@@ -4,7 +4,7 @@
  * record is emitted once. If all records fit, the permutation is exactly uniform. Otherwise a record is
  * delayed by a geometrically distributed number of positions, about one window on average.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import type { Rows } from "./plannedBatches.ts";
 

@@ -6,7 +6,7 @@
  * leaves the distribution of the others unchanged.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import { passEnded } from "../cancellation.ts";
 import { type ColumnChunk, RecordShaper, type RecordSource } from "../columns.ts";

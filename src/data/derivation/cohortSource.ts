@@ -4,8 +4,8 @@
  * are therefore the same under every derivation, which the dataset's one budget requires.
  */
 
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { SipHash } from "../../../crypto/primitives/sipHash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { SipHash } from "#crypto/primitives/sipHash.ts";
 import { chunksUntil } from "../cancellation.ts";
 import type { ColumnChunk, RecordSource, RowSides } from "../columns.ts";
 import { mayBeMissing } from "../features/featureColumns.ts";

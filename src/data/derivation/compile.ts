@@ -1,6 +1,6 @@
 /** Checks a derivation's expressions against the registered schema. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { checkExpression } from "../expressions/check.ts";
 import type { ColumnType, Expression } from "../expressions/expression.ts";
 import { ListedValues } from "../expressions/limits.ts";

@@ -3,7 +3,7 @@
  * The processor's arithmetic and the math library are not constant-time, but each call is bounded.
  * A row's result depends on that row alone.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Expression, Operator, Step } from "./expression.ts";
 
 /** Each step holds this many values at a time, so working memory does not grow with the number of rows. */

@@ -1,5 +1,5 @@
 /** The limits on an expression, which an untrusted peer may have written, and the errors that refuse one. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /** Code points, in both the written and the canonical text. */
 export const MAX_CHARACTERS = 8000;

@@ -1,5 +1,5 @@
 /** Typed operands, and the conversions between their types. */
-import type { AlthingError } from "../../../crypto/error.ts";
+import type { AlthingError } from "#crypto/error.ts";
 import { numberIn } from "../features/numberTexts.ts";
 import { literalDay } from "./calendar.ts";
 import type { CategoryType, ValueType } from "./expression.ts";

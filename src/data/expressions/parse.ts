@@ -1,5 +1,5 @@
 /** Parses an expression by precedence climbing. Each limit is checked before the recursion that it bounds. */
-import type { AlthingError } from "../../../crypto/error.ts";
+import type { AlthingError } from "#crypto/error.ts";
 import { invalid, MAX_DEPTH, MAX_LIST_ITEMS, MAX_NODES, tooLarge } from "./limits.ts";
 import { BINARY_LEVELS, type Form, LEVEL, quotedName, quotedText, type Syntax } from "./syntax.ts";
 import { type Token, tokensOf } from "./tokens.ts";

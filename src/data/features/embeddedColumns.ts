@@ -1,6 +1,6 @@
 /** Text and image columns. A frozen public encoder turns each cell into a vector of length 1, its embedding. */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { missingValuesSchema } from "./columnFormat.ts";
 import { descriptionKey } from "./descriptions.ts";
 

@@ -6,7 +6,7 @@
  * order determines the order of the model inputs.
  */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { isBucketName } from "./buckets.ts";
 import { dateFormatSchema, decimalSchema, missingValuesSchema } from "./columnFormat.ts";
 import { descriptionKey } from "./descriptions.ts";

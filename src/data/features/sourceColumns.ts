@@ -1,6 +1,6 @@
 /** Matches the header of a file or table with the columns of a schema. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { shortList } from "../shortList.ts";
 import { unlistedClusters } from "./clusterColumns.ts";
 import { columnsOf, type FeatureColumn, type Features } from "./featureColumns.ts";

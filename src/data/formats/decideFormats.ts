@@ -1,5 +1,5 @@
 /** Decides the decimal mark or date format of each column that is read, from all its cells. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { SourceTexts } from "../columns.ts";
 import type { ColumnFormat, DecidedFormats, StatedFormats } from "../features/columnFormat.ts";
 import { DATE_ORDERS } from "../features/dateTexts.ts";

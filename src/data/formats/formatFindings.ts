@@ -1,5 +1,5 @@
 /** Messages about the formats of columns, for the local operator. They name lines and never quote a cell. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type LineFinder, placeNamer, type RecordTally } from "../recordTally.ts";
 
 const REFUSALS = ["ambiguous", "mixed", "not as stated", "no century", "unlike earlier"] as const;

@@ -1,6 +1,6 @@
 /** Reads columns under their formats in the same pass that decides those. */
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { SourceTexts } from "../columns.ts";
 import type { ColumnFormat, DecidedFormats } from "../features/columnFormat.ts";
 import { decideFormats, type FormatDecision, type FormatRequest } from "./decideFormats.ts";

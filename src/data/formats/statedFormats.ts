@@ -3,7 +3,7 @@
  * that share a schema may write numbers and dates differently, so `decimal` and `dateFormat` are removed
  * before a schema is stored or sent.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { valueReader } from "../features/cellCodes.ts";
 import type { ColumnFormat, StatedFormats } from "../features/columnFormat.ts";
 import type { FeatureColumn } from "../features/featureColumns.ts";

@@ -2,8 +2,8 @@
  * The keyed hash of rows and persons: SipHash-2-4 as in crypto/primitives/sipHash.ts, on WebAssembly's 64-bit integers.
  * A pass computes several for every row.
  */
-import { wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { wasmInstance } from "#crypto/kernels/wasmModule.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { WORDS_HASH_KERNEL } from "./wordsHashBytes.ts";
 
 interface Exports {

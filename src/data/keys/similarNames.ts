@@ -3,7 +3,7 @@
  * Reiher 2009), and samples of the filter's bits become keys (locality-sensitive hashing; Durham 2012). The
  * more bits two filters share, the more likely they agree in some sample.
  */
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 
 const FILTER_BITS = 1024;
 /** The number of bits that each letter pair sets. */

@@ -3,7 +3,7 @@
  * cannot change a sensitivity. The raw and canonical cells and the ids pass through untouched, so the train/test split
  * and the overlap sketches describe the file, whatever its mapping.
  */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import { type ColumnChunk, delegatingTo, type PassHints, type RecordSource } from "../columns.ts";
 import { type ColumnMismatch, wrongColumns } from "../features/sourceColumns.ts";
 import type { DatasetSchema } from "../schema.ts";

@@ -2,7 +2,7 @@
  * Bounds each person's contribution by random sampling. A draw depends on that person's number of rows alone, and
  * never on their order in the file.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
 import type { Dataset } from "../dataset.ts";
 

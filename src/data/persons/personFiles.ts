@@ -6,9 +6,9 @@ import { createCipheriv, createDecipheriv } from "node:crypto";
 import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import { AlthingError } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { SipHash } from "../../../crypto/primitives/sipHash.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { SipHash } from "#crypto/primitives/sipHash.ts";
 import { PERSON_WORDS } from "./personIds.ts";
 
 const FILES = 64;

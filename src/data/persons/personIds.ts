@@ -5,7 +5,7 @@
  * The train/test split of stored datasets is a function of the normal form, so the normal form must not change.
  */
 import { hash } from "node:crypto";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type CellBytes, viewOf } from "../features/cellBytes.ts";
 import { DIGIT, isPlainId, kindsIn, PLAIN_ID, UPPER } from "../features/idBytes.ts";
 import { normalText } from "../features/text.ts";

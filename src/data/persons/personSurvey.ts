@@ -1,5 +1,5 @@
 /** Counts persons and their rows during registration. The counts are exact, so they are for the operator only. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ColumnChunk } from "../columns.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";
 import { noPerson } from "./drawRows.ts";

@@ -2,7 +2,7 @@
  * Finds runs of regular rows in delimited text, which a scan need not read byte by byte. A regular row is one line
  * that ends in LF or CRLF, has the expected number of cells and some value, and has quotes only around whole cells.
  */
-import { wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
+import { wasmInstance } from "#crypto/kernels/wasmModule.ts";
 import { REGULAR_ROWS_KERNEL } from "./regularRowsBytes.ts";
 
 interface Exports {

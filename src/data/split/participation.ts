@@ -7,7 +7,7 @@
  * (split.ts). Records without a lot, from a legacy split or a simulation, are assigned by a hash of their
  * model inputs.
  */
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { Dataset } from "../dataset.ts";
 import { KeyedRecordHash } from "./recordHash.ts";
 

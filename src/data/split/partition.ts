@@ -5,7 +5,7 @@
  * differ on exactly one side. A shuffled or positional split would reassign other records when one is
  * removed.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type Dataset, gather } from "../dataset.ts";
 import { KeyedRecordHash } from "./recordHash.ts";
 

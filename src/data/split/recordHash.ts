@@ -1,6 +1,6 @@
 /** HMAC of a single record, for decisions that must not depend on any other record. */
 import { createHmac, createSecretKey, type KeyObject } from "node:crypto";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 const MAX_KEY_BYTES = 64;
 const RESULT_BYTES = 6;

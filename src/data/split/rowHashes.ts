@@ -1,7 +1,7 @@
 /**
  * The keyed hashes that assign a row to the training or test set, and to a round of a participation cycle.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ColumnChunk } from "../columns.ts";
 import { WordsHash } from "../hashing/wordsHash.ts";
 

@@ -10,7 +10,7 @@
  *
  * If the schema names a person, only the person is hashed, so that all rows of a person are in one part.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type ColumnChunk, RecordShaper, type RecordSource } from "../columns.ts";
 import { onePattern, WordsHash } from "../hashing/wordsHash.ts";
 import { MAX_DISTINCT, OccurrenceCounter } from "../occurrenceCounter.ts";

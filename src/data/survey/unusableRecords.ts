@@ -3,7 +3,7 @@
  * and line numbers but never a cell.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { columnsOf, type FeatureColumn, mayBeMissing } from "../features/featureColumns.ts";
 import type { DatasetSchema } from "../schema.ts";
 import type { ColumnSummary, DataSummary } from "./recordSurvey.ts";

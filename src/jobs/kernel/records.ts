@@ -1,6 +1,6 @@
 /** Opens a task's records. Only the kernel and its plug-ins may import this file. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Noised } from "../../privacy/kernel/opaque.ts";
 import { unseal } from "../../privacy/kernel/sealing.ts";
 import type { LocalJob, LocalRecords } from "../localJob.ts";

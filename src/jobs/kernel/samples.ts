@@ -1,7 +1,7 @@
 /** Selects the units of a training round. Their unit, partition and rate follow from the signed job alone. */
 import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { batchOfExamples, sampleExamples } from "../../data/batches/exampleBatches.ts";
 import type { StepSampling } from "../../data/batches/streamedPass.ts";
 import type { Dataset } from "../../data/dataset.ts";

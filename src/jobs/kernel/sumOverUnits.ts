@@ -1,5 +1,5 @@
 /** A round's contribution for a technique that is no plug-in. It sees one unit at a time, and only inside the kernel. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Dataset, Floats } from "../../data/dataset.ts";
 import { Noise } from "../../privacy/kernel/noise.ts";
 import type { Noised } from "../../privacy/kernel/opaque.ts";

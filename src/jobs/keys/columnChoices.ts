@@ -3,8 +3,8 @@
  * the choices, and each participant applies its own to its registered schema.
  */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { isPeerId } from "../../../crypto/primitives/identity.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isPeerId } from "#crypto/primitives/identity.ts";
 import { columnText, type DerivationFact } from "../../data/derivation/derivationText.ts";
 import type { ColumnUse } from "../../data/derivation/effectiveSchema.ts";
 import { parse } from "../../data/expressions/parse.ts";

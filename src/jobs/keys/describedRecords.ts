@@ -1,6 +1,6 @@
 /** Helpers for jobs in which all participants' datasets have the same schema, which the job states. */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { catalog } from "../../data/catalog.ts";
 import { invalidDerivation } from "../../data/derivation/compile.ts";
 import {

@@ -1,6 +1,6 @@
 /** The key that names a submitter without records, such as a coordinating centre, as a recipient of the job's result. */
 import { z } from "zod";
-import { isPeerId } from "../../../crypto/primitives/identity.ts";
+import { isPeerId } from "#crypto/primitives/identity.ts";
 
 /** In a job file, it keeps the submitting node from naming itself. No signed job has this value. */
 export const NO_RECIPIENT = "none";

@@ -3,7 +3,7 @@
  * `wide-sums` do, and 64 bits where those builds refuse to plan. So two builds never derive different plans.
  */
 import { z } from "zod";
-import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
+import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
 import { MAX_NARROW_CAP } from "./recordCap.ts";
 
 export const NARROW_BITS = 32;

@@ -1,6 +1,6 @@
 /** The keys of a job file that say whom its start waits for, and for how long. */
 import { z } from "zod";
-import { isPeerId } from "../../../crypto/primitives/identity.ts";
+import { isPeerId } from "#crypto/primitives/identity.ts";
 
 const UNIT_MS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 const DURATION = /^([1-9]\d{0,4})([smhd])$/;

@@ -5,9 +5,9 @@
  * blocks that take their values from the whole vector. Here it runs in single precision (hadamard.wat) and in the memory of
  * the integers, so no privacy bound may rest on it. Its relative error is below {@link SINGLE_ROTATION_ERROR}.
  */
-import { wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
-import { applyMasks } from "../../../crypto/masking/maskStream.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { wasmInstance } from "#crypto/kernels/wasmModule.ts";
+import { applyMasks } from "#crypto/masking/maskStream.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { FillWords } from "../../privacy/samplers/randomWords.ts";
 import type { Values } from "../../privacy/values.ts";
 import { HADAMARD_KERNEL } from "./hadamardBytes.ts";

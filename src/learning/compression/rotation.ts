@@ -12,8 +12,8 @@
  * a fixed order.
  */
 
-import { forEachChunk } from "../../../crypto/masking/maskStream.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { forEachChunk } from "#crypto/masking/maskStream.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 
 const MAX_BLOCK = 2 ** 14;
 

@@ -3,9 +3,9 @@
  * positions need not be sent and reveal nothing. If each participant chose its own, the vectors would not add
  * up under masks, and the choice would leak its data.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { forEachChunk } from "../../../crypto/masking/maskStream.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { forEachChunk } from "#crypto/masking/maskStream.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 
 /**
  * Low bits dropped from each random word, so that the products below are exact for fewer than 2^27

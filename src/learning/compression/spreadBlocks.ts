@@ -1,5 +1,5 @@
 /** The blocks of a rotation's second pass, each of which takes short runs of values from the whole vector. */
-import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
+import { releaseMemory } from "#crypto/encoding/releaseMemory.ts";
 
 export const BLOCK_VALUES = 2 ** 14;
 /** Neighboring blocks share cache lines, so they are copied together, this many consecutive values at a time. */

@@ -3,7 +3,7 @@
  * compiled, and long ones run in chunks of bounded memory whose sums are added in double precision.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { shuffled } from "../../data/batches/shuffleWindow.ts";
 import { personCount } from "../../data/persons/drawRows.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";

@@ -4,7 +4,7 @@
  * backward pass is an ordinary inference graph.
  */
 import { Tensor } from "onnxruntime-node";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
 import { clippingGroups } from "../clipping.ts";
 import { type Model, modelHash, outputUnits, parameterCount, parameterLayout } from "../model.ts";
 import { dropoutSizes, inputShapeOf } from "../shapes.ts";

@@ -4,7 +4,7 @@
  * Shared by the compiled step graphs and by model export and import.
  */
 import protobuf from "protobufjs/light.js";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { float32AsBytes, float32FromBytes } from "../littleEndian.ts";
 
 /** TensorProto.DataType. */

@@ -3,8 +3,8 @@
  * logits, in single precision, and skips the zero weights and the units that no output reads. Its time depends on the
  * parameters and the number of rows, but not on the rows' values.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { wasmInstance } from "#crypto/kernels/wasmModule.ts";
 import { type Model, outputUnits, parameterLayout } from "../model.ts";
 import type { Backend } from "./operations.ts";
 import { SPARSE_UNITS_KERNEL } from "./sparseUnitsBytes.ts";

@@ -6,7 +6,7 @@
 import { createRequire } from "node:module";
 import * as tf from "@tensorflow/tfjs-core";
 import "@tensorflow/tfjs-backend-wasm";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type Model, parameterLayout } from "../model.ts";
 import { eagerOperations } from "./eagerOperations.ts";
 import type { Backend, ProgramInputs, ProgramKind, ProgramOutputs } from "./operations.ts";

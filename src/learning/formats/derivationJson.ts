@@ -1,5 +1,5 @@
 /** A model's cohort and derived columns as exported files state them (docs/reference/model-formats.md). */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { derivationKeysOf } from "../../data/derivation/effectiveSchema.ts";
 import {
 	type Computation,

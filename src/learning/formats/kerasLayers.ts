@@ -1,6 +1,6 @@
 /** Converts layers to and from the Keras representation of a TensorFlow.js LayersModel. */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ParameterRole } from "../layerParameters.ts";
 import type { Layer, LayerOf } from "../layers.ts";
 

@@ -1,6 +1,6 @@
 /** Reads TensorFlow.js LayersModels: a Sequential, or a graph that is a chain apart from residual blocks. */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Layer, LayerOf } from "../layers.ts";
 import { float32FromBytes } from "../littleEndian.ts";
 import { parameterLayout, parseModel, type Task } from "../model.ts";

@@ -9,7 +9,7 @@
  * No layer has a calendar, a hash or a logarithm. A model that needs one takes its encoded inputs, [batch, inputs], and
  * its metadata has their rules.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { columnsOf, hasRichColumns } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder, inputCount, rangeOf } from "../../data/features/featureEncoder.ts";
 import { derivationJson, needsDerivation } from "./derivationJson.ts";

@@ -4,7 +4,7 @@
  * cover.
  */
 
-import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
 import type { StatedDisclosure } from "../../audit/statedDisclosure.ts";
 import type { Figure } from "../../charts/figure.ts";
 import type { SchemaSources } from "../../data/fieldSources.ts";

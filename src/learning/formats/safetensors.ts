@@ -4,7 +4,7 @@
  * The header's metadata holds the model description, so the file is self-contained.
  */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { float32AsBytes, float32FromBytes } from "../littleEndian.ts";
 import { type ParameterSlot, parameterCount, parameterLayout, parseModel } from "../model.ts";
 import { type DescribedRecords, hasRehearsalMark, rehearsalMark } from "./describedRecords.ts";

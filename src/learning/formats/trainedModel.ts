@@ -1,5 +1,5 @@
 /** A model with its parameters, as the file formats in this folder export and import it. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { allFinite } from "../finite.ts";
 import { type Model, requireParameterCount, type Task } from "../model.ts";
 

@@ -1,5 +1,5 @@
 /** Predictions and labels in the model-independent form that all metrics use. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 export interface Predictions {
 	/** 0 for a regression. */

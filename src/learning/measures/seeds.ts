@@ -1,5 +1,5 @@
 /** Summarizes runs with different seeds by 95% Student's t intervals. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 export interface OverSeeds {
 	readonly mean: number;

@@ -2,7 +2,7 @@
  * The form that all survival models share: proportional hazards (Cox 1972). A model gives each record a score, and its
  * risk of the event by time t is 1 - exp(-H(t) exp(score)), where H is the baseline cumulative hazard.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { horizonsKey } from "../../data/features/derivationKeys.ts";
 import type { SurvivalLabel } from "../../data/survivalLabel.ts";
 

@@ -1,5 +1,5 @@
 /** SIMD passes over all parameters (passes.wat). As plain loops they would take a fifth of a dense step. */
-import { type WasmGlobal, wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
+import { type WasmGlobal, wasmInstance } from "#crypto/kernels/wasmModule.ts";
 import type { Vector } from "../../privacy/values.ts";
 import { PASSES_KERNEL } from "./passesBytes.ts";
 

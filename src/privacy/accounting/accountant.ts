@@ -5,7 +5,7 @@
  * These bounds hold only for parameters that were fixed before the data was read. For adaptive choices, use
  * `filter.ts`.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Adjacency } from "./adjacency.ts";
 import { composed, type Leaf, leavesOf, type PrivacyEvent } from "./events.ts";
 import {

@@ -1,5 +1,5 @@
 /** The privacy event for a person who is at several participants. `binomialMixture.ts` has its worst case. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { checkedEvent } from "./eventSchema.ts";
 import { gaussian, MAX_SITES, type PrivacyEvent, poissonSampled } from "./events.ts";
 

@@ -3,7 +3,7 @@
  * more noise.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { binomialGaussian } from "./binomialEvent.ts";
 import { type PrivacyEvent, selfComposed } from "./events.ts";
 import { gaussianNoiseMultiplier } from "./gaussian.ts";

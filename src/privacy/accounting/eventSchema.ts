@@ -1,6 +1,6 @@
 /** Validates privacy events that were decoded or built from untrusted parameters. */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { MAX_SITES, type PrivacyEvent } from "./events.ts";
 
 const positive = z.number().positive();

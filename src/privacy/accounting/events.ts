@@ -5,7 +5,7 @@
  * Parameters are relative to the sensitivity under add/remove adjacency. Accountants derive the replace-one
  * case from them.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /**
  * Gaussian noise with standard deviation noiseMultiplier x L2 sensitivity. Discrete Gaussian noise on vectors

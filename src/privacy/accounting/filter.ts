@@ -23,7 +23,7 @@
  * A single order with weight 1 gives the filter of Feldman and Zrnic (2021). The method of mixtures follows
  * Whitehouse, Ramdas, Rogers and Wu (2023).
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { RDP_ORDERS, type RdpCurve, requireDelta } from "./rdp.ts";
 
 /**

@@ -2,7 +2,7 @@
  * Gaussian differential privacy (Dong, Roth, Su 2022) for empirical privacy audits: conversion between mu and
  * epsilon.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { gaussianEpsilon, gaussianNoiseMultiplier } from "./gaussian.ts";
 
 /**

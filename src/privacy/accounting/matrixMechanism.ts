@@ -6,7 +6,7 @@
  * mechanism with multiplier sigma, for any participation pattern and for adaptive inputs (Denisov, McMahan,
  * Rush, Smith, Thakurta 2022, Thm. 2.1).
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /**
  * Returns the first `bands` coefficients of the square root of the prefix-sum matrix: c_0 = 1 and

@@ -2,7 +2,7 @@
  * Optimal composition (Kairouz, Oh, Viswanath 2015) of non-adaptively parameterized mechanisms that share one
  * (epsilon, delta) guarantee.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { logFactorialsTo } from "./rdp/poissonSampling.ts";
 import { requireDelta, requireEpsilon } from "./rdp.ts";
 

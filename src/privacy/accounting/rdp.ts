@@ -5,7 +5,7 @@
  * This accountant is fast and underlies the privacy filter. It is looser than the privacy loss distribution
  * (`pld/`) where both apply, and `accountant.ts` picks the better bound.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Adjacency } from "./adjacency.ts";
 import type { BinomialGaussianEvent, PoissonSampledEvent, PrivacyEvent } from "./events.ts";
 import { binomialGaussianRdp } from "./rdp/binomialGaussian.ts";

@@ -2,7 +2,7 @@
  * The ledger audit, which checks that the charges match the mechanisms that ran. It replays the ledger
  * against the node's other durable records of released, retried and dead attempts.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
 import { isMissed, isMoved } from "./attribution.ts";
 import type { ChargeView } from "./charges.ts";

@@ -1,7 +1,7 @@
 /**
  * Maintains the running sums that each charge contributes to, and checks them against the accounts' limits.
  */
-import { isPeerId } from "../../../crypto/primitives/identity.ts";
+import { isPeerId } from "#crypto/primitives/identity.ts";
 import type { FilterWeights } from "../accounting/filter.ts";
 import type { Account, Limits } from "./account.ts";
 import { isMissed, UNKNOWN_TOKEN } from "./attribution.ts";

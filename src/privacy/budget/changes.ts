@@ -2,7 +2,7 @@
  * Changes to accounts, in two phases: validation and application. Journal replay uses only the second phase,
  * so that phase enforces no limits.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { FilterWeights } from "../accounting/filter.ts";
 import { type Account, decimal, held, type Limits, leftOf } from "./account.ts";
 import { type ChildrenRule, type LedgerRecord, MAX_DELIVERIES } from "./records.ts";

@@ -1,5 +1,5 @@
 /** The record of all charges, each with its attempts to release the update that it paid for. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { leavesOf, type PrivacyEvent } from "../accounting/events.ts";
 import { isMissed } from "./attribution.ts";
 import type { ChargeRecord, Partition } from "./records.ts";

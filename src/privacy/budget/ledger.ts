@@ -21,7 +21,7 @@
  * made. Until a person says which records such a job read, its spending is *unattributed*, and counts against
  * every budget that it may belong to (attribution.ts).
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type Account, isExpired, periodEndsAt } from "./account.ts";
 import { INCLUDES_UNATTRIBUTED, UNKNOWN_TOKEN, type Unattributed } from "./attribution.ts";
 import { Balances, type Cost, type SupposedCharge } from "./balances.ts";

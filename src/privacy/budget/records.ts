@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { privacyEventSchema } from "../accounting/eventSchema.ts";
 
 const identifier = z.string().min(1).max(256);

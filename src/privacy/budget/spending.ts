@@ -1,7 +1,7 @@
 /**
  * The spending of one dataset: event counts and running loss sums for each partition and train/test split.
  */
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 import { rdpOf } from "../accounting/rdp.ts";
 import { type Loss, LossSum } from "./loss.ts";

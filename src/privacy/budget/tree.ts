@@ -1,5 +1,5 @@
 /** The tree of budget accounts, and the assignment of datasets to them. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	type Account,
 	type AccountState,

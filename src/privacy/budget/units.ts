@@ -1,5 +1,5 @@
 /** The unit of privacy of a charge, and what follows from it for accounts and partitions. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
 import { replacingOne } from "../accounting/replaceOne.ts";
 import type { Account } from "./account.ts";

@@ -2,8 +2,8 @@
  * The encoder for correlated noise. It combines a participant's past clipped sums into the vector that a
  * round releases.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import { type CorrelationStrategy, cycleOf, firstOfNode } from "./strategy.ts";
 
 /** The sum of this participant's batches from round `first` to round `last`. */

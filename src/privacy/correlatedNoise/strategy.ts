@@ -9,7 +9,7 @@
  * integer-valued and independent across rounds, and dropouts need no separate argument. See
  * src/privacy/README.md for the proof.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { squareRootCoefficients, treeLevels } from "../accounting/matrixMechanism.ts";
 
 /**

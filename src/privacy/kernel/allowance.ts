@@ -1,5 +1,5 @@
 /** Keeps a job or a query within the epsilon that it states. Its plan may calibrate too little noise and charge honestly for it. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { composed, type Leaf, leavesOf, type PrivacyEvent } from "../accounting/events.ts";
 import { gaussianNoiseMultiplier } from "../accounting/gaussian.ts";
 import { PARTITIONS, type Partition } from "../budget/records.ts";

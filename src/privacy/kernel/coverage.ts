@@ -1,5 +1,5 @@
 /** Checks that charges are at least what the drawn noise costs. A plan proposes the charges, and need not be trusted. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { composed, type Leaf, leavesOf, type PrivacyEvent } from "../accounting/events.ts";
 import type { Cost } from "../budget/balances.ts";
 import { PARTITIONS, type Partition } from "../budget/records.ts";

@@ -2,7 +2,7 @@
  * Makes and opens samples and bounded sums. Each opens once. Only the kernel and its plug-ins may import this file: the code
  * that selects units makes the sample, and the code that clips them makes the sum.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Partition } from "../budget/records.ts";
 import type { Values, Vector } from "../values.ts";
 import type { BoundedSum, Sample } from "./opaque.ts";

@@ -1,6 +1,6 @@
 /** Clips and adds units whose vectors are written in full, with the SIMD instructions of denseUnits.wat. */
-import { growMemory, type WasmMemory } from "../../../crypto/kernels/wasmMemory.ts";
-import { wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
+import { growMemory, type WasmMemory } from "#crypto/kernels/wasmMemory.ts";
+import { wasmInstance } from "#crypto/kernels/wasmModule.ts";
 import { addTerms } from "../../statistics/exactSummation.ts";
 import type { Clipper, UnitSum } from "./clipper.ts";
 import { DENSE_UNITS_KERNEL } from "./denseUnitsBytes.ts";

@@ -1,6 +1,6 @@
 /** The kernel's record of the noise in a value, and the privacy events that follow from it. */
 
-import type { FastSet } from "../../../crypto/aggregation/fastSums.ts";
+import type { FastSet } from "#crypto/aggregation/fastSums.ts";
 import { type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 import type { Partition } from "../budget/records.ts";
 import { organizationCosts, type Protected } from "../budget/units.ts";

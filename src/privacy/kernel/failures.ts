@@ -1,5 +1,5 @@
 /** Keeps the errors of code that reads records from showing in a private job. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /**
  * Failures to reach the records at all: an unreadable or changed source, an absent trainer, a task that is ending. They

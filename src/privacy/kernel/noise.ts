@@ -4,7 +4,7 @@
  * trust a plug-in's sensitivity.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 import type { Partition } from "../budget/records.ts";
 import { addNoiseOnGrid, encodeToRing } from "../bulkEncoding.ts";

@@ -10,7 +10,7 @@
  * a technique. They do not protect against hostile code in the same process. MPC, PSI and vertical jobs pay
  * through the kernel too, but it does not check their noise.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Cost } from "../budget/balances.ts";
 import { requireCovered } from "./coverage.ts";
 import type { Setting } from "./draws.ts";

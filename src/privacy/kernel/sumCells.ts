@@ -3,7 +3,7 @@
  * the readers of records may import this file, because they say what they have read.
  */
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Partition } from "../budget/records.ts";
 import { inDoubles } from "../values.ts";
 import { createCaps } from "./cellCaps.ts";

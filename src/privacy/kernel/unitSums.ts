@@ -2,7 +2,7 @@
  * The generic release: a function writes one unit's vector, and the kernel clips, adds and encodes it. Whatever the
  * function returns or throws, one unit moves the integers by at most {@link sensitivityOf}. README.md has the proof.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { emptyLayers, type Layers, roundedSums } from "../../statistics/exactSummation.ts";
 import type { UnitSum } from "./clipper.ts";
 import { openDenseClipper, type WriteUnit } from "./denseUnits.ts";

@@ -11,7 +11,7 @@
  *
  * The running time depends on the number of records and distinct values, so run it off the request path.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
 import { RandomWords } from "../samplers/randomWords.ts";
 import { exponentialMechanism } from "./exponential.ts";

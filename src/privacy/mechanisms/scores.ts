@@ -1,5 +1,5 @@
 /** Validates the scores of selection mechanisms, and derives their rate from epsilon. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { exactFraction, type Rational } from "../samplers/rational.ts";
 
 /** The privacy parameters of a selection. */

@@ -2,7 +2,7 @@
  * Allocates a total (epsilon, delta) across phases or rounds, by a fixed shape or by minimizing the expected
  * utility loss. The noise is then scaled until the accountant's total meets the target without exceeding it.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { epsilonBounds } from "../accounting/accountant.ts";
 import { calibrate } from "../accounting/calibration.ts";
 import { gaussian, poissonSampled } from "../accounting/events.ts";

@@ -3,7 +3,7 @@
  * number of charges at first and faster later, so linear extrapolation would be wrong. Nothing here charges a
  * budget.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { epsilonBounds } from "../accounting/accountant.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 import type { FilterWeights } from "../accounting/filter.ts";

@@ -11,7 +11,7 @@
  * mean clipped gradient is a public guess: 0.1 C to 0.5 C early in training, and less if C far exceeds the
  * gradients. The ratio excludes sampling noise.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { calibrateNoiseMultiplier } from "../accounting/calibration.ts";
 import { gaussianNoiseMultiplier } from "../accounting/gaussian.ts";
 

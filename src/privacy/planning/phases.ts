@@ -1,6 +1,6 @@
 /** The phases of a budget plan, each a run of identical rounds, and the events that they are charged as. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { binomialGaussian } from "../accounting/binomialEvent.ts";
 import { composed, gaussian, type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 

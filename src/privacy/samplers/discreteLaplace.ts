@@ -5,7 +5,7 @@
  *
  * The running time depends on the sample, so it must not be observable.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { bernoulliExp, bernoulliExpOne } from "./bernoulliExp.ts";
 import { RandomWords } from "./randomWords.ts";
 import { exactFraction, type Rational } from "./rational.ts";

@@ -15,7 +15,7 @@
  *
  * The running time depends on the sample, so it must not be observable.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { RandomWords } from "./randomWords.ts";
 import { exactFraction } from "./rational.ts";
 

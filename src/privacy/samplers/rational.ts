@@ -1,5 +1,5 @@
 /** Exact fractions, so that no sampler rounds its own parameter. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 export interface Rational {
 	readonly numerator: bigint;

@@ -18,7 +18,7 @@
  * sample. The table is read at secret indices, so cache timing attacks from the same core are not excluded.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { MAX_SIGMA } from "../integerNoise.ts";
 import {
 	buildCellTable,

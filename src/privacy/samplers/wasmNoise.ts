@@ -2,7 +2,7 @@
  * The per-thread instance of wasmNoise.wat, with its memory as typed arrays. All calls are synchronous, so
  * callers can share it, and each loads its own table.
  */
-import { type WasmGlobal, wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
+import { type WasmGlobal, wasmInstance } from "#crypto/kernels/wasmModule.ts";
 import { WASM_NOISE_KERNEL } from "./wasmNoiseBytes.ts";
 
 interface WasmExports {

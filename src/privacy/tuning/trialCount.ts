@@ -10,7 +10,7 @@
  * The running time of the sampler, and far more that of the trials, depends on K. The node must keep that
  * duration secret.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { RepeatAndSelectEvent } from "../accounting/events.ts";
 import { truncatedNegativeBinomialGamma } from "../accounting/rdp/repeatAndSelect.ts";
 import { poisson } from "../samplers/poisson.ts";

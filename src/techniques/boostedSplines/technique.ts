@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { sourceColumnsOf } from "../../data/derivation/derivationText.ts";
 import { registeredSchemaOf } from "../../data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../data/schema.ts";

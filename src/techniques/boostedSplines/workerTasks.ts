@@ -1,6 +1,6 @@
 /** The worker tasks of a job that trains boosted splines. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { CodedRecords } from "../../data/dataset.ts";
 import type { JobCache } from "../../jobs/jobCache.ts";
 import { recordsOf } from "../../jobs/kernel/records.ts";

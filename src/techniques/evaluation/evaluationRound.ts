@@ -4,8 +4,8 @@
  */
 
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { contributeCells } from "../../jobs/kernel/releaseCells.ts";
 import type { PersonBounds } from "../../jobs/keys/privacyUnit.ts";
 import type { LocalJob } from "../../jobs/localJob.ts";

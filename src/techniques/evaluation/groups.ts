@@ -3,7 +3,7 @@
  * categories or bin edges.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Dataset, Floats } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../data/schema.ts";

@@ -1,5 +1,5 @@
 /** The one-round evaluation has no sums for a time to an event. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 
 /** @throws AlthingError `job.model_mismatch` */

@@ -1,4 +1,4 @@
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { SurvivalForm } from "../../learning/survival/survivalForm.ts";
 import { type BackendName, createTrainer } from "../../learning/trainer.ts";
 import { findSurvivalForm } from "../boostedSplines/formats/onnx.ts";

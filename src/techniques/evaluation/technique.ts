@@ -4,10 +4,10 @@
  */
 
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { isPeerId } from "../../../crypto/primitives/identity.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { isPeerId } from "#crypto/primitives/identity.ts";
 import { describedColumns } from "../../data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { capabilitiesWhere } from "../../jobs/capabilities.ts";

@@ -6,9 +6,9 @@
  * A register holds a vector. It is *shared* if each party holds a share of each element, and *public* if all
  * parties know the elements. An instruction with a shared operand has a shared result, except for `open`.
  */
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { FieldName } from "../../../crypto/mpc/fields/field.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { FieldName } from "#crypto/mpc/fields/field.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 
 export type { FieldName };
 

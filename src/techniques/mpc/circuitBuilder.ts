@@ -10,8 +10,8 @@
  * circuit.build();
  * ```
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { STATISTICAL_BITS } from "../../../crypto/mpc/fields/pseudorandomSharing.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { STATISTICAL_BITS } from "#crypto/mpc/fields/pseudorandomSharing.ts";
 import {
 	type Circuit,
 	checksInputs,

@@ -1,5 +1,5 @@
 /** Checks a program's columns against the job's schema, so that a mistake is refused before the parties start. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Unfit } from "../../jobs/ownRecords.ts";
 import { emptyRecords } from "../queries/answerable.ts";
 import { cellOf, numberOf, type QueryRecords, rowFilter } from "../queries/records.ts";

@@ -4,9 +4,9 @@
  * biasing the draw gains nothing.
  */
 
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { howToAmend } from "../../jobs/charterRule.ts";
 
 /** The minimum committee size. Sizes are odd, since one more party would tolerate no more corruptions. */

@@ -2,8 +2,8 @@
  * Estimates the cost of a program under secret sharing and as a garbled circuit. Small programs are run on
  * zeros. Larger ones are extrapolated from their operation counts and a small benchmark.
  */
-import type { Row } from "../../../crypto/mpc/circuits/circuit.ts";
-import { isLess } from "../../../crypto/mpc/circuits/integers.ts";
+import type { Row } from "#crypto/mpc/circuits/circuit.ts";
+import { isLess } from "#crypto/mpc/circuits/integers.ts";
 import { type Effort, measured, type Sample } from "../../jobs/effort.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import { addVectors, boundedInputs } from "./arithmetic/bounds.ts";

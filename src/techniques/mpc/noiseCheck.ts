@@ -1,5 +1,5 @@
 /** The static check that a differentially private program outputs only noised values. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Circuit, Instruction, Register } from "./circuit.ts";
 import { operandsOf } from "./execution/schedule.ts";
 import { NOISE } from "./stageCircuit.ts";

@@ -11,7 +11,7 @@
  * The check does not prove that a value fits its mask. `Numbers` tracks that, except where a program narrows
  * a range.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Circuit, Instruction, Register } from "./circuit.ts";
 import { operandsOf } from "./execution/schedule.ts";
 

@@ -1,7 +1,7 @@
 /** Plans an MPC job: the computing parties, the circuit of each stage, and the noise for its outputs. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { thresholdAmong } from "../../../crypto/mpc/fields/setKeys.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { thresholdAmong } from "#crypto/mpc/fields/setKeys.ts";
 import { withNames } from "../../data/features/featureColumns.ts";
 import { howToAmend } from "../../jobs/charterRule.ts";
 import type { Participation } from "../../jobs/participation.ts";

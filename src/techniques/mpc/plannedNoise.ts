@@ -6,7 +6,7 @@
  * they cost as much as one Gaussian mechanism with multiplier z, and each stage is charged its part. Every
  * result includes all parties' inputs, so the honest parties' noise is always present.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { countNorms } from "../../data/persons/contributions.ts";
 import { type ContributionChoice, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { knownShares, type Participation } from "../../jobs/participation.ts";

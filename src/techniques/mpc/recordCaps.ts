@@ -2,7 +2,7 @@
  * Public limits on the number of records at one organization. Circuits that compare or multiply are sized for them.
  * A limit that the job does not state is the largest public size among its participants. An organization above a limit refuses the job, because leaving records out would change the result silently.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { publicRowsOf, recordCap } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { ProgramChoice } from "./program.ts";

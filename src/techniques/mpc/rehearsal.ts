@@ -1,5 +1,5 @@
 /** Runs all parties of a program in this thread, on zero inputs, to measure its cost. */
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import { cpuSecondsOf, type Effort } from "../../jobs/effort.ts";
 import type { ComputingHost, Turn } from "./execution/host.ts";
 

@@ -1,6 +1,6 @@
 /** Decodes the outputs that a party learned from a computation. */
 import { z } from "zod";
-import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { decodeCanonical } from "#crypto/encoding/cbor.ts";
 
 const resultSchema = z.record(z.string(), z.array(z.string()));
 

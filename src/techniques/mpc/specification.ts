@@ -1,10 +1,10 @@
 /** The job file of a `secure_mpc` job, for secret sharing and for garbled circuits. */
 
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { isPeerId } from "../../../crypto/primitives/identity.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { isPeerId } from "#crypto/primitives/identity.ts";
 import { keysSchema } from "../../data/keys/keyForms.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { cohortKeys, requireValidChoices } from "../../jobs/keys/columnChoices.ts";

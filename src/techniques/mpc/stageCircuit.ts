@@ -1,5 +1,5 @@
 /** Builds the circuit of one stage, with helpers for the organizations' inputs and for distributed noise. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { FieldName, Range, Register } from "./circuit.ts";
 import { CircuitBuilder, type Vector } from "./circuitBuilder.ts";
 

@@ -4,8 +4,8 @@
  */
 
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
 import { choicesIn } from "../../jobs/keys/columnChoices.ts";
 import { contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";

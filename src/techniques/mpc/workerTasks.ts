@@ -3,7 +3,7 @@
  * share.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { gather } from "../../data/dataset.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import { recordsOf } from "../../jobs/kernel/records.ts";

@@ -4,9 +4,9 @@
  * secret, random number of them, which count as matches.
  */
 
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import { calibrate, calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
 import type { PrivacyEvent } from "../../privacy/accounting/events.ts";
 import { sampleGaussianExactly } from "../../privacy/kernel/noise.ts";

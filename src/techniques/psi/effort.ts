@@ -3,10 +3,10 @@
  * writing the result cost the same in all protocols and are left out.
  */
 
-import { merkleRoot } from "../../../crypto/primitives/merkle.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { TAG_BYTES } from "../../../crypto/psi/commonTags.ts";
-import { HASH_BYTES } from "../../../crypto/psi/keyHash.ts";
+import { merkleRoot } from "#crypto/primitives/merkle.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { TAG_BYTES } from "#crypto/psi/commonTags.ts";
+import { HASH_BYTES } from "#crypto/psi/keyHash.ts";
 import { cpuSecondsOf, type Effort, measured, type Sample } from "../../jobs/effort.ts";
 import type { LocalJob } from "../../jobs/localJob.ts";
 import type { PsiPlan } from "./countNoise.ts";

@@ -2,14 +2,14 @@
  * Maps an organization's records to hashed keys, and puts the records of the intersection in an order that
  * all parties share.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { countIn, tagsFor } from "../../../crypto/psi/commonList.ts";
-import { commonTags, TAG_BYTES } from "../../../crypto/psi/commonTags.ts";
-import { namesOf } from "../../../crypto/psi/keyedValues.ts";
-import { HASH_BYTES, hashKey } from "../../../crypto/psi/keyHash.ts";
-import { tableBytes } from "../../../crypto/psi/keyValueStore.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { countIn, tagsFor } from "#crypto/psi/commonList.ts";
+import { commonTags, TAG_BYTES } from "#crypto/psi/commonTags.ts";
+import { namesOf } from "#crypto/psi/keyedValues.ts";
+import { HASH_BYTES, hashKey } from "#crypto/psi/keyHash.ts";
+import { tableBytes } from "#crypto/psi/keyValueStore.ts";
 import { AS_WRITTEN } from "../../data/keys/fields.ts";
 import { normalizedKey, type SingleKeyForms } from "../../data/keys/keyForms.ts";
 import { IndexSet } from "./lists/indexSet.ts";

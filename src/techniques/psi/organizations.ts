@@ -1,5 +1,5 @@
 /** Limits on the number of parties in multi-party PSI, and on its threshold `results.atLeast`. */
-import { isBearable } from "../../../crypto/psi/thresholdShares.ts";
+import { isBearable } from "#crypto/psi/thresholdShares.ts";
 
 /** The maximum number of parties in one comparison. */
 export const MAX_COMPARED = 100;

@@ -1,11 +1,11 @@
 /** Answers blinded keys in ristretto255: checks them against the requester's commitment, and proves that one secret was used. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { verifyMerkleProof } from "../../../crypto/primitives/merkle.ts";
-import { ELEMENT_BYTES } from "../../../crypto/primitives/ristretto255.ts";
-import { proveCommonFactor, verifyCommonFactor } from "../../../crypto/proofs/commonFactor.ts";
-import { Transcript } from "../../../crypto/proofs/transcript.ts";
-import { tagsOf } from "../../../crypto/psi/commonTags.ts";
-import { multiplyElements, secretOf } from "../../../crypto/psi/ristrettoPoints.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { verifyMerkleProof } from "#crypto/primitives/merkle.ts";
+import { ELEMENT_BYTES } from "#crypto/primitives/ristretto255.ts";
+import { proveCommonFactor, verifyCommonFactor } from "#crypto/proofs/commonFactor.ts";
+import { Transcript } from "#crypto/proofs/transcript.ts";
+import { tagsOf } from "#crypto/psi/commonTags.ts";
+import { multiplyElements, secretOf } from "#crypto/psi/ristrettoPoints.ts";
 
 /** The context that a proof is bound to. */
 interface ProofContext {

@@ -3,9 +3,9 @@
  */
 
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { isPeerId } from "../../../crypto/primitives/identity.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { isPeerId } from "#crypto/primitives/identity.ts";
 import { comparedKeysSchema, type KeyForms, keysARecord } from "../../data/keys/keyForms.ts";
 import { MAX_PASSES } from "../../data/keys/passes.ts";
 import { keyedUnitKeys } from "../../jobs/keyedPersons.ts";

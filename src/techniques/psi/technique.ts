@@ -3,9 +3,9 @@
  * psi/disclosure.ts states what else each protocol reveals.
  */
 
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { isEmbedded } from "../../data/features/embeddedColumns.ts";
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../data/features/keyColumns.ts";

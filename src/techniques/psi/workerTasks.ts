@@ -1,8 +1,8 @@
 /** The worker tasks of Diffie-Hellman PSI: hashing keys to points, multiplying points and matching tags. */
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { TAG_BYTES, tagsOf } from "../../../crypto/psi/commonTags.ts";
-import { elementsOfHashes, multiplyElements, secretOf } from "../../../crypto/psi/ristrettoPoints.ts";
-import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../crypto/psi/x25519Points.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { TAG_BYTES, tagsOf } from "#crypto/psi/commonTags.ts";
+import { elementsOfHashes, multiplyElements, secretOf } from "#crypto/psi/ristrettoPoints.ts";
+import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "#crypto/psi/x25519Points.ts";
 import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
 import type { PsiPlan } from "./countNoise.ts";
 import { ChunkFile, chunksOf } from "./lists/chunkFile.ts";

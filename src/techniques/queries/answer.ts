@@ -1,5 +1,5 @@
 /** Turns the noisy sum into a query's answer. This is post-processing, so it costs no privacy. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Bounds } from "../../data/features/featureColumns.ts";
 import type { ContributionBounds } from "../../jobs/keys/contributionBounds.ts";
 import type { AnswerWarning } from "../../jobs/results/answerWarnings.ts";

@@ -2,7 +2,7 @@
  * The query `columns`: one histogram of each column on a fixed public grid, so that no bounds or categories need to be
  * known. A record adds 1 to at most one cell of each column.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { BUCKETS, bucketOfText, bucketOfUnlisted } from "../../data/features/buckets.ts";
 import { cellsText, EDGES, FILLED_BUCKET, ZERO_CELL } from "./gridEdges.ts";
 import { columnOf, numberOf, type QueryRecords } from "./records.ts";

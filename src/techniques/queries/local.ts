@@ -1,7 +1,7 @@
 /** Local queries: one organization answers on its own records and adds all the noise itself (central DP). */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
 import type { CentralPlan } from "../../jobs/kernel/releaseCells.ts";
 import { aboveStatedCap, recordCap } from "../../jobs/keys/recordCap.ts";
 import { type PrivacyEvent, selfComposed } from "../../privacy/accounting/events.ts";

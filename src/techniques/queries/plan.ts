@@ -10,8 +10,8 @@
  * Gaussian mechanism, without amplification by sampling.
  */
 
-import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
 import type { CountNorms } from "../../data/persons/contributions.ts";
 import { contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";

@@ -1,8 +1,8 @@
 /** The state of a query job: the answer that is computed from its one noisy sum. */
 
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { signedSums } from "../../privacy/signedSums.ts";
 import { type QueryAnswer, releaseQuery } from "./answer.ts";
 import { withTruncationWarning } from "./caveats.ts";

@@ -1,6 +1,6 @@
 /** Gives queries access to a participant's records: columns by name, filters and histogram cells. */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Dataset, Floats } from "../../data/dataset.ts";
 import { categoryLookup } from "../../data/features/cellCodes.ts";
 import { isEmbedded } from "../../data/features/embeddedColumns.ts";

@@ -8,7 +8,7 @@
  * quantile is minus its distance in ranks. A person moves a score as far as their bounded rows do together.
  */
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { contributedRows, countNorms, matchingRows } from "../../data/persons/contributions.ts";
 import { contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { unitContradiction, unitKeys } from "../../jobs/keys/privacyUnit.ts";

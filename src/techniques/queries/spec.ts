@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { contributionContradiction, contributionKeys } from "../../jobs/keys/contributionBounds.ts";
 import { statedRecordCap } from "../../jobs/keys/recordCap.ts";
 import { explainIssues, issueText } from "../../yaml/issues.ts";

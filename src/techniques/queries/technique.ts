@@ -15,11 +15,11 @@
  * and one approval covers both jobs (followedBy.ts).
  */
 
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { packedSize } from "../../../crypto/masking/ringPacking.ts";
-import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { packedSize } from "#crypto/masking/ringPacking.ts";
+import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import {
 	aggregated,

@@ -1,9 +1,9 @@
 /** A study as a technique: several analyses of one cohort, computed together from rounds of secure aggregation. */
 
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { registeredSchemaOf } from "../../data/derivation/effectiveSchema.ts";
 import { capabilitiesWhere, type JobCapability } from "../../jobs/capabilities.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";

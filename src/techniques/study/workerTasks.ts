@@ -1,7 +1,7 @@
 /** The worker tasks of a study. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { wordCount } from "../../../crypto/masking/wideRing.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { wordCount } from "#crypto/masking/wideRing.ts";
 import type { JobCache } from "../../jobs/jobCache.ts";
 import { passedFor, recordsOf } from "../../jobs/kernel/records.ts";
 import type { LocalJob } from "../../jobs/localJob.ts";

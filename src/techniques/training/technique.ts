@@ -3,8 +3,8 @@
  * with rounds by gossip and under MPC.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { packedSize } from "../../../crypto/masking/ringPacking.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { packedSize } from "#crypto/masking/ringPacking.ts";
 import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import { stampEdition } from "../../jobs/edition.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";

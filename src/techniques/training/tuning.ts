@@ -7,8 +7,8 @@
  */
 
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import type { RoundCharge } from "../../jobs/charges.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import { createTrainer, type Trainer, type TrainerOptions } from "../../learning/trainer.ts";

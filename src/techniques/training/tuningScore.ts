@@ -1,5 +1,5 @@
 /** How private tuning scores a trial on the test set: the sums that get noise, and what the noisy sums say. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
 import { rankedPairs } from "../../learning/measures/ranking.ts";
 import type { Batch, Trainer } from "../../learning/trainer.ts";

@@ -3,8 +3,8 @@
  * a sum.
  */
 
-import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
-import { LARGE_BYTES, sha256 } from "../../../crypto/primitives/hash.ts";
+import { releaseMemory } from "#crypto/encoding/releaseMemory.ts";
+import { LARGE_BYTES, sha256 } from "#crypto/primitives/hash.ts";
 import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
 import { passedFor, recordsOf } from "../../jobs/kernel/records.ts";
 import type { SampleHelpers } from "../../jobs/kernel/sharedSums.ts";

@@ -4,10 +4,10 @@
  */
 
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { packedSize } from "../../../crypto/masking/ringPacking.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { packedSize } from "#crypto/masking/ringPacking.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import { stampEdition } from "../../jobs/edition.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";

@@ -3,7 +3,7 @@
  * gives each a digest of the order that outsiders cannot guess, and the first round compares the digests
  * under secure aggregation.
  */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /**
  * The number of digest words that are summed, and the bits in each. The sum of n squared words fits a 32-bit

@@ -3,8 +3,8 @@
  * step each time errors come back.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { float64FromBytes, float64ToBytes } from "../../learning/littleEndian.ts";
 
 export interface OwnPart {

@@ -3,7 +3,7 @@
  * its contribution to each round. Only the returned vector leaves the node, and it is masked.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { PARTITIONS } from "../../privacy/budget/records.ts";

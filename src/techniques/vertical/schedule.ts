@@ -3,8 +3,8 @@
  * by sampling is claimed. Each record is used once per epoch.
  */
 
-import { forEachChunk } from "../../../crypto/masking/maskStream.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { forEachChunk } from "#crypto/masking/maskStream.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { VerticalJob } from "./verticalSpec.ts";
 
 export type RoundPurpose =

@@ -1,7 +1,7 @@
 /** Vertical federated learning with a split model: each organization holds different columns of the same records. */
 
-import { packedSize } from "../../../crypto/masking/ringPacking.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { packedSize } from "#crypto/masking/ringPacking.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { keyedGuarantee } from "../../jobs/keyedPersons.ts";
 import { choicesIn } from "../../jobs/keys/columnChoices.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";

@@ -4,9 +4,9 @@
  * trains each part at most once, and nothing else that is released depends on it. The proof is in README.md.
  */
 
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { ContributionFacts, RoundCharge } from "../../jobs/charges.ts";
 import { hashedParticipation, knownShares, type Participation } from "../../jobs/participation.ts";
 import { calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";

@@ -4,9 +4,9 @@
  */
 
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { keyedUnitKeys } from "../../jobs/keyedPersons.ts";
 import { modelColumnKeys, requireValidChoices } from "../../jobs/keys/columnChoices.ts";
 import {

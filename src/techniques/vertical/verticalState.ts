@@ -1,7 +1,7 @@
 /** The global state of split learning after each certified round. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { allFinite } from "../../learning/finite.ts";
 import { float64FromBytes, float64ToBytes } from "../../learning/littleEndian.ts";
 

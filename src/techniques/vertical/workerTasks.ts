@@ -2,8 +2,8 @@
  * The worker tasks of split learning: this organization's contribution, and the public step after each sum.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import { prepare } from "../../data/schema.ts";
 import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
 import { recordsOf } from "../../jobs/kernel/records.ts";

@@ -1,6 +1,6 @@
 /** Plays the cheaters of one run: their machines are honest, and their messages are replaced on the way out. */
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { isSame } from "./changes.ts";
 import { type Case, type Deviation, stepOf } from "./deviation.ts";
 import { contentOf } from "./fields.ts";

@@ -1,6 +1,6 @@
 /** The ways in which a cheater changes one field. */
 import { isDeepStrictEqual } from "node:util";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Declared } from "./schemas.ts";
 
 /** What a cheater knows when it changes a field. */

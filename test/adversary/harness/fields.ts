@@ -1,7 +1,7 @@
 /** Finds, reads and replaces the fields of a message, also inside byte strings that hold canonical CBOR. */
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 
 /** Keys from a message down to a field. In a list, `0` is the first entry and `-1` the last. */
 export type Path = readonly string[];

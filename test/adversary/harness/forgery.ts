@@ -1,7 +1,7 @@
 /** Builds the changed messages of a coalition: one field replaced, hashes updated, signed again, and decoded. */
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { CHANGES, isSame, OMITTED } from "./changes.ts";
 import {
 	BLOB,

@@ -1,7 +1,7 @@
 /** The invariants that every run of every protocol must keep. */
 import { inspect } from "node:util";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { isSame } from "./changes.ts";
 import type { Case } from "./deviation.ts";
 import type { Opening, Outcome, Run, Scenario, Target } from "./target.ts";

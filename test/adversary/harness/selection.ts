@@ -1,5 +1,5 @@
 /** Chooses which cases of a plan run, and in which order. */
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { type Case, formatCase } from "./deviation.ts";
 import type { Candidate } from "./plan.ts";
 

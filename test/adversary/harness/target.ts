@@ -1,7 +1,7 @@
 /** The interface between the sweep and one protocol: its messages, its scenarios, and how a run is judged. */
 import type { z } from "zod";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { Envelope, MachineSimulation } from "../../../testnet/simulate/machines.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
+import type { Envelope, MachineSimulation } from "#testnet/simulate/machines.ts";
 import type { JobSimulation } from "../../protocols/training/jobSimulation.ts";
 
 /** The part of a simulation that the sweep uses. */

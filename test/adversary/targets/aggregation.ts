@@ -1,8 +1,8 @@
 /** One secure sum: without input validation, with each kind of it, on a sparse graph, and in a buffered round. */
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { DIRECTION_LENGTH } from "../../../protocols/aggregation/configuration/validationRules.ts";
-import { sumMessages } from "../../../protocols/aggregation/index.ts";
-import { aggregationMessageSchema, type Bundle } from "../../../protocols/aggregation/wire/messages.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { DIRECTION_LENGTH } from "#protocols/aggregation/configuration/validationRules.ts";
+import { sumMessages } from "#protocols/aggregation/index.ts";
+import { aggregationMessageSchema, type Bundle } from "#protocols/aggregation/wire/messages.ts";
 import {
 	type CohortMessage,
 	type CohortOptions,

@@ -1,8 +1,8 @@
 /** The agreement on a job's start: with the federation's key, a late member, another charter version, and an abort. */
 import { isDeepStrictEqual } from "node:util";
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { type AcceptanceFacts, pickFacts } from "../../../protocols/agreement/acceptanceFacts.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { type AcceptanceFacts, pickFacts } from "#protocols/agreement/acceptanceFacts.ts";
 import {
 	type AgreementMessage,
 	agreementMessageSchema,
@@ -12,9 +12,9 @@ import {
 	signResponse,
 	signReveal,
 	startHash,
-} from "../../../protocols/agreement/messages.ts";
-import { startSlot } from "../../../protocols/agreement/validity.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/agreement/messages.ts";
+import { startSlot } from "#protocols/agreement/validity.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { AgreementSimulation } from "../../protocols/agreement/agreementSimulation.ts";
 import type { Run, Target } from "../harness/target.ts";
 import { withChangedValues } from "./shared/changedValues.ts";

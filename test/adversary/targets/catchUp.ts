@@ -1,11 +1,7 @@
 /** Recovery inside a running job of two to four members. The cheater deviates only in the messages of recovery. */
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { type RoundResult, resultHash } from "../../../protocols/training/index.ts";
-import {
-	MAX_ROUND,
-	type TrainingMessage,
-	trainingMessageSchema,
-} from "../../../protocols/training/messages.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { type RoundResult, resultHash } from "#protocols/training/index.ts";
+import { MAX_ROUND, type TrainingMessage, trainingMessageSchema } from "#protocols/training/messages.ts";
 import type { Run, Scenario, Target } from "../harness/target.ts";
 import { networkView } from "./shared/networkView.ts";
 import { rolesAmong, runOf, type Scene, type Setting, SIZES, SUSPICIONS, smallJob } from "./training/run.ts";

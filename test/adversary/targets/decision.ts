@@ -1,8 +1,8 @@
 /** One Simplex decision, in which every leader proposes a value of its own. */
-import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { Effects, Fault, Machine, Outgoing } from "../../../protocols/contract.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
+import type { Effects, Fault, Machine, Outgoing } from "#protocols/contract.ts";
 import {
 	Decision,
 	type DecisionMessage,
@@ -12,9 +12,9 @@ import {
 	type Kept,
 	Pace,
 	restoredState,
-} from "../../../protocols/decision/index.ts";
-import { decodeMessageOf } from "../../../protocols/wire.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/decision/index.ts";
+import { decodeMessageOf } from "#protocols/wire.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import type { Run, Target } from "../harness/target.ts";
 import { decisionSigner } from "./shared/decisionSigner.ts";

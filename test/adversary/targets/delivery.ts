@@ -2,11 +2,11 @@
  * A whole job delivers its result to a recipient, which is the last member. Cheaters deviate only in the messages to
  * and from the recipient, so the job itself ends even if a single participant is honest.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { type TrainingMessage, trainingMessageSchema } from "../../../protocols/training/messages.ts";
-import { ASK_MS } from "../../../protocols/training/recovery/catchUp.ts";
-import type { Interceptor } from "../../../testnet/simulate/machines.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { type TrainingMessage, trainingMessageSchema } from "#protocols/training/messages.ts";
+import { ASK_MS } from "#protocols/training/recovery/catchUp.ts";
+import type { Interceptor } from "#testnet/simulate/machines.ts";
 import type { JobSimulationOptions } from "../../protocols/training/jobSimulation.ts";
 import { isSame } from "../harness/changes.ts";
 import type { Network, Outcome, Run, Scenario, Target } from "../harness/target.ts";

@@ -1,12 +1,12 @@
 /** Gossip averaging, with a cheater among four neighbours and among two. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
 import {
 	type GossipMessage,
 	gossipMessageSchema,
 	type ModelMessage,
 	signedBytes,
-} from "../../../protocols/gossip/messages.ts";
-import { float32FromBytes } from "../../../src/learning/littleEndian.ts";
+} from "#protocols/gossip/messages.ts";
+import { float32FromBytes } from "#src/learning/littleEndian.ts";
 import { type GossipSettings, GossipSimulation, LENGTH } from "../../protocols/gossip/gossipSimulation.ts";
 import type { Run, Target } from "../harness/target.ts";
 

@@ -1,23 +1,23 @@
 /** One sum over three cohorts of four. Cheaters deviate above the cohorts' own sums, which the aggregation target covers. */
 import { isDeepStrictEqual } from "node:util";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { attest } from "../../../protocols/aggregation/hierarchy/attestations.ts";
-import { cohortIn, dealingHash } from "../../../protocols/aggregation/hierarchy/cohortAssignment.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { attest } from "#protocols/aggregation/hierarchy/attestations.ts";
+import { cohortIn, dealingHash } from "#protocols/aggregation/hierarchy/cohortAssignment.ts";
 import {
 	decodeTreeMessage,
 	encodeTreeMessage,
 	type TreeMessage,
 	treeMessageSchema,
-} from "../../../protocols/aggregation/hierarchy/messages.ts";
+} from "#protocols/aggregation/hierarchy/messages.ts";
 import {
 	cohortSlot,
 	convictionSlot,
 	convictionValue,
 	rootSlot,
-} from "../../../protocols/aggregation/hierarchy/statements.ts";
-import { type RoundMessage, sumMessages, valueHash } from "../../../protocols/aggregation/index.ts";
-import type { PeerId } from "../../../protocols/contract.ts";
-import { certificateOf, type SignedStatement, signStatement } from "../../../protocols/decision/index.ts";
+} from "#protocols/aggregation/hierarchy/statements.ts";
+import { type RoundMessage, sumMessages, valueHash } from "#protocols/aggregation/index.ts";
+import type { PeerId } from "#protocols/contract.ts";
+import { certificateOf, type SignedStatement, signStatement } from "#protocols/decision/index.ts";
 import { forgeRoot } from "../../protocols/aggregation/hierarchy/forgedRoot.ts";
 import {
 	HierarchySimulation,

@@ -1,20 +1,15 @@
 /** Uses of the threshold key by five holders with t = 3. Member 0 asks, and up to t - 1 members cheat. */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { type PeerId, peerIdFromPublicKey, verifySignature } from "../../../crypto/primitives/identity.ts";
-import { sealKey } from "../../../crypto/threshold/encryption.ts";
-import { publicKey } from "../../../crypto/threshold/keyset.ts";
-import { uniqueValue, valueShare } from "../../../crypto/threshold/uniqueValue.ts";
-import { signAnswer } from "../../../protocols/threshold/requests/answers.ts";
-import type {
-	KeyRequestMessage,
-	KeyRequests,
-	KeyUse,
-	Verdict,
-} from "../../../protocols/threshold/requests/index.ts";
-import { keyRequestMessageSchema, type MessageOf } from "../../../protocols/threshold/requests/messages.ts";
-import { useIdOf } from "../../../protocols/threshold/requests/uses.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { type PeerId, peerIdFromPublicKey, verifySignature } from "#crypto/primitives/identity.ts";
+import { sealKey } from "#crypto/threshold/encryption.ts";
+import { publicKey } from "#crypto/threshold/keyset.ts";
+import { uniqueValue, valueShare } from "#crypto/threshold/uniqueValue.ts";
+import { signAnswer } from "#protocols/threshold/requests/answers.ts";
+import type { KeyRequestMessage, KeyRequests, KeyUse, Verdict } from "#protocols/threshold/requests/index.ts";
+import { keyRequestMessageSchema, type MessageOf } from "#protocols/threshold/requests/messages.ts";
+import { useIdOf } from "#protocols/threshold/requests/uses.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { RequestSimulation } from "../../protocols/threshold/requests/requestSimulation.ts";
 import type { Run, Scenario, Target } from "../harness/target.ts";
 

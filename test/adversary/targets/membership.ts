@@ -1,16 +1,16 @@
 /** Changes of the charter: new rules, an expulsion, a join, a handover, and votes left open by an upgrade. */
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { Ballot } from "../../../protocols/decision/index.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import type { Ballot } from "#protocols/decision/index.ts";
 import {
 	type ChangeRequest,
 	requestIdOf,
 	signChangeRequest,
 	signVerdict,
 	type Verdict,
-} from "../../../protocols/federation/charter/changeRequest.ts";
-import { handoverSlot } from "../../../protocols/federation/charter/succession.ts";
-import { CHARTER_PATIENCE_MS } from "../../../protocols/federation/constants.ts";
+} from "#protocols/federation/charter/changeRequest.ts";
+import { handoverSlot } from "#protocols/federation/charter/succession.ts";
+import { CHARTER_PATIENCE_MS } from "#protocols/federation/constants.ts";
 import {
 	type Charter,
 	CharterChain,
@@ -27,10 +27,10 @@ import {
 	rulesSchema,
 	signGrant,
 	type Ticket,
-} from "../../../protocols/federation/index.ts";
-import { federationMessageSchema } from "../../../protocols/federation/messages.ts";
-import { leadersOf } from "../../../protocols/federation/version/proposal.ts";
-import { type Envelope, MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/federation/index.ts";
+import { federationMessageSchema } from "#protocols/federation/messages.ts";
+import { leadersOf } from "#protocols/federation/version/proposal.ts";
+import { type Envelope, MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { castBallot } from "../../protocols/decision/castBallots.ts";
 import { decided, voted } from "../../protocols/federation/links.ts";

@@ -1,9 +1,9 @@
 /** One computation under MPC: two stages on inputs of four bits, and a survival analysis that a party probes. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { MpcMessage } from "../../../protocols/mpc/index.ts";
-import { mpcMessageSchema } from "../../../protocols/mpc/messages.ts";
-import type { Circuit } from "../../../src/techniques/mpc/circuit.ts";
-import { CircuitBuilder } from "../../../src/techniques/mpc/circuitBuilder.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { MpcMessage } from "#protocols/mpc/index.ts";
+import { mpcMessageSchema } from "#protocols/mpc/messages.ts";
+import type { Circuit } from "#src/techniques/mpc/circuit.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
 import { MpcSimulation } from "../../protocols/mpc/mpcSimulation.ts";
 import { PROBER, probedSurvival } from "../../protocols/mpc/probingParty.ts";
 import type { Opening, Run, Target } from "../harness/target.ts";

@@ -1,8 +1,8 @@
 /** Two rounds under MPC, with the decision on a round that fails. */
 import { z } from "zod";
-import { decisionMessageSchema } from "../../../protocols/decision/index.ts";
-import { type RoundMessage, roundsIn, standingIn } from "../../../protocols/mpc/index.ts";
-import { mpcMessageSchema } from "../../../protocols/mpc/messages.ts";
+import { decisionMessageSchema } from "#protocols/decision/index.ts";
+import { type RoundMessage, roundsIn, standingIn } from "#protocols/mpc/index.ts";
+import { mpcMessageSchema } from "#protocols/mpc/messages.ts";
 import {
 	FEDERATION,
 	inputOf,

@@ -1,7 +1,7 @@
 /** Members that publish a schema and then change it, while one of them cheats. */
 import { isDeepStrictEqual } from "node:util";
-import { PAUSE_MS } from "../../../protocols/offers/exchange.ts";
-import { type OfferMessage, offerMessageSchema } from "../../../protocols/offers/messages.ts";
+import { PAUSE_MS } from "#protocols/offers/exchange.ts";
+import { type OfferMessage, offerMessageSchema } from "#protocols/offers/messages.ts";
 import {
 	OfferSimulation,
 	offersWith,

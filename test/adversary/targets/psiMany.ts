@@ -4,14 +4,14 @@
  * no key that too few honest parties hold. Results are exact as long as no message is changed; otherwise a cheating hub
  * can give the others any result. PSI has no deadline, so parties may wait for ever.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type ManyMessage, type ManyOptions, standingIn } from "../../../protocols/psi/many/index.ts";
-import { type Card, manyMessageSchema } from "../../../protocols/psi/many/messages.ts";
-import { cardOf } from "../../../protocols/psi/many/session.ts";
-import { recordsOfPart } from "../../../protocols/psi/many/writeAhead.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields, sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { type ManyMessage, type ManyOptions, standingIn } from "#protocols/psi/many/index.ts";
+import { type Card, manyMessageSchema } from "#protocols/psi/many/messages.ts";
+import { cardOf } from "#protocols/psi/many/session.ts";
+import { recordsOfPart } from "#protocols/psi/many/writeAhead.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { Comparison, keys, PLAN } from "../../protocols/psi/manySimulation.ts";
 import type { Opening, Run, Target } from "../harness/target.ts";
 import { watchForgeries } from "./psi/forgeries.ts";

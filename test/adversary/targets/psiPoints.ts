@@ -1,6 +1,6 @@
 /** Two-party PSI on a curve. Only in ristretto255 is a changed message unable to add a false key to the result. */
-import { type PsiMessage, type PsiOptions, SetIntersection } from "../../../protocols/psi/index.ts";
-import { psiMessageSchema } from "../../../protocols/psi/messages.ts";
+import { type PsiMessage, type PsiOptions, SetIntersection } from "#protocols/psi/index.ts";
+import { psiMessageSchema } from "#protocols/psi/messages.ts";
 import { parties } from "../../protocols/psi/pairSimulation.ts";
 import type { Scenario, Target } from "../harness/target.ts";
 import { PAIR_DISCLOSURE, pairRun, stepOfPair } from "./psi/pairRun.ts";

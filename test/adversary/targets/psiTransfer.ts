@@ -3,8 +3,8 @@
  * does not know. Whether a claim reveals its bin shows only between two runs with different honest inputs, which the
  * sweep does not compare; test/src/techniques/psi/transfer.test.ts does.
  */
-import { type PsiMessage, type PsiOptions, TransferIntersection } from "../../../protocols/psi/index.ts";
-import { psiMessageSchema } from "../../../protocols/psi/messages.ts";
+import { type PsiMessage, type PsiOptions, TransferIntersection } from "#protocols/psi/index.ts";
+import { psiMessageSchema } from "#protocols/psi/messages.ts";
 import { parties } from "../../protocols/psi/pairSimulation.ts";
 import { TransferParty } from "../../protocols/psi/transferParty.ts";
 import type { Scenario, Target } from "../harness/target.ts";

@@ -1,8 +1,8 @@
 /** Members that compare the messages of a job with their senders' logs, while one of them logs only some. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { merkleTree } from "../../../crypto/primitives/merkle.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { merkleTree } from "#crypto/primitives/merkle.ts";
 import {
 	type Answer,
 	answerSchema,
@@ -11,17 +11,13 @@ import {
 	messagesIn,
 	type Question,
 	questionSchema,
-} from "../../../protocols/audit/reconciliation/messages.ts";
-import {
-	type Finding,
-	PATIENCE_QUESTIONS,
-	Receiver,
-} from "../../../protocols/audit/reconciliation/receiver.ts";
-import { Sender } from "../../../protocols/audit/reconciliation/sender.ts";
-import type { Effects, Machine, RandomBytes } from "../../../protocols/contract.ts";
-import { decodeMessageOf } from "../../../protocols/wire.ts";
-import { encodeEntry } from "../../../src/audit/entry.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/audit/reconciliation/messages.ts";
+import { type Finding, PATIENCE_QUESTIONS, Receiver } from "#protocols/audit/reconciliation/receiver.ts";
+import { Sender } from "#protocols/audit/reconciliation/sender.ts";
+import type { Effects, Machine, RandomBytes } from "#protocols/contract.ts";
+import { decodeMessageOf } from "#protocols/wire.ts";
+import { encodeEntry } from "#src/audit/entry.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { seededRandomForTests } from "../../protocols/federation/simulation.ts";
 import type { Run, Target } from "../harness/target.ts";

@@ -1,14 +1,14 @@
 /** A successor asks two members for the jobs of its former identity, and one of them cheats. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../crypto/error.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { type JobProposal, signProposal } from "../../../protocols/agreement/messages.ts";
-import type { Machine } from "../../../protocols/contract.ts";
-import { pageOf, verifiedJobs } from "../../../protocols/recovery/evidence.ts";
-import { answerSchema, questionSchema } from "../../../protocols/recovery/messages.ts";
-import { decodeMessageOf } from "../../../protocols/wire.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { type JobProposal, signProposal } from "#protocols/agreement/messages.ts";
+import type { Machine } from "#protocols/contract.ts";
+import { pageOf, verifiedJobs } from "#protocols/recovery/evidence.ts";
+import { answerSchema, questionSchema } from "#protocols/recovery/messages.ts";
+import { decodeMessageOf } from "#protocols/wire.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { federationId, signedJob } from "../../protocols/recovery/signedJobs.ts";
 import type { Run, Target } from "../harness/target.ts";

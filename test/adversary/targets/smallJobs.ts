@@ -2,11 +2,11 @@
  * Whole jobs with one cheater among two, three and four members, who may stop the job. It deviates at every message, so
  * sums are lost and repeated. The aggregation and fastRounds targets change the fields inside a session's messages.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { decodeFastMessage } from "../../../protocols/aggregation/fast/messages.ts";
-import { decodeMessage } from "../../../protocols/aggregation/index.ts";
-import { type TrainingMessage, trainingMessageSchema } from "../../../protocols/training/messages.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { decodeFastMessage } from "#protocols/aggregation/fast/messages.ts";
+import { decodeMessage } from "#protocols/aggregation/index.ts";
+import { type TrainingMessage, trainingMessageSchema } from "#protocols/training/messages.ts";
 import type { Run, Scenario, Target } from "../harness/target.ts";
 import { DISCLOSURE, openedBy } from "./aggregation/run.ts";
 import { networkView } from "./shared/networkView.ts";

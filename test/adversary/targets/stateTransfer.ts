@@ -1,15 +1,15 @@
 /** Member 0 is behind, and fetches a state of three parts. The training target covers certificates and whole states. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { type Checkpoint, checkpointAfter } from "../../../protocols/training/checkpoint.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { type Checkpoint, checkpointAfter } from "#protocols/training/checkpoint.ts";
 import {
 	decodeTrainingMessage,
 	encodeTrainingMessage,
 	type TrainingMessage,
 	trainingMessageSchema,
-} from "../../../protocols/training/messages.ts";
-import { STATE_PART_BYTES } from "../../../protocols/training/stateParts.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/training/messages.ts";
+import { STATE_PART_BYTES } from "#protocols/training/stateParts.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import type { Run, Scenario, Target } from "../harness/target.ts";
 import { Member } from "./stateTransfer/member.ts";

@@ -1,19 +1,19 @@
 /** The threshold key: made, renewed, reshared and repaired. Member 0 is the first leader of the epoch. */
-import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import { areValuesOf } from "../../../crypto/threshold/dealing.ts";
-import { GROUPS, PURPOSES } from "../../../crypto/threshold/keyset.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
+import { areValuesOf } from "#crypto/threshold/dealing.ts";
+import { GROUPS, PURPOSES } from "#crypto/threshold/keyset.ts";
 import {
 	type Dealing,
 	type DealtValues,
 	dealingHash,
 	isDealingSigned,
 	signValues,
-} from "../../../protocols/threshold/dealing.ts";
-import { type EpochRecord, epochSlot, unpackCommitments } from "../../../protocols/threshold/epoch.ts";
-import { decodeKeyWriteAhead, type KeyMessage } from "../../../protocols/threshold/index.ts";
-import { keyMessageSchema } from "../../../protocols/threshold/messages.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/threshold/dealing.ts";
+import { type EpochRecord, epochSlot, unpackCommitments } from "#protocols/threshold/epoch.ts";
+import { decodeKeyWriteAhead, type KeyMessage } from "#protocols/threshold/index.ts";
+import { keyMessageSchema } from "#protocols/threshold/messages.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { cheatAsLeader, leaders, shifted } from "../../protocols/threshold/forgery.ts";
 import { KeySimulation, withKey } from "../../protocols/threshold/keySimulation.ts";
 import type { Run, Scenario, Target } from "../harness/target.ts";

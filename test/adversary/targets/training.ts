@@ -3,9 +3,9 @@
  * target covers the sessions of its sums.
  */
 import { isDeepStrictEqual } from "node:util";
-import { stepSlot } from "../../../protocols/training/certified.ts";
-import type { RoundResult } from "../../../protocols/training/index.ts";
-import { type TrainingMessage, trainingMessageSchema } from "../../../protocols/training/messages.ts";
+import { stepSlot } from "#protocols/training/certified.ts";
+import type { RoundResult } from "#protocols/training/index.ts";
+import { type TrainingMessage, trainingMessageSchema } from "#protocols/training/messages.ts";
 import { drawnBeacon, JobSimulation } from "../../protocols/training/jobSimulation.ts";
 import { LedgerWatch } from "../../protocols/training/ledgerWatch.ts";
 import type { Run, Target } from "../harness/target.ts";

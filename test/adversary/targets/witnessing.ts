@@ -1,7 +1,7 @@
 /** Members that cosign one another's audit logs, while one log grows, forks or is rolled back. */
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { type PeerId, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { type AuditKeys, signHead, textOf, witnessKeyOf } from "../../../protocols/audit/witnessing/keys.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { type PeerId, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { type AuditKeys, signHead, textOf, witnessKeyOf } from "#protocols/audit/witnessing/keys.ts";
 import {
 	type CosignedHead,
 	decodeWitnessMessage,
@@ -9,11 +9,11 @@ import {
 	type SignedHead,
 	type WitnessMessage,
 	witnessMessageSchema,
-} from "../../../protocols/audit/witnessing/messages.ts";
-import type { ProofTask, WitnessOutput } from "../../../protocols/audit/witnessing/state.ts";
-import { requiredCosignatures, Witnessing } from "../../../protocols/audit/witnessing/witnessing.ts";
-import { cosign, isSignedBy } from "../../../src/audit/notes/signedNote.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/audit/witnessing/messages.ts";
+import type { ProofTask, WitnessOutput } from "#protocols/audit/witnessing/state.ts";
+import { requiredCosignatures, Witnessing } from "#protocols/audit/witnessing/witnessing.ts";
+import { cosign, isSignedBy } from "#src/audit/notes/signedNote.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysOf, madeLog, seedOf, withProofs } from "../../src/audit/madeLogs.ts";
 import { isSame } from "../harness/changes.ts";
 import type { Run, Signer, Target } from "../harness/target.ts";

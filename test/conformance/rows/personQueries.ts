@@ -1,7 +1,7 @@
 /** The queries about persons, on the patients' rows grouped into persons of known sizes. */
-import { type CodedRecords, gather } from "../../../src/data/dataset.ts";
-import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
-import { parseQueryRelease, releaseQueries } from "../../../src/techniques/queries/release.ts";
+import { type CodedRecords, gather } from "#src/data/dataset.ts";
+import type { QueryAnswer } from "#src/techniques/queries/answer.ts";
+import { parseQueryRelease, releaseQueries } from "#src/techniques/queries/release.ts";
 import { seededWords } from "../../src/data/seededWords.ts";
 import type { Cell, Comparison } from "../cell.ts";
 import { QUERY_PROTOCOLS, queried } from "../runners/query.ts";

@@ -1,9 +1,9 @@
 /** Every kind of query, by every protocol for queries. */
-import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
-import { releaseCaveats } from "../../../src/techniques/queries/caveats.ts";
-import type { Estimate } from "../../../src/techniques/queries/estimate.ts";
-import { parseQueryRelease, releaseQueries } from "../../../src/techniques/queries/release.ts";
-import type { NoisyCounts } from "../../../src/techniques/queries/tables.ts";
+import type { QueryAnswer } from "#src/techniques/queries/answer.ts";
+import { releaseCaveats } from "#src/techniques/queries/caveats.ts";
+import type { Estimate } from "#src/techniques/queries/estimate.ts";
+import { parseQueryRelease, releaseQueries } from "#src/techniques/queries/release.ts";
+import type { NoisyCounts } from "#src/techniques/queries/tables.ts";
 import { seededWords } from "../../src/data/seededWords.ts";
 import { type Cell, type Comparison, warningsOf } from "../cell.ts";
 import { QUERY_PROTOCOLS, queried } from "../runners/query.ts";

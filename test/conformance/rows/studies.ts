@@ -1,8 +1,8 @@
 /** A study's exact GLMs against statsmodels. test/src/techniques/study compares every kind of analysis with R. */
-import { AlthingError } from "../../../crypto/error.ts";
-import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
-import type { GlmFit } from "../../../src/techniques/study/contract/answer.ts";
-import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import type { GlmFit } from "#src/techniques/study/contract/answer.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { runStudy } from "../../src/techniques/study/wholeStudy.ts";
 import type { Cell } from "../cell.ts";
 import { agreedJob, EXACT } from "../runners/agreedJob.ts";

@@ -1,13 +1,13 @@
 /** A job file taken through the steps of a node: parsing, each organization's acceptance, and planning. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { declaresSize } from "../../../node/jobs/admission/declaredSize.ts";
-import { parseAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import { publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
-import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { declaresSize } from "#node/jobs/admission/declaredSize.ts";
+import { parseAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { techniqueOf } from "#src/catalog/techniques.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import { publicSizeOf } from "#src/jobs/keys/recordCap.ts";
+import type { OwnRecords } from "#src/jobs/ownRecords.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 
 /** The privacy section of noised jobs. */
 export const NOISED = { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 } as const;

@@ -1,18 +1,18 @@
 /** Runs a regression over columns at two organizations. Their records are already in a common order, as after the PSI. */
 
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { JobCache } from "../../../src/jobs/jobCache.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
-import { EncryptedParty } from "../../../src/techniques/homomorphic/regression/party.ts";
-import type { EncryptedPlan } from "../../../src/techniques/homomorphic/regression/plan.ts";
-import { resultOf } from "../../../src/techniques/homomorphic/regression/result.ts";
-import type { EncryptedJob } from "../../../src/techniques/homomorphic/regression/specification.ts";
-import { encryptedWorkerTasks } from "../../../src/techniques/homomorphic/regression/workerTasks.ts";
-import { splitModelAnswer } from "../../../src/techniques/vertical/convergence.ts";
-import type { VerticalPlan } from "../../../src/techniques/vertical/verticalPlan.ts";
-import type { VerticalJob } from "../../../src/techniques/vertical/verticalSpec.ts";
-import { verticalWorkerTasks } from "../../../src/techniques/vertical/workerTasks.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { EncryptedParty } from "#src/techniques/homomorphic/regression/party.ts";
+import type { EncryptedPlan } from "#src/techniques/homomorphic/regression/plan.ts";
+import { resultOf } from "#src/techniques/homomorphic/regression/result.ts";
+import type { EncryptedJob } from "#src/techniques/homomorphic/regression/specification.ts";
+import { encryptedWorkerTasks } from "#src/techniques/homomorphic/regression/workerTasks.ts";
+import { splitModelAnswer } from "#src/techniques/vertical/convergence.ts";
+import type { VerticalPlan } from "#src/techniques/vertical/verticalPlan.ts";
+import type { VerticalJob } from "#src/techniques/vertical/verticalSpec.ts";
+import { verticalWorkerTasks } from "#src/techniques/vertical/workerTasks.ts";
 import { vectorOf } from "../../src/privacy/kernel/unpaid.ts";
 import { offered, pooled, schemaOf, tableOf } from "../tables.ts";
 import { agreedJob, EXACT } from "./agreedJob.ts";

@@ -1,6 +1,6 @@
 /** All parties of a multi-party computation on one thread. They exchange the messages that nodes would send. */
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { ComputingHost, Turn } from "../../../src/techniques/mpc/execution/host.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { ComputingHost, Turn } from "#src/techniques/mpc/execution/host.ts";
 
 /** What a party contributes to a stage, given the names of the inputs that its host asks for. */
 type Inputs = (place: number, stage: number, names: readonly string[]) => Promise<object>;

@@ -1,10 +1,10 @@
 /** Runs a job with a `program`: by secret sharing, as a garbled circuit, or as encrypted sums. */
-import { encryptingHost } from "../../../src/techniques/homomorphic/host.ts";
-import { partyHost, resultOf } from "../../../src/techniques/mpc/plan.ts";
-import { sizedJob } from "../../../src/techniques/mpc/recordCaps.ts";
-import type { ResolvedMpcJob } from "../../../src/techniques/mpc/specification.ts";
-import type { MpcPlan } from "../../../src/techniques/mpc/stagePlan.ts";
-import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
+import { encryptingHost } from "#src/techniques/homomorphic/host.ts";
+import { partyHost, resultOf } from "#src/techniques/mpc/plan.ts";
+import { sizedJob } from "#src/techniques/mpc/recordCaps.ts";
+import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
+import type { MpcPlan } from "#src/techniques/mpc/stagePlan.ts";
+import { mpcWorkerTasks } from "#src/techniques/mpc/workerTasks.ts";
 import { heldBy, offered, type Table } from "../tables.ts";
 import { agreedJob, EXACT } from "./agreedJob.ts";
 import { compute } from "./computation.ts";

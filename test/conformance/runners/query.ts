@@ -1,17 +1,17 @@
 /** Runs a query on a table: at one node that holds all records, or as a job of all organizations. */
 
-import type { CodedRecords } from "../../../src/data/dataset.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { publicSizeOf } from "../../../src/jobs/keys/recordCap.ts";
-import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
-import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
-import { withCaveats } from "../../../src/techniques/queries/caveats.ts";
-import { withRoomFor } from "../../../src/techniques/queries/local.ts";
-import type { QueryPlan } from "../../../src/techniques/queries/plan.ts";
-import type { ResolvedQueryJob } from "../../../src/techniques/queries/queryJob.ts";
-import { answerState } from "../../../src/techniques/queries/queryRound.ts";
-import type { QueryRecords } from "../../../src/techniques/queries/records.ts";
-import { parseQuerySpec } from "../../../src/techniques/queries/spec.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { publicSizeOf } from "#src/jobs/keys/recordCap.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import type { QueryAnswer } from "#src/techniques/queries/answer.ts";
+import { withCaveats } from "#src/techniques/queries/caveats.ts";
+import { withRoomFor } from "#src/techniques/queries/local.ts";
+import type { QueryPlan } from "#src/techniques/queries/plan.ts";
+import type { ResolvedQueryJob } from "#src/techniques/queries/queryJob.ts";
+import { answerState } from "#src/techniques/queries/queryRound.ts";
+import type { QueryRecords } from "#src/techniques/queries/records.ts";
+import { parseQuerySpec } from "#src/techniques/queries/spec.ts";
 import { seededWords } from "../../src/data/seededWords.ts";
 import { contributeToQuery, localQuery } from "../../src/techniques/queries/contribution.ts";
 import { offered, pooled, type Table } from "../tables.ts";

@@ -1,7 +1,7 @@
 import { decode, encode, rfc8949EncodeOptions } from "cborg";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { joined } from "../../../crypto/encoding/byteParts.ts";
+import { joined } from "#crypto/encoding/byteParts.ts";
 import {
 	decodeCanonical,
 	encodeCanonical,
@@ -9,8 +9,8 @@ import {
 	equalBytes,
 	fromHex,
 	toHex,
-} from "../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
+} from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
 
 const anyDouble = fc
 	.double({ noNaN: true, noDefaultInfinity: true })

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { bytesOf, CoefficientRing } from "../../../crypto/homomorphic/coefficientRing.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { bytesOf, CoefficientRing } from "#crypto/homomorphic/coefficientRing.ts";
 
 it("writes and reads the library's files as the library does", async () => {
 	const ring = await CoefficientRing.open(128);

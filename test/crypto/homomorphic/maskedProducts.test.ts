@@ -1,11 +1,6 @@
 import { beforeAll, expect, it } from "vitest";
-import {
-	MatrixOwner,
-	productLayout,
-	unmasked,
-	VectorOwner,
-} from "../../../crypto/homomorphic/maskedProducts.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { MatrixOwner, productLayout, unmasked, VectorOwner } from "#crypto/homomorphic/maskedProducts.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 
 let owner: VectorOwner;
 let other: MatrixOwner;

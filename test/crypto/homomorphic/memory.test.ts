@@ -1,8 +1,8 @@
 /** The library's memory never shrinks: whatever is not given back is lost until the thread ends. */
 import { expect, it, vi } from "vitest";
-import { CommonFactor } from "../../../crypto/homomorphic/commonFactor.ts";
-import { MatrixOwner, productLayout, VectorOwner } from "../../../crypto/homomorphic/maskedProducts.ts";
-import { KeyPart, openSum, PublicKeyOfAll } from "../../../crypto/homomorphic/sharedKey.ts";
+import { CommonFactor } from "#crypto/homomorphic/commonFactor.ts";
+import { MatrixOwner, productLayout, VectorOwner } from "#crypto/homomorphic/maskedProducts.ts";
+import { KeyPart, openSum, PublicKeyOfAll } from "#crypto/homomorphic/sharedKey.ts";
 
 interface Memory {
 	readonly buffer: ArrayBuffer;

@@ -1,7 +1,7 @@
 import { initialize } from "node-seal";
 import { expect, it } from "vitest";
-import { degreeFor, type Parameters, requireSecure } from "../../../crypto/homomorphic/parameters.ts";
-import { openContext } from "../../../crypto/homomorphic/seal.ts";
+import { degreeFor, type Parameters, requireSecure } from "#crypto/homomorphic/parameters.ts";
+import { openContext } from "#crypto/homomorphic/seal.ts";
 
 const insecure = expect.objectContaining({ code: "encryption.insecure_parameters" });
 

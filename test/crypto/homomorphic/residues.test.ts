@@ -1,13 +1,13 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { CoefficientRing, type Polynomial } from "../../../crypto/homomorphic/coefficientRing.ts";
+import { CoefficientRing, type Polynomial } from "#crypto/homomorphic/coefficientRing.ts";
 import {
 	decodeResidues,
 	encodeResidues,
 	integerOf,
 	modulusAt,
 	residuesOf,
-} from "../../../crypto/homomorphic/residues.ts";
+} from "#crypto/homomorphic/residues.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 const ring = await CoefficientRing.open(128);

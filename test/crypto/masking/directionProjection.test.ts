@@ -5,9 +5,9 @@ import {
 	DIRECTION_ROUNDING,
 	projectOnDirection,
 	roundedDirection,
-} from "../../../crypto/masking/directionProjection.ts";
-import { centredResidue } from "../../../crypto/masking/signProjection.ts";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+} from "#crypto/masking/directionProjection.ts";
+import { centredResidue } from "#crypto/masking/signProjection.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 const seedOf = (byte: number) => new Uint8Array(32).fill(byte);

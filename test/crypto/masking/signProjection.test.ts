@@ -5,8 +5,8 @@ import {
 	projectSigns,
 	SIGN_PROJECTIONS,
 	SQUARES_LIMIT,
-} from "../../../crypto/masking/signProjection.ts";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+} from "#crypto/masking/signProjection.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 
 const MODULI = [16, 24, 32] as const;
 const seedOf = (byte: number) => new Uint8Array(32).fill(byte);

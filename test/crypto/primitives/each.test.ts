@@ -1,10 +1,10 @@
 /** Functions over many rows at once, against the function for one. */
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { type Column, column, columnOf, rowOf } from "../../../crypto/encoding/columns.ts";
-import { open, seal } from "../../../crypto/primitives/aead.ts";
-import { openEach, sealEach } from "../../../crypto/primitives/aeadEach.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { type Column, column, columnOf, rowOf } from "#crypto/encoding/columns.ts";
+import { open, seal } from "#crypto/primitives/aead.ts";
+import { openEach, sealEach } from "#crypto/primitives/aeadEach.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 
 const refusal = (code: string) => expect.objectContaining({ code });
 const each = <T>(count: number, of: (i: number) => T) => Array.from({ length: count }, (_, i) => of(i));

@@ -3,7 +3,7 @@ import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { ed25519 } from "@noble/curves/ed25519.js";
 import { base58btc } from "multiformats/bases/base58";
 import { expect, test } from "vitest";
-import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
 import {
 	generateIdentitySeed,
 	isPeerId,
@@ -11,14 +11,14 @@ import {
 	publicKeyOf,
 	signingKeyFromSeed,
 	verifySignature,
-} from "../../../crypto/primitives/identity.ts";
+} from "#crypto/primitives/identity.ts";
 import {
 	agree,
 	agreementPublicKey,
 	deriveKey,
 	generateAgreementKey,
 	isLowOrder,
-} from "../../../crypto/primitives/keyAgreement.ts";
+} from "#crypto/primitives/keyAgreement.ts";
 
 /** RFC 8032 section 7.1, tests 1 to 3: seed, public key, message, signature. */
 const RFC_8032 = [

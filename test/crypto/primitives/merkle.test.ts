@@ -1,13 +1,8 @@
 import { readFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import {
-	merkleRoot,
-	merkleTree,
-	verifyLeafHash,
-	verifyMerkleProof,
-} from "../../../crypto/primitives/merkle.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { merkleRoot, merkleTree, verifyLeafHash, verifyMerkleProof } from "#crypto/primitives/merkle.ts";
 
 interface Vector {
 	readonly leafIdx: number;

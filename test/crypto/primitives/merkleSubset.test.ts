@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { leafHash, merkleTree } from "../../../crypto/primitives/merkle.ts";
-import { subsetProof, verifySubset } from "../../../crypto/primitives/merkleSubset.ts";
+import { leafHash, merkleTree } from "#crypto/primitives/merkle.ts";
+import { subsetProof, verifySubset } from "#crypto/primitives/merkleSubset.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 function treeOf(size: number) {

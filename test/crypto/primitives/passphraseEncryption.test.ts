@@ -1,14 +1,14 @@
 import { argon2Sync } from "node:crypto";
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { open } from "../../../crypto/primitives/aead.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { open } from "#crypto/primitives/aead.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
 import {
 	openWithPassphrase,
 	PASSPHRASE_COST,
 	sealWithPassphrase,
 	WEAK_PASSPHRASE_COST_FOR_TESTS as weak,
-} from "../../../crypto/primitives/passphraseEncryption.ts";
+} from "#crypto/primitives/passphraseEncryption.ts";
 
 const plaintext = new TextEncoder().encode("identity seed and the rest");
 const code = (expected: string) => expect.objectContaining({ code: expected });

@@ -1,6 +1,6 @@
 import { ristretto255 } from "@noble/curves/ed25519.js";
 import { describe, expect, it } from "vitest";
-import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
 import {
 	addElements,
 	addScalars,
@@ -19,7 +19,7 @@ import {
 	scalarOf,
 	subtractElements,
 	subtractScalars,
-} from "../../../crypto/primitives/ristretto255.ts";
+} from "#crypto/primitives/ristretto255.ts";
 
 /** RFC 9496, appendix A.1: multiples 1 to 4 of the generator. */
 const MULTIPLES = [

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { open, SealingKey, seal } from "../../../crypto/primitives/aead.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { open, SealingKey, seal } from "#crypto/primitives/aead.ts";
 
 const KEY = new Uint8Array(32).fill(7);
 const TEXT = Uint8Array.of(1, 2, 3);

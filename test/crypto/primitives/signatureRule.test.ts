@@ -8,9 +8,9 @@ import { bytesToNumberLE } from "@noble/curves/utils.js";
 import sodium from "libsodium-wrappers-sumo";
 import { base58btc } from "multiformats/bases/base58";
 import { describe, expect, test } from "vitest";
-import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
-import { encodedInteger } from "../../../crypto/encoding/littleEndian.ts";
-import { verifySignature } from "../../../crypto/primitives/identity.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { encodedInteger } from "#crypto/encoding/littleEndian.ts";
+import { verifySignature } from "#crypto/primitives/identity.ts";
 import { hasPython } from "../../src/audit/bothVerifiers.ts";
 
 await sodium.ready;

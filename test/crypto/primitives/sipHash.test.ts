@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { SipHash } from "../../../crypto/primitives/sipHash.ts";
+import { SipHash } from "#crypto/primitives/sipHash.ts";
 
 const key = Uint8Array.from({ length: 16 }, (_, i) => i);
 

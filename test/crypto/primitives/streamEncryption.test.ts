@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { hasCode } from "../../../crypto/error.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { openStream, sealStream } from "../../../crypto/primitives/streamEncryption.ts";
+import { hasCode } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { openStream, sealStream } from "#crypto/primitives/streamEncryption.ts";
 
 const KEY = randomBytes(32);
 const MiB = 2 ** 20;

@@ -1,19 +1,19 @@
 import { createCipheriv, createHash } from "node:crypto";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
-import { addMask, applyMasks } from "../../../crypto/masking/maskStream.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { addMask, applyMasks } from "#crypto/masking/maskStream.ts";
 import {
 	isPacked,
 	MAX_MODULUS_BITS,
 	MIN_MODULUS_BITS,
 	packRing,
 	unpackRing,
-} from "../../../crypto/masking/ringPacking.ts";
-import { PROJECTIONS, projectRing } from "../../../crypto/masking/ringProjection.ts";
-import { open, seal } from "../../../crypto/primitives/aead.ts";
-import { hashFields, rememberHash, sha256 } from "../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+} from "#crypto/masking/ringPacking.ts";
+import { PROJECTIONS, projectRing } from "#crypto/masking/ringProjection.ts";
+import { open, seal } from "#crypto/primitives/aead.ts";
+import { hashFields, rememberHash, sha256 } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 const none = new Uint8Array();

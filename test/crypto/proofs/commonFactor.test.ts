@@ -7,9 +7,9 @@ import {
 	multiplyBase,
 	randomScalar,
 	subtractElements,
-} from "../../../crypto/primitives/ristretto255.ts";
-import { proveCommonFactor, verifyCommonFactor } from "../../../crypto/proofs/commonFactor.ts";
-import { Transcript } from "../../../crypto/proofs/transcript.ts";
+} from "#crypto/primitives/ristretto255.ts";
+import { proveCommonFactor, verifyCommonFactor } from "#crypto/proofs/commonFactor.ts";
+import { Transcript } from "#crypto/proofs/transcript.ts";
 
 const joined = (elements: readonly Uint8Array[]) => new Uint8Array(Buffer.concat(elements));
 const transcript = new Transcript("test").absorb("session 1", "sender 1");

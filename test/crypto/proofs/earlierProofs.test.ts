@@ -4,9 +4,9 @@
  */
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { verifyRange } from "../../../crypto/proofs/rangeProof.ts";
-import { Transcript } from "../../../crypto/proofs/transcript.ts";
-import { verifyNorms } from "../../../protocols/aggregation/tasks/normProof.ts";
+import { verifyRange } from "#crypto/proofs/rangeProof.ts";
+import { Transcript } from "#crypto/proofs/transcript.ts";
+import { verifyNorms } from "#protocols/aggregation/tasks/normProof.ts";
 
 const { norm, range } = JSON.parse(readFileSync(new URL("earlierProofs.json", import.meta.url), "utf8"));
 const bytes = (base64: string) => new Uint8Array(Buffer.from(base64, "base64"));

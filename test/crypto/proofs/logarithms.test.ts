@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ristretto255_hasher } from "@noble/curves/ed25519.js";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
 import {
 	type Element,
 	GENERATOR,
@@ -15,13 +15,13 @@ import {
 	randomScalar,
 	type Scalar,
 	scalarOf,
-} from "../../../crypto/primitives/ristretto255.ts";
+} from "#crypto/primitives/ristretto255.ts";
 import {
 	EQUAL_LOGARITHMS_PROOF_BYTES,
 	proveEqualLogarithms,
 	verifyEqualLogarithms,
-} from "../../../crypto/proofs/equalLogarithms.ts";
-import { type Field, Transcript } from "../../../crypto/proofs/transcript.ts";
+} from "#crypto/proofs/equalLogarithms.ts";
+import { type Field, Transcript } from "#crypto/proofs/transcript.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 const transcript = () => new Transcript("test").absorb("session 1", "sender 1");

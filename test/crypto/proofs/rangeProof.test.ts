@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { addElements, IDENTITY, randomScalar } from "../../../crypto/primitives/ristretto255.ts";
-import { commit } from "../../../crypto/proofs/commitment.ts";
-import { proveRange, rangeProofBytes, verifyRange } from "../../../crypto/proofs/rangeProof.ts";
-import { Transcript } from "../../../crypto/proofs/transcript.ts";
+import { addElements, IDENTITY, randomScalar } from "#crypto/primitives/ristretto255.ts";
+import { commit } from "#crypto/proofs/commitment.ts";
+import { proveRange, rangeProofBytes, verifyRange } from "#crypto/proofs/rangeProof.ts";
+import { Transcript } from "#crypto/proofs/transcript.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 const transcript = () => new Transcript("test").absorb("session", "sender");

@@ -1,16 +1,16 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { integerOf } from "../../../crypto/encoding/littleEndian.ts";
-import { randomScalar } from "../../../crypto/primitives/ristretto255.ts";
-import { commitVector } from "../../../crypto/proofs/commitment.ts";
+import { integerOf } from "#crypto/encoding/littleEndian.ts";
+import { randomScalar } from "#crypto/primitives/ristretto255.ts";
+import { commitVector } from "#crypto/proofs/commitment.ts";
 import {
 	proveShortVector,
 	SHORT_VECTOR_PROOF_BYTES,
 	type ShortVectorStatement,
 	verifyShortVector,
-} from "../../../crypto/proofs/shortVectorProof.ts";
-import { Transcript } from "../../../crypto/proofs/transcript.ts";
-import { Verification } from "../../../crypto/proofs/verification.ts";
+} from "#crypto/proofs/shortVectorProof.ts";
+import { Transcript } from "#crypto/proofs/transcript.ts";
+import { Verification } from "#crypto/proofs/verification.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 /** A vector whose values are hidden by two masks, one added and one taken away, as sums of masked vectors have them. */

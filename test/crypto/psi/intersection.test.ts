@@ -1,15 +1,10 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { agreementPublicKey } from "../../../crypto/primitives/keyAgreement.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { commonTags, TAG_BYTES, tagsOf } from "../../../crypto/psi/commonTags.ts";
-import { hashKey } from "../../../crypto/psi/keyHash.ts";
-import {
-	BLIND_BYTES,
-	multiplyPoints,
-	POINT_BYTES,
-	pointsOfHashes,
-} from "../../../crypto/psi/x25519Points.ts";
+import { agreementPublicKey } from "#crypto/primitives/keyAgreement.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { commonTags, TAG_BYTES, tagsOf } from "#crypto/psi/commonTags.ts";
+import { hashKey } from "#crypto/psi/keyHash.ts";
+import { BLIND_BYTES, multiplyPoints, POINT_BYTES, pointsOfHashes } from "#crypto/psi/x25519Points.ts";
 
 const context = randomBytes(32);
 const hashToPoints = (of: Uint8Array, keys: readonly string[]) =>

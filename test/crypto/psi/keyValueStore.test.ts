@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { drawBlind, valuesOf } from "../../../crypto/psi/blindedFunction.ts";
-import { addTo, keyedSums, namesOf } from "../../../crypto/psi/keyedValues.ts";
-import { encodeTable, tableBytes, valuesIn } from "../../../crypto/psi/keyValueStore.ts";
-import { multiplyPoints, pointsOfHashes } from "../../../crypto/psi/x25519Points.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { drawBlind, valuesOf } from "#crypto/psi/blindedFunction.ts";
+import { addTo, keyedSums, namesOf } from "#crypto/psi/keyedValues.ts";
+import { encodeTable, tableBytes, valuesIn } from "#crypto/psi/keyValueStore.ts";
+import { multiplyPoints, pointsOfHashes } from "#crypto/psi/x25519Points.ts";
 
 describe("a table of values", () => {
 	it("gives each name its value, and another name something random", async () => {

@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { VALUE_BYTES } from "../../../crypto/psi/keyedValues.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { VALUE_BYTES } from "#crypto/psi/keyedValues.ts";
 import {
 	isBearable,
 	namesOfEnough,
 	setsWithKeys,
 	type Threshold,
 	thresholdShares,
-} from "../../../crypto/psi/thresholdShares.ts";
+} from "#crypto/psi/thresholdShares.ts";
 
 /** Keys by set, and from them the shares of a holder. */
 function sharing(threshold: Threshold, names: Uint8Array) {

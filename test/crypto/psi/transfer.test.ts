@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import {
 	binCount,
 	binOf,
@@ -8,21 +8,15 @@ import {
 	entriesByChunk,
 	HASH_WORDS,
 	placedKeys,
-} from "../../../crypto/psi/transfer/bins.ts";
+} from "#crypto/psi/transfer/bins.ts";
 import {
 	CHUNK_BINS,
 	COLUMNS,
 	chooseInBins,
 	KEY_BYTES,
 	valuesInBins,
-} from "../../../crypto/psi/transfer/obliviousFunction.ts";
-import {
-	batch,
-	hashBatch,
-	placeInBatch,
-	ROW_WORDS,
-	VALUE_WORDS,
-} from "../../../crypto/psi/transfer/rowHash.ts";
+} from "#crypto/psi/transfer/obliviousFunction.ts";
+import { batch, hashBatch, placeInBatch, ROW_WORDS, VALUE_WORDS } from "#crypto/psi/transfer/rowHash.ts";
 
 const hashesOf = (keys: number) => new Uint32Array(randomBytes(4 * HASH_WORDS * keys).buffer);
 

@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { beforeEach, expect, test, vi } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { type Column, rowOf } from "../../../crypto/encoding/columns.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { double, evaluate, multiplyByPublic, weightsAtZero } from "../../../crypto/sharing/gf256.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { type Column, rowOf } from "#crypto/encoding/columns.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { double, evaluate, multiplyByPublic, weightsAtZero } from "#crypto/sharing/gf256.ts";
 import {
 	type CommittedShare,
 	checkPart,
@@ -19,13 +19,13 @@ import {
 	SEALED_SHARE_BYTES,
 	sharingTree,
 	type UnsealedShare,
-} from "../../../crypto/sharing/verifiableSharing.ts";
+} from "#crypto/sharing/verifiableSharing.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 /** Calls into the field arithmetic with their public arguments, recorded beside the real work. */
 const trace = vi.hoisted(() => [] as string[]);
-vi.mock("../../../crypto/sharing/gf256.ts", async (original) => {
-	const real = await original<typeof import("../../../crypto/sharing/gf256.ts")>();
+vi.mock("#crypto/sharing/gf256.ts", async (original) => {
+	const real = await original<typeof import("#crypto/sharing/gf256.ts")>();
 	return {
 		...real,
 		linearCombination: (rows: Uint8Array, factors: Uint8Array) => {

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { ORDER, randomScalar, type Scalar, scalarOf } from "../../../crypto/primitives/ristretto255.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { ORDER, randomScalar, type Scalar, scalarOf } from "#crypto/primitives/ristretto255.ts";
 import {
 	areCommitments,
 	areValuesOf,
@@ -10,7 +10,7 @@ import {
 	combineValues,
 	type Dealt,
 	deal,
-} from "../../../crypto/threshold/dealing.ts";
+} from "#crypto/threshold/dealing.ts";
 import {
 	type Commitments,
 	forEachPurpose,
@@ -20,9 +20,9 @@ import {
 	publicKey,
 	publicShare,
 	type SecretValues,
-} from "../../../crypto/threshold/keyset.ts";
-import { evaluate, polynomialOf, weightsAt } from "../../../crypto/threshold/polynomial.ts";
-import { addPieces, isPiece, isSplitOf, splitForRepair } from "../../../crypto/threshold/repair.ts";
+} from "#crypto/threshold/keyset.ts";
+import { evaluate, polynomialOf, weightsAt } from "#crypto/threshold/polynomial.ts";
+import { addPieces, isPiece, isSplitOf, splitForRepair } from "#crypto/threshold/repair.ts";
 
 const integerOf = (scalar: Scalar) => BigInt(`0x${toHex(scalar.slice().reverse())}`);
 const dealing = (threshold: number, holders: number, secrets?: SecretValues) =>

@@ -1,13 +1,13 @@
 /** A key as one dealer makes it, for tests alone: nobody knows a federation's key. */
-import { type PeerId, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { type PeerId, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
 import {
 	addScalars,
 	multiplyScalars,
 	randomScalar,
 	type Scalar,
 	scalarOf,
-} from "../../../crypto/primitives/ristretto255.ts";
-import { GROUPS, type KeyShare, type Keyset, PURPOSES } from "../../../crypto/threshold/keyset.ts";
+} from "#crypto/primitives/ristretto255.ts";
+import { GROUPS, type KeyShare, type Keyset, PURPOSES } from "#crypto/threshold/keyset.ts";
 
 export interface DealtKey {
 	readonly keyset: Keyset;

@@ -1,17 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { hasCode } from "../../../crypto/error.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { hashToElement, IDENTITY, multiply, type Scalar } from "../../../crypto/primitives/ristretto255.ts";
-import type { ElementShare } from "../../../crypto/threshold/elementShares.ts";
-import {
-	isCapsule,
-	isOpeningShare,
-	openingShare,
-	openKey,
-	sealKey,
-} from "../../../crypto/threshold/encryption.ts";
-import { type KeyShare, publicKey } from "../../../crypto/threshold/keyset.ts";
-import { isValueShare, uniqueValue, valueShare } from "../../../crypto/threshold/uniqueValue.ts";
+import { hasCode } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { hashToElement, IDENTITY, multiply, type Scalar } from "#crypto/primitives/ristretto255.ts";
+import type { ElementShare } from "#crypto/threshold/elementShares.ts";
+import { isCapsule, isOpeningShare, openingShare, openKey, sealKey } from "#crypto/threshold/encryption.ts";
+import { type KeyShare, publicKey } from "#crypto/threshold/keyset.ts";
+import { isValueShare, uniqueValue, valueShare } from "#crypto/threshold/uniqueValue.ts";
 import { dealKey, holderNames } from "./dealtKey.ts";
 
 const NAME = hashFields("test", "round 3");

@@ -1,14 +1,14 @@
 import { ed25519 } from "@noble/curves/ed25519.js";
 import { describe, expect, it } from "vitest";
-import { fromHex } from "../../../crypto/encoding/cbor.ts";
+import { fromHex } from "#crypto/encoding/cbor.ts";
 import {
 	addScalars,
 	multiplyScalars,
 	randomScalar,
 	type Scalar,
 	scalarOf,
-} from "../../../crypto/primitives/ristretto255.ts";
-import { GROUPS, type Keyset, PURPOSES, publicKey, publicShare } from "../../../crypto/threshold/keyset.ts";
+} from "#crypto/primitives/ristretto255.ts";
+import { GROUPS, type Keyset, PURPOSES, publicKey, publicShare } from "#crypto/threshold/keyset.ts";
 
 function keysetOf(coefficients: readonly Scalar[], holders: number): Keyset {
 	const commitments = Object.fromEntries(

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { ORDER, scalarOf } from "../../../crypto/primitives/ristretto255.ts";
-import { deal } from "../../../crypto/threshold/dealing.ts";
-import { GROUPS, PURPOSES } from "../../../crypto/threshold/keyset.ts";
-import { provePossession, verifyPossession } from "../../../crypto/threshold/possession.ts";
+import { ORDER, scalarOf } from "#crypto/primitives/ristretto255.ts";
+import { deal } from "#crypto/threshold/dealing.ts";
+import { GROUPS, PURPOSES } from "#crypto/threshold/keyset.ts";
+import { provePossession, verifyPossession } from "#crypto/threshold/possession.ts";
 
 const CONTEXT = Uint8Array.of(1);
 const dealtFrom = (seed: number) =>

@@ -2,15 +2,9 @@ import { createPublicKey, verify } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { ed25519_FROST as frost } from "@noble/curves/ed25519.js";
 import { describe, expect, it } from "vitest";
-import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../crypto/error.ts";
-import {
-	GROUPS,
-	type KeyShare,
-	type Keyset,
-	publicKey,
-	publicShare,
-} from "../../../crypto/threshold/keyset.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { hasCode } from "#crypto/error.ts";
+import { GROUPS, type KeyShare, type Keyset, publicKey, publicShare } from "#crypto/threshold/keyset.ts";
 import {
 	combineSignature,
 	isNonceCommitment,
@@ -19,7 +13,7 @@ import {
 	SigningNonces,
 	type SigningSession,
 	signatureShare,
-} from "../../../crypto/threshold/signing.ts";
+} from "#crypto/threshold/signing.ts";
 import { dealKey, holderNames } from "./dealtKey.ts";
 
 const MESSAGE = new TextEncoder().encode("version 7 of the charter");

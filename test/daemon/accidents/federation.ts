@@ -1,6 +1,6 @@
 /** A federation with the default preset, whose members train a large model. */
 import { expect } from "vitest";
-import { MIN_SCATTERED_LENGTH } from "../../../crypto/aggregation/fastSums.ts";
+import { MIN_SCATTERED_LENGTH } from "#crypto/aggregation/fastSums.ts";
 import { eventually } from "../../years/eventually.ts";
 import { installAlthing, saveTranscript } from "../firewall/operator.ts";
 import { RoutedNetwork } from "../routedNetwork.ts";

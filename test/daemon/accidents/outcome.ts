@@ -1,6 +1,6 @@
 /** What must hold after every accident. */
 import { expect } from "vitest";
-import type { JobDetail } from "../../../node/api/jobs/jobs.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
 import { EPSILON, type Federation, JOB_LIMIT_MS } from "./federation.ts";
 import type { Site } from "./site.ts";
 

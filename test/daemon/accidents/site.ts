@@ -1,7 +1,7 @@
 /** One organization on a machine of its own. Its node.yaml is what `althing init` wrote. */
 import { writeFile } from "node:fs/promises";
 import { stringify } from "yaml";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
 import { numbers, VISITS, visits } from "../../node/data/deliveries/visits.ts";
 import { Operator, PASSPHRASE } from "../firewall/operator.ts";
 import { FleetNode } from "../fleet.ts";

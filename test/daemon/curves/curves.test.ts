@@ -4,7 +4,7 @@ import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { JobCurve } from "../../../node/api/jobs/curves.ts";
+import type { JobCurve } from "#node/api/jobs/curves.ts";
 import { runCli } from "../../node/cli/cli.ts";
 import { findPython } from "../../python.ts";
 import { digitsJob, digitsSlice, Fleet, type FleetNode } from "../fleet.ts";

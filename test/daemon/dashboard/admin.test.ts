@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import type { Role } from "../../../node/api/common.ts";
+import type { Role } from "#node/api/common.ts";
 import { Fleet } from "../fleet.ts";
 import { writeExport } from "../patientExports.ts";
 import { CHROMIUM, launchChromium, setLook, settled, violations, visit, watchedContext } from "./browser.ts";

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { addDataset } from "../../../node/cli/data/addDataset.ts";
+import { addDataset } from "#node/cli/data/addDataset.ts";
 import { Fleet } from "../fleet.ts";
 import { ROTTERDAM } from "./clinics.ts";
 import { ORGANIZATIONS } from "./federation.ts";

@@ -2,8 +2,8 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import type { JsonObject } from "../../../node/api/common.ts";
-import { addDataset } from "../../../node/cli/data/addDataset.ts";
+import type { JsonObject } from "#node/api/common.ts";
+import { addDataset } from "#node/cli/data/addDataset.ts";
 import { Fleet, type FleetNode } from "../fleet.ts";
 import { ORGANIZATIONS } from "./federation.ts";
 

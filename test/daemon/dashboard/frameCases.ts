@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { Locator, Page } from "playwright-core";
 import { expect, it } from "vitest";
-import { createRpcClient } from "../../../node/rpc/client.ts";
+import { createRpcClient } from "#node/rpc/client.ts";
 import { setLook, settled, violations, visit } from "./browser.ts";
 import { ORGANIZATIONS, proposeJob } from "./federation.ts";
 import type { Stage } from "./stage.ts";

@@ -2,10 +2,10 @@
 import { createHash } from "node:crypto";
 import type { Locator, Page } from "playwright-core";
 import { expect, it } from "vitest";
-import { codeRequest } from "../../../node/inbox/codeRequests.ts";
-import { bundleOf } from "../../../node/trainers/bundle.ts";
-import { reviewedFiles } from "../../../node/trainers/bundleReview.ts";
-import { formatNumber } from "../../../web/format.ts";
+import { codeRequest } from "#node/inbox/codeRequests.ts";
+import { bundleOf } from "#node/trainers/bundle.ts";
+import { reviewedFiles } from "#node/trainers/bundleReview.ts";
+import { formatNumber } from "#web/format.ts";
 import { digitsJob } from "../fleet.ts";
 import { settled, violations, visit } from "./browser.ts";
 import type { Stage } from "./stage.ts";

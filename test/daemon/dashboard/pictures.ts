@@ -4,9 +4,9 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import axe from "axe-core";
 import type { Page } from "playwright-core";
-import type { Role } from "../../../node/api/common.ts";
-import type { RpcClient } from "../../../node/rpc/client.ts";
-import { loadAssets } from "../../../node/rpc/dashboard/assets.ts";
+import type { Role } from "#node/api/common.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
+import { loadAssets } from "#node/rpc/dashboard/assets.ts";
 import { audit, type Look, launchChromium, setLook, settled, visit, watchedContext } from "./browser.ts";
 
 interface Wanted {

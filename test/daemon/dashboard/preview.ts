@@ -17,10 +17,10 @@ import { mkdir, readFile, realpath, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { z } from "zod";
-import { ADMIN_TOKEN_FILE, SOCKET_NAME } from "../../../node/api/paths.ts";
-import { roles } from "../../../node/api/roles.ts";
-import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
-import buildPackage from "../../../scripts/builtPackage.ts";
+import { ADMIN_TOKEN_FILE, SOCKET_NAME } from "#node/api/paths.ts";
+import { roles } from "#node/api/roles.ts";
+import { createRpcClient, type RpcClient } from "#node/rpc/client.ts";
+import buildPackage from "#scripts/builtPackage.ts";
 
 const REPORTS = join(import.meta.dirname, "../../../reports/dashboard");
 /** Points to the data directory of the dashboard's node while `serve` runs. */

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { gunzipSync } from "node:zlib";
-import type { RpcClient } from "../../../node/rpc/client.ts";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
 import { launchChromium, settled, visit, watchedContext } from "./browser.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");

@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import type { Page } from "playwright-core";
 import { expect, it } from "vitest";
-import { parseAnyJob } from "../../../src/catalog/specification.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
 import { digitsJob } from "../fleet.ts";
 import { violations, visit } from "./browser.ts";
 import { ORGANIZATIONS } from "./federation.ts";

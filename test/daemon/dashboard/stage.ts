@@ -1,7 +1,7 @@
 /** What all cases of the browser test share: one federation, one Chromium, one tab. */
 import type { Browser, Page } from "playwright-core";
-import type { Role } from "../../../node/api/common.ts";
-import { freePort } from "../../../node/network/freePort.ts";
+import type { Role } from "#node/api/common.ts";
+import { freePort } from "#node/network/freePort.ts";
 import { type OpenIdProvider, startProvider } from "../../node/rpc/dashboard/openIdProvider.ts";
 import type { Fleet } from "../fleet.ts";
 import { launchChromium, setLook, settled, visit, watchedContext } from "./browser.ts";

@@ -1,5 +1,5 @@
 /** A paper's study of ten analyses among the {@link foundClinics}. The last selects no patient, and is refused. */
-import type { JsonObject } from "../../../node/api/common.ts";
+import type { JsonObject } from "#node/api/common.ts";
 import type { Fleet } from "../fleet.ts";
 
 const ADJUSTED = "hormon + age + size + nodes + chemo";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
 import { ENV, EXAMPLES, hasPackages, runAlthing, runPython } from "./programs.ts";
 
 const CODE = join(EXAMPLES, "notes-lora");

@@ -2,7 +2,7 @@
 import { execFile, spawnSync } from "node:child_process";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 

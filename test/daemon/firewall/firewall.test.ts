@@ -2,8 +2,8 @@
 import { copyFile, readFile, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { stringify } from "yaml";
-import type { JobDetail } from "../../../node/api/jobs/jobs.ts";
-import type { RpcClient } from "../../../node/rpc/client.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
 import { digitsJob, digitsSlice } from "../fleet.ts";
 import { type Running, reasonToSkip } from "../routedNetwork.ts";
 import { FIREWALL_PROGRAMS, FirewalledNetwork, PROXY } from "./network.ts";

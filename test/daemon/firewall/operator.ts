@@ -3,8 +3,8 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { parse, stringify } from "yaml";
-import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
+import { createRpcClient, type RpcClient } from "#node/rpc/client.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
 import type { RoutedNetwork, Running } from "../routedNetwork.ts";
 
 export const PASSPHRASE = "a passphrase for tests";

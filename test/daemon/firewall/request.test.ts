@@ -11,7 +11,7 @@
 import { appendFile, copyFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import type { ReachReport } from "../../../node/api/operations/reach.ts";
+import type { ReachReport } from "#node/api/operations/reach.ts";
 import { type Running, reasonToSkip } from "../routedNetwork.ts";
 import { FIREWALL_PROGRAMS, FirewalledNetwork, PROXY } from "./network.ts";
 import { installAlthing, Operator, saveTranscript } from "./operator.ts";

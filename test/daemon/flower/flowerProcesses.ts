@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect } from "vitest";
-import type { RoundView } from "../../../node/api/jobs/jobs.ts";
-import { canRunIsolated, ISOLATED } from "../../../testnet/ray/isolation.ts";
+import type { RoundView } from "#node/api/jobs/jobs.ts";
+import { canRunIsolated, ISOLATED } from "#testnet/ray/isolation.ts";
 import { digitsSlice, type Fleet } from "../fleet.ts";
 
 export const ROOT = join(import.meta.dirname, "../../..");

@@ -3,7 +3,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { bundleOf, kindOf } from "../../../node/trainers/bundle.ts";
+import { bundleOf, kindOf } from "#node/trainers/bundle.ts";
 import { flowerJob, runFlowerJob } from "../../src/techniques/training/ownLoop/flowerSites.ts";
 import { approveFromInbox } from "../asPeopleDo.ts";
 import { Fleet, type FleetNode } from "../fleet.ts";

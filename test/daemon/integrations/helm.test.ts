@@ -3,12 +3,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { nodeConfigSchema } from "../../../node/config/schema.ts";
-import { STOP_DEADLINE_MS } from "../../../node/lifecycle/lifecycle.ts";
-import { VERSION } from "../../../node/version.ts";
-import { CHART, helm, render } from "../../../scripts/containers/chart.ts";
-import { chartSchema } from "../../../scripts/containers/chartSchema.ts";
-import { isInstalled } from "../../../scripts/containers/programs.ts";
+import { nodeConfigSchema } from "#node/config/schema.ts";
+import { STOP_DEADLINE_MS } from "#node/lifecycle/lifecycle.ts";
+import { VERSION } from "#node/version.ts";
+import { CHART, helm, render } from "#scripts/containers/chart.ts";
+import { chartSchema } from "#scripts/containers/chartSchema.ts";
+import { isInstalled } from "#scripts/containers/programs.ts";
 
 const PROMETHEUS = [{ namespaceSelector: { matchLabels: { team: "monitoring" } } }];
 const MONITORED = {

@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { canRunIsolated, ISOLATED } from "../../../testnet/ray/isolation.ts";
+import { canRunIsolated, ISOLATED } from "#testnet/ray/isolation.ts";
 import { approveFromInbox } from "../asPeopleDo.ts";
 import { digitsSlice, Fleet } from "../fleet.ts";
 

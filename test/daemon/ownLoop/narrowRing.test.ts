@@ -3,8 +3,8 @@ import { type ChildProcess, execFile } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { BFLOAT16_ERROR } from "../../../src/techniques/training/plan/narrowPlan.ts";
-import { canRunIsolated, ISOLATED } from "../../../testnet/ray/isolation.ts";
+import { BFLOAT16_ERROR } from "#src/techniques/training/plan/narrowPlan.ts";
+import { canRunIsolated, ISOLATED } from "#testnet/ray/isolation.ts";
 import { approveFromInbox } from "../asPeopleDo.ts";
 import { digitsSlice, Fleet } from "../fleet.ts";
 

@@ -4,9 +4,9 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
-import { ISOLATED } from "../../../testnet/ray/isolation.ts";
-import { stampFiles } from "../../../testnet/trainer/workFolder.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
+import { ISOLATED } from "#testnet/ray/isolation.ts";
+import { stampFiles } from "#testnet/trainer/workFolder.ts";
 import { useFlower } from "../flower/flowerProcesses.ts";
 
 const TEST_MS = 600_000;

@@ -5,7 +5,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { JobDetail } from "../../../node/api/jobs/jobs.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
 import { Fleet } from "../fleet.ts";
 import { althing, completed } from "../visits.ts";
 import { Message } from "./message.ts";

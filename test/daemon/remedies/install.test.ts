@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { onTestFinished } from "vitest";
-import { freePort } from "../../../node/network/freePort.ts";
+import { freePort } from "#node/network/freePort.ts";
 import { type Case, followRemedies } from "./remedy.ts";
 import { Shell } from "./shell.ts";
 

@@ -1,9 +1,9 @@
 /** Mistakes in founding and joining a federation. The shell's node is North, and `$SECOND` is Harbor. */
 import { randomBytes } from "node:crypto";
 import { onTestFinished } from "vitest";
-import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { openKeystore } from "../../../node/keystore/keystore.ts";
-import { formatTicket, issueTicket, parseTicket } from "../../../protocols/federation/charter/ticket.ts";
+import { signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { openKeystore } from "#node/keystore/keystore.ts";
+import { formatTicket, issueTicket, parseTicket } from "#protocols/federation/charter/ticket.ts";
 import { killNodesIn } from "../../backgroundNodes.ts";
 import { Fleet } from "../fleet.ts";
 import { generatePatients, SCHEMA } from "./patients.ts";

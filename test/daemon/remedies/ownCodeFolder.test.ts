@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, onTestFinished } from "vitest";
-import { quoteForShell } from "../../../src/shell.ts";
+import { quoteForShell } from "#src/shell.ts";
 import { killNodesIn } from "../../backgroundNodes.ts";
 import { findPython } from "../../python.ts";
 import { digitsSlice, Fleet, type FleetNode, type NodeSettings } from "../fleet.ts";

@@ -2,7 +2,7 @@
 import { basename } from "node:path";
 import { crc32 } from "node:zlib";
 import { expect } from "vitest";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { Shell } from "./shell.ts";
 
 const WARDS = ["cardiology", "icu", "surgery"];

@@ -1,6 +1,6 @@
 /** Mistakes in setting up the system service, on a stand-in for systemd, and in reaching a node or leaving its federation. */
 import { afterAll, beforeAll, describe } from "vitest";
-import { freePort } from "../../../node/network/freePort.ts";
+import { freePort } from "#node/network/freePort.ts";
 import { digitsJob, Fleet } from "../fleet.ts";
 import { createMachine, SERVICE_UID, SETUP as SETUP_ARGUMENTS } from "../setup/machine.ts";
 import { configure, endNodes, openShell, openWithOwnNodes, START, STATUS } from "./operators.ts";

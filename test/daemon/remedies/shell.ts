@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { onTestFinished } from "vitest";
 import { parseDocument } from "yaml";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
-import { quoteForShell } from "../../../src/shell.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
+import { quoteForShell } from "#src/shell.ts";
 import { killNodesIn } from "../../backgroundNodes.ts";
 
 const SHOWN_CHARACTERS = 3000;

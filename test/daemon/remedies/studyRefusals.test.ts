@@ -2,8 +2,8 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe } from "vitest";
-import { quoteForShell } from "../../../src/shell.ts";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { quoteForShell } from "#src/shell.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import type { Fleet } from "../fleet.ts";
 import { althing } from "../visits.ts";
 import { startMembers } from "./members.ts";

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { describe, onTestFinished } from "vitest";
-import { quoteForShell } from "../../../src/shell.ts";
+import { quoteForShell } from "#src/shell.ts";
 import { findPython } from "../../python.ts";
 import { digitsSlice, Fleet } from "../fleet.ts";
 import { type Case, followRemedies, type Step } from "./remedy.ts";

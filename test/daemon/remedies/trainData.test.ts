@@ -1,8 +1,8 @@
 /** Files and datasets that `althing train` cannot use as they are. The cases share one node without a federation. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, it } from "vitest";
-import { requireOnlyDelivery } from "../../../node/training/again/retraining.ts";
-import { MAX_FILE_RUNS } from "../../../node/training/fileRuns.ts";
+import { requireOnlyDelivery } from "#node/training/again/retraining.ts";
+import { MAX_FILE_RUNS } from "#node/training/fileRuns.ts";
 import { mockBucket } from "../../node/data/s3/mockBucket.ts";
 import { dicomOf } from "../../node/encoders/fixtures.ts";
 import { IMAGE_MODEL, writeFiles } from "../../node/encoders/tinyEncoders.ts";

@@ -1,6 +1,6 @@
 /** Datasets and files of a training across the federation. The cases share three members who approve each job. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { isEnd } from "../../../node/api/jobs/jobEnds.ts";
+import { isEnd } from "#node/api/jobs/jobEnds.ts";
 import { startCli } from "../../node/cli/cli.ts";
 import { provoke } from "../../src/data/refusals.ts";
 import { Fleet } from "../fleet.ts";

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import { freePort } from "../../../node/network/freePort.ts";
-import { isInstalled } from "../../../scripts/containers/programs.ts";
-import { codeBlocks } from "../../../scripts/markdown.ts";
+import { freePort } from "#node/network/freePort.ts";
+import { isInstalled } from "#scripts/containers/programs.ts";
+import { codeBlocks } from "#scripts/markdown.ts";
 import { ALTHING, createMachine, SETUP } from "./machine.ts";
 
 const PAGE = join(import.meta.dirname, "../../../docs/how-to/set-up-a-node.md");

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { lchown, readFile, rm, symlink } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
-import { SOCKET_NAME } from "../../../node/api/paths.ts";
+import { SOCKET_NAME } from "#node/api/paths.ts";
 import { createMachine, SERVICE_UID, SETUP, writeTable } from "./machine.ts";
 
 describe.skipIf(process.geteuid?.() !== 0)("the service's copies", { timeout: 240_000 }, () => {

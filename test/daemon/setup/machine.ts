@@ -5,8 +5,8 @@ import { chmod, chown, lstat, mkdir, mkdtemp, readdir, readFile, rm, writeFile }
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
-import { quoteForShell } from "../../../src/shell.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
+import { quoteForShell } from "#src/shell.ts";
 import { runCli } from "../../node/cli/cli.ts";
 
 export const SERVICE_UID = 10001;

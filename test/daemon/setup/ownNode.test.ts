@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
-import { freePort } from "../../../node/network/freePort.ts";
+import { freePort } from "#node/network/freePort.ts";
 import { createMachine } from "./machine.ts";
 
 describe("althing setup for a user", { timeout: 120_000 }, () => {

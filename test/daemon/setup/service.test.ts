@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rm, stat, truncate } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
-import { loadConfig } from "../../../node/config/loadConfig.ts";
+import { loadConfig } from "#node/config/loadConfig.ts";
 import { identity } from "../../node/outbound/fixtures.ts";
 import { createMachine, SERVICE_UID, SETUP, writeTable } from "./machine.ts";
 

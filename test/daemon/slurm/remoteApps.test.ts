@@ -2,7 +2,7 @@
 import { cp, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
 import { approveFromInbox } from "../asPeopleDo.ts";
 import { Fleet } from "../fleet.ts";
 import { addWhenAttached, ROOT, useFlower, writeDigits } from "../flower/flowerProcesses.ts";

@@ -2,8 +2,8 @@
 import { cp, readFile, stat } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
-import { canRunIsolated } from "../../../testnet/ray/isolation.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
+import { canRunIsolated } from "#testnet/ray/isolation.ts";
 import { Fleet } from "../fleet.ts";
 import { RoutedNetwork, reasonToSkip } from "../routedNetwork.ts";
 import { SLURM_PROGRAMS, Slurm } from "./slurm.ts";

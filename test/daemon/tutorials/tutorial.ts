@@ -6,8 +6,8 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
-import { codeBlocks } from "../../../scripts/markdown.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
+import { codeBlocks } from "#scripts/markdown.ts";
 import { killNodesIn } from "../../backgroundNodes.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");

@@ -1,17 +1,17 @@
 /** The federation that jobs are generated for, and the checks that its nodes make before they plan a job. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { requireCharter } from "../../../node/jobs/admission/charterFloor.ts";
-import { ownCharter } from "../../../node/jobs/singleOrganization.ts";
-import { type Charter, rulesSchema } from "../../../protocols/federation/index.ts";
-import { withChosenPrivacy } from "../../../src/catalog/openPrivacy.ts";
-import { unfitFor } from "../../../src/catalog/ownSchema.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { asProposed, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
-import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { requireCharter } from "#node/jobs/admission/charterFloor.ts";
+import { ownCharter } from "#node/jobs/singleOrganization.ts";
+import { type Charter, rulesSchema } from "#protocols/federation/index.ts";
+import { withChosenPrivacy } from "#src/catalog/openPrivacy.ts";
+import { unfitFor } from "#src/catalog/ownSchema.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { unitMismatch } from "#src/jobs/keys/unitRules.ts";
+import type { OwnRecords } from "#src/jobs/ownRecords.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 import { COUNTRIES, type Mapping } from "./vocabulary.ts";
 
 /** The members' peer ids, sorted. The first one submits. A runner with real nodes replaces them. */

@@ -1,6 +1,6 @@
 /** A job file under construction. Its keys and their ranges come from its technique's JSON schema. */
 import { z } from "zod";
-import type { Technique } from "../../../src/jobs/technique.ts";
+import type { Technique } from "#src/jobs/technique.ts";
 import { ALWAYS, LEFT_OUT, type Mapping, OFTEN, type Place, USUAL, VOCABULARY } from "./vocabulary.ts";
 
 export interface Schema {

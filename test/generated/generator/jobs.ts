@@ -3,11 +3,11 @@
  * at a time. After a refusal, the keys that its message names are drawn again, as a user would correct them.
  */
 import type * as fc from "fast-check";
-import { AlthingError } from "../../../crypto/error.ts";
-import { roundedCount } from "../../../src/data/roundedCount.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
-import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
-import type { Technique } from "../../../src/jobs/technique.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { roundedCount } from "#src/data/roundedCount.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import type { OwnRecords } from "#src/jobs/ownRecords.ts";
+import type { Technique } from "#src/jobs/technique.ts";
 import { admit, PEERS } from "./admission.ts";
 import { anyDice, type Dice } from "./dice.ts";
 import { Draft, jobSchemaOf, type Schema, type Slot } from "./draft.ts";

@@ -1,7 +1,7 @@
 /** The datasets of generated jobs: made-up patients, in several shapes and conditions. */
 import { createHash } from "node:crypto";
-import type { JsonObject } from "../../../node/api/common.ts";
-import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
+import type { JsonObject } from "#node/api/common.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import type { Dice } from "./dice.ts";
 
 export interface Table {

@@ -1,11 +1,11 @@
 /** Generators of one feature each. A job of a whole technique has any one feature too rarely for a small sample. */
 import * as fc from "fast-check";
 import { z } from "zod";
-import * as techniques from "../../../src/catalog/allTechniques.ts";
-import type { Technique } from "../../../src/jobs/technique.ts";
-import { splineJobSchema } from "../../../src/techniques/boostedSplines/job/splineJob.ts";
-import { KINDS } from "../../../src/techniques/study/job/kinds.ts";
-import { studyJobSchema } from "../../../src/techniques/study/job/studyJob.ts";
+import * as techniques from "#src/catalog/allTechniques.ts";
+import type { Technique } from "#src/jobs/technique.ts";
+import { splineJobSchema } from "#src/techniques/boostedSplines/job/splineJob.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
+import { studyJobSchema } from "#src/techniques/study/job/studyJob.ts";
 import { anyDice, type Dice } from "./dice.ts";
 import { type Choices, type GeneratedJob, jobsOf } from "./jobs.ts";
 import type { Mapping } from "./vocabulary.ts";

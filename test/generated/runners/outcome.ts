@@ -1,5 +1,5 @@
 /** How a generated job may end. Anything else is a finding, which a runner throws. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 export interface Outcome {
 	/**

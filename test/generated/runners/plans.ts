@@ -1,23 +1,19 @@
 /** Plans a generated job as its members would. */
 
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { declaredSize, sizedFor } from "../../../node/jobs/admission/declaredSize.ts";
-import { requireDeltaRoom, requireMessageRoom } from "../../../node/jobs/admission/resourceLimits.ts";
-import { oversizedTestSet } from "../../../node/jobs/admission/testSetRoom.ts";
-import { MAX_SPEC_BYTES } from "../../../protocols/agreement/messages.ts";
-import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
-import {
-	checkSignedJob,
-	resolveSpecification,
-	specificationHash,
-} from "../../../src/catalog/specification.ts";
-import { presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import type { OwnRecords } from "../../../src/jobs/ownRecords.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import { MAX_SAMPLER_DISTANCE } from "../../../src/privacy/slack.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { declaredSize, sizedFor } from "#node/jobs/admission/declaredSize.ts";
+import { requireDeltaRoom, requireMessageRoom } from "#node/jobs/admission/resourceLimits.ts";
+import { oversizedTestSet } from "#node/jobs/admission/testSetRoom.ts";
+import { MAX_SPEC_BYTES } from "#protocols/agreement/messages.ts";
+import { stateDisclosure } from "#src/catalog/disclosureText.ts";
+import { checkSignedJob, resolveSpecification, specificationHash } from "#src/catalog/specification.ts";
+import { presentJob, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import type { OwnRecords } from "#src/jobs/ownRecords.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { MAX_SAMPLER_DISTANCE } from "#src/privacy/slack.ts";
 import { type Admitted, admit, PEERS } from "../generator/admission.ts";
 import type { GeneratedJob } from "../generator/jobs.ts";
 import { requireReadable } from "./outcome.ts";

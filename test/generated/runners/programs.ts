@@ -1,11 +1,11 @@
 /** Runs a job with a `program` by its real protocol, with all parties on this thread. */
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { encryptingHost } from "../../../src/techniques/homomorphic/host.ts";
-import { partyHost, placesOf, resultOf } from "../../../src/techniques/mpc/plan.ts";
-import { sizedJob } from "../../../src/techniques/mpc/recordCaps.ts";
-import type { ResolvedMpcJob } from "../../../src/techniques/mpc/specification.ts";
-import type { MpcPlan } from "../../../src/techniques/mpc/stagePlan.ts";
-import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { encryptingHost } from "#src/techniques/homomorphic/host.ts";
+import { partyHost, placesOf, resultOf } from "#src/techniques/mpc/plan.ts";
+import { sizedJob } from "#src/techniques/mpc/recordCaps.ts";
+import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
+import type { MpcPlan } from "#src/techniques/mpc/stagePlan.ts";
+import { mpcWorkerTasks } from "#src/techniques/mpc/workerTasks.ts";
 import { compute } from "../../conformance/runners/computation.ts";
 import { PEERS } from "../generator/admission.ts";
 import type { Planned } from "./plans.ts";

@@ -1,14 +1,14 @@
 /** Makes the stored model of a generated study, and applies it in passes as a node does. */
-import { runMapTask } from "../../../node/data/streaming/mapTasks.ts";
-import type { RegisteredStream } from "../../../node/data/streaming/streamTasks.ts";
-import { describeStoredModel } from "../../../src/analysis/validation/modelOutputs.ts";
-import { packModel, type StoredModel } from "../../../src/analysis/validation/packedModel.ts";
-import type { StreamedPart } from "../../../src/jobs/passes.ts";
-import { buildFitSetting } from "../../../src/techniques/boostedSplines/job/setting.ts";
-import { encodeModel } from "../../../src/techniques/boostedSplines/model/encoding.ts";
-import { encodeJobState } from "../../../src/techniques/boostedSplines/rounds/jobState.ts";
-import { applyModelAt, type Known, type StudyPasses } from "../../../src/techniques/study/passes/question.ts";
-import { progressAfter } from "../../../src/techniques/study/passes/studyPass.ts";
+import { runMapTask } from "#node/data/streaming/mapTasks.ts";
+import type { RegisteredStream } from "#node/data/streaming/streamTasks.ts";
+import { describeStoredModel } from "#src/analysis/validation/modelOutputs.ts";
+import { packModel, type StoredModel } from "#src/analysis/validation/packedModel.ts";
+import type { StreamedPart } from "#src/jobs/passes.ts";
+import { buildFitSetting } from "#src/techniques/boostedSplines/job/setting.ts";
+import { encodeModel } from "#src/techniques/boostedSplines/model/encoding.ts";
+import { encodeJobState } from "#src/techniques/boostedSplines/rounds/jobState.ts";
+import { applyModelAt, type Known, type StudyPasses } from "#src/techniques/study/passes/question.ts";
+import { progressAfter } from "#src/techniques/study/passes/studyPass.ts";
 import { resolveJob } from "../../src/techniques/boostedSplines/jobs.ts";
 import { PEERS } from "../generator/admission.ts";
 import type { GeneratedJob, StoredModelChoice } from "../generator/jobs.ts";

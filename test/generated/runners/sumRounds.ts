@@ -1,19 +1,19 @@
 /** Runs the rounds of a job that adds one vector from each participant. Nothing is masked or sent. */
 
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { wordCount } from "../../../crypto/masking/wideRing.ts";
-import { maximumStateBytes } from "../../../node/jobs/runs/training/stateSource.ts";
-import { settingOf } from "../../../node/jobs/tasks/roundCosts.ts";
-import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { JobCache } from "../../../src/jobs/jobCache.ts";
-import type { LocalJob } from "../../../src/jobs/localJob.ts";
-import type { StreamedPart } from "../../../src/jobs/passes.ts";
-import type { ContributeTask, RoundOutput, SumPlan, SumTasks } from "../../../src/jobs/sumRounds.ts";
-import { withUnit } from "../../../src/privacy/budget/units.ts";
-import { withSlack } from "../../../src/privacy/kernel/coverage.ts";
-import { samplerDistanceOf } from "../../../src/privacy/kernel/draws.ts";
-import { Receipt } from "../../../src/privacy/kernel/release.ts";
-import { unseal } from "../../../src/privacy/kernel/sealing.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { wordCount } from "#crypto/masking/wideRing.ts";
+import { maximumStateBytes } from "#node/jobs/runs/training/stateSource.ts";
+import { settingOf } from "#node/jobs/tasks/roundCosts.ts";
+import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import type { LocalJob } from "#src/jobs/localJob.ts";
+import type { StreamedPart } from "#src/jobs/passes.ts";
+import type { ContributeTask, RoundOutput, SumPlan, SumTasks } from "#src/jobs/sumRounds.ts";
+import { withUnit } from "#src/privacy/budget/units.ts";
+import { withSlack } from "#src/privacy/kernel/coverage.ts";
+import { samplerDistanceOf } from "#src/privacy/kernel/draws.ts";
+import { Receipt } from "#src/privacy/kernel/release.ts";
+import { unseal } from "#src/privacy/kernel/sealing.ts";
 import { addInRing } from "../../src/techniques/study/harness.ts";
 import type { Planned } from "./plans.ts";
 

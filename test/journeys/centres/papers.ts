@@ -1,7 +1,7 @@
 /** The six multi-centre tables with their analyses, and the comparison of an answer with R's pooled result. */
 import { readFileSync } from "node:fs";
 import { parse } from "yaml";
-import type { AnalysisAnswer, TableOneRow } from "../../../src/techniques/study/contract/answer.ts";
+import type { AnalysisAnswer, TableOneRow } from "#src/techniques/study/contract/answer.ts";
 import { columnOf, readTable, selectRows } from "../tables.ts";
 import references from "./references.json" with { type: "json" };
 

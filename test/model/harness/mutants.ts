@@ -1,16 +1,16 @@
 /** The model's weakened rules, planted in the real code in memory, each with a scene that calls for the rule. */
 import { vi } from "vitest";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { RoundCharges } from "../../../node/jobs/tasks/roundCharges.ts";
-import { MachineDriver } from "../../../node/machineDriver.ts";
-import { FastContributor } from "../../../protocols/aggregation/fast/contributor.ts";
-import { PairKeys } from "../../../protocols/aggregation/fast/pairKeys.ts";
-import { FastPath } from "../../../protocols/aggregation/sum/fastPath.ts";
-import { FullSessions } from "../../../protocols/aggregation/sum/fullSessions.ts";
-import { SumDecision } from "../../../protocols/aggregation/sum/sumDecision.ts";
-import { Decision } from "../../../protocols/decision/index.ts";
-import { RULES } from "../../../protocols/decision/rules.ts";
-import { Receipt } from "../../../src/privacy/kernel/release.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { RoundCharges } from "#node/jobs/tasks/roundCharges.ts";
+import { MachineDriver } from "#node/machineDriver.ts";
+import { FastContributor } from "#protocols/aggregation/fast/contributor.ts";
+import { PairKeys } from "#protocols/aggregation/fast/pairKeys.ts";
+import { FastPath } from "#protocols/aggregation/sum/fastPath.ts";
+import { FullSessions } from "#protocols/aggregation/sum/fullSessions.ts";
+import { SumDecision } from "#protocols/aggregation/sum/sumDecision.ts";
+import { Decision } from "#protocols/decision/index.ts";
+import { RULES } from "#protocols/decision/rules.ts";
+import { Receipt } from "#src/privacy/kernel/release.ts";
 import { FALLBACK, LATE_NOTARIZATION, restartAfter, type Scene, UNDISTURBED } from "./scenes.ts";
 import type { Rule } from "./weakenings.ts";
 

@@ -3,17 +3,17 @@
  * the event loop. They are asynchronous and the simulator is not, so they run afterward, in the recorded order.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { settlementOf } from "../../../node/jobs/runs/settlement.ts";
-import { TrainingWork } from "../../../node/jobs/runs/training/trainingWork.ts";
-import { type ChargedJob, RoundCharges } from "../../../node/jobs/tasks/roundCharges.ts";
-import { MachineDriver } from "../../../node/machineDriver.ts";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
-import { parseEntry } from "../../../src/privacy/budget/records.ts";
-import { sealByProtocol, unseal } from "../../../src/privacy/kernel/sealing.ts";
+import { decodeCanonical } from "#crypto/encoding/cbor.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { settlementOf } from "#node/jobs/runs/settlement.ts";
+import { TrainingWork } from "#node/jobs/runs/training/trainingWork.ts";
+import { type ChargedJob, RoundCharges } from "#node/jobs/tasks/roundCharges.ts";
+import { MachineDriver } from "#node/machineDriver.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { parseEntry } from "#src/privacy/budget/records.ts";
+import { sealByProtocol, unseal } from "#src/privacy/kernel/sealing.ts";
 import { spec } from "../../node/jobs/judging.ts";
 import type { Certified, ChargeTask, Deed, Recorded } from "./recorder.ts";
 

@@ -1,18 +1,18 @@
 /** Records what the honest members of a simulated job write, send, mask and have charged. */
-import { decodeCanonical, equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { decodeHeldFast } from "../../../protocols/aggregation/fast/heldSession.ts";
-import { decodeFastMessage } from "../../../protocols/aggregation/fast/messages.ts";
-import { decodeMessage, type SumValue, valueHash } from "../../../protocols/aggregation/index.ts";
-import type { Effects, PeerId, Work } from "../../../protocols/contract.ts";
-import type { Statement } from "../../../protocols/decision/statements.ts";
+import { decodeCanonical, equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { decodeHeldFast } from "#protocols/aggregation/fast/heldSession.ts";
+import { decodeFastMessage } from "#protocols/aggregation/fast/messages.ts";
+import { decodeMessage, type SumValue, valueHash } from "#protocols/aggregation/index.ts";
+import type { Effects, PeerId, Work } from "#protocols/contract.ts";
+import type { Statement } from "#protocols/decision/statements.ts";
 import type {
 	TrainingMessage,
 	TrainingOutput,
 	TrainingTask,
 	TrainingTaskResult,
-} from "../../../protocols/training/index.ts";
-import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
-import { seal, unseal } from "../../../src/privacy/kernel/sealing.ts";
+} from "#protocols/training/index.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
+import { seal, unseal } from "#src/privacy/kernel/sealing.ts";
 import type { OwnedTask } from "../../protocols/ownedMachine.ts";
 import type { JobSimulation } from "../../protocols/training/jobSimulation.ts";
 import { FAST, full } from "./model.ts";

@@ -1,15 +1,10 @@
 /** Puts the real consensus machine in the state that a counterexample reaches, and offers it the next step. */
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { canRunFast } from "../../../protocols/aggregation/fast/rules.ts";
-import { type SumValue, valueHash } from "../../../protocols/aggregation/index.ts";
-import { SumDecision } from "../../../protocols/aggregation/sum/sumDecision.ts";
-import { Decision, type Kept, restoredState } from "../../../protocols/decision/index.ts";
-import {
-	certificateOf,
-	keyOf,
-	type Statement,
-	signStatement,
-} from "../../../protocols/decision/statements.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { canRunFast } from "#protocols/aggregation/fast/rules.ts";
+import { type SumValue, valueHash } from "#protocols/aggregation/index.ts";
+import { SumDecision } from "#protocols/aggregation/sum/sumDecision.ts";
+import { Decision, type Kept, restoredState } from "#protocols/decision/index.ts";
+import { certificateOf, keyOf, type Statement, signStatement } from "#protocols/decision/statements.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { FAST, KINDS, type Settings, type Step, type Trace } from "./model.ts";
 

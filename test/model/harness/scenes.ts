@@ -1,6 +1,6 @@
 /** Jobs in which honest members restart or miss messages. The sweep restarts few of them, and only they are traced. */
-import type { TrainingMessage } from "../../../protocols/training/index.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+import type { TrainingMessage } from "#protocols/training/index.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { JobSimulation, type JobSimulationOptions } from "../../protocols/training/jobSimulation.ts";
 import type { Trace } from "./model.ts";
 import { Recorder } from "./recorder.ts";

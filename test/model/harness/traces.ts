@@ -1,8 +1,8 @@
 /** Maps a recorded job to the model's actions: one trace for each round and honest member. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../protocols/contract.ts";
-import type { Statement } from "../../../protocols/decision/statements.ts";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#protocols/contract.ts";
+import type { Statement } from "#protocols/decision/statements.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
 import { FAST, formatStep, KINDS, NO_SUM, type Step, type Trace } from "./model.ts";
 import { ReplayedNode } from "./node.ts";
 import type { Deed, Recorder } from "./recorder.ts";

@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { type TemporaryFile, withTemporaryFile } from "../../../node/analysis/uploads/temporaryFile.ts";
-import { MAX_UPLOAD_BYTES } from "../../../node/api/jobs/uploadLimits.ts";
-import type { UploadedFile } from "../../../node/api/jobs/uploads.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { type TemporaryFile, withTemporaryFile } from "#node/analysis/uploads/temporaryFile.ts";
+import { MAX_UPLOAD_BYTES } from "#node/api/jobs/uploadLimits.ts";
+import type { UploadedFile } from "#node/api/jobs/uploads.ts";
 
 describe("an uploaded file", () => {
 	let parent: string;

@@ -1,8 +1,8 @@
 /** The check of `althing train` before its first charge. */
 import { expect, it, onTestFinished, vi } from "vitest";
-import { TrainAccounts } from "../../../node/analysis/trainAccounts.ts";
-import { nodeConfigSchema } from "../../../node/config/schema.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
+import { TrainAccounts } from "#node/analysis/trainAccounts.ts";
+import { nodeConfigSchema } from "#node/config/schema.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { Site } from "../data/deliveries/site.ts";
 import { numbers, visits } from "../data/deliveries/visits.ts";

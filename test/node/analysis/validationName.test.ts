@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { nameValidation } from "../../../node/analysis/evaluation/validationName.ts";
-import { jobName } from "../../../src/jobs/keys/commonKeys.ts";
+import { nameValidation } from "#node/analysis/evaluation/validationName.ts";
+import { jobName } from "#src/jobs/keys/commonKeys.ts";
 
 const QUESTION = { subject: "44da1053ede7-r55", set: "later", isExact: true };
 

@@ -1,8 +1,8 @@
 /** How admission uses a standing approval that covers every job, as long as it has room. */
 import { expect, it, vi } from "vitest";
-import { JobDecisions } from "../../../node/jobs/jobDecisions.ts";
-import type { JobRuntime } from "../../../node/jobs/runtime/jobRuntime.ts";
-import type { Decision } from "../../../node/jobs/state/auditEntries.ts";
+import { JobDecisions } from "#node/jobs/jobDecisions.ts";
+import type { JobRuntime } from "#node/jobs/runtime/jobRuntime.ts";
+import type { Decision } from "#node/jobs/state/auditEntries.ts";
 import { planJob } from "../../src/catalog/jobPlan.ts";
 import { schemaOf, jobOf as studyOf } from "../../src/techniques/study/trial/trying.ts";
 import { charter, keys, spec } from "../jobs/judging.ts";

@@ -3,13 +3,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { StandingApprovals } from "../../../node/approvals/standingApprovals.ts";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { RoundCharges } from "../../../node/jobs/tasks/roundCharges.ts";
-import { openStore } from "../../../node/store/index.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
-import { sealByProtocol } from "../../../src/privacy/kernel/sealing.ts";
+import { StandingApprovals } from "#node/approvals/standingApprovals.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { RoundCharges } from "#node/jobs/tasks/roundCharges.ts";
+import { openStore } from "#node/store/index.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { sealByProtocol } from "#src/privacy/kernel/sealing.ts";
 import { spec as trainingJob } from "../jobs/judging.ts";
 
 // A job with a hard limit never pays past its share.

@@ -1,10 +1,10 @@
 /** When running members keep or return a job's share of an approval that covers everything. */
 import { afterEach, expect, it, vi } from "vitest";
-import type { Standing } from "../../../node/jobs/admission/standing.ts";
-import { NO_SHARE } from "../../../src/audit/approvalBook.ts";
+import type { Standing } from "#node/jobs/admission/standing.ts";
+import { NO_SHARE } from "#src/audit/approvalBook.ts";
 import { type Member, startMembers } from "../jobs/containment/member.ts";
 
-vi.mock("../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("../jobs/containment/faultyTechnique.ts")).tally,
 }));

@@ -3,12 +3,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { approvalRequest } from "../../../node/api/jobs/approvals.ts";
-import { Approvals } from "../../../node/approvals/approvalService.ts";
-import { StandingApprovals } from "../../../node/approvals/standingApprovals.ts";
-import type { Claim } from "../../../node/jobs/admission/standing.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
-import { NO_SHARE } from "../../../src/audit/approvalBook.ts";
+import { approvalRequest } from "#node/api/jobs/approvals.ts";
+import { Approvals } from "#node/approvals/approvalService.ts";
+import { StandingApprovals } from "#node/approvals/standingApprovals.ts";
+import type { Claim } from "#node/jobs/admission/standing.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { NO_SHARE } from "#src/audit/approvalBook.ts";
 import { jobOf, schemaOf } from "../../src/techniques/study/trial/trying.ts";
 import { charter, keys } from "../jobs/judging.ts";
 

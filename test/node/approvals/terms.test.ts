@@ -1,10 +1,10 @@
 /** What a job claims, reads and takes. */
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { claims, columnsNeeded, namedColumnsOf } from "../../../node/approvals/terms.ts";
-import { shareOf } from "../../../node/jobs/admission/standing.ts";
-import { checkAnyJob, parseAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { catalog } from "../../../src/data/catalog.ts";
+import { claims, columnsNeeded, namedColumnsOf } from "#node/approvals/terms.ts";
+import { shareOf } from "#node/jobs/admission/standing.ts";
+import { checkAnyJob, parseAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { catalog } from "#src/data/catalog.ts";
 import { jobOf, schemaOf } from "../../src/techniques/study/trial/trying.ts";
 import { spec as trainingJob } from "../jobs/judging.ts";
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { CheckWatch, type OnProgress } from "../../../node/audit/checkWatch.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { CheckWatch, type OnProgress } from "#node/audit/checkWatch.ts";
 
 const { signal } = new AbortController();
 afterEach(() => void vi.restoreAllMocks());

@@ -2,17 +2,17 @@
 import { setImmediate as settled } from "node:timers/promises";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashOf } from "../../../crypto/primitives/hash.ts";
-import { leafHash, merkleRoot } from "../../../crypto/primitives/merkle.ts";
-import type { AuditLog } from "../../../node/api/compliance/auditLog.ts";
-import { Reconciliation } from "../../../node/audit/messages/reconciliation.ts";
-import { Handlers } from "../../../node/network/channels.ts";
-import type { Network, Packet } from "../../../node/network/port.ts";
-import { MAX_CLAIMS } from "../../../protocols/audit/reconciliation/claims.ts";
-import { MAX_HASHES, MAX_PROOFS, MAX_STATEMENTS } from "../../../protocols/audit/reconciliation/messages.ts";
-import { PATIENCE_QUESTIONS } from "../../../protocols/audit/reconciliation/receiver.ts";
-import { type Entry, type EntryType, encodeEntry, type NewEntry } from "../../../src/audit/entry.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashOf } from "#crypto/primitives/hash.ts";
+import { leafHash, merkleRoot } from "#crypto/primitives/merkle.ts";
+import type { AuditLog } from "#node/api/compliance/auditLog.ts";
+import { Reconciliation } from "#node/audit/messages/reconciliation.ts";
+import { Handlers } from "#node/network/channels.ts";
+import type { Network, Packet } from "#node/network/port.ts";
+import { MAX_CLAIMS } from "#protocols/audit/reconciliation/claims.ts";
+import { MAX_HASHES, MAX_PROOFS, MAX_STATEMENTS } from "#protocols/audit/reconciliation/messages.ts";
+import { PATIENCE_QUESTIONS } from "#protocols/audit/reconciliation/receiver.ts";
+import { type Entry, type EntryType, encodeEntry, type NewEntry } from "#src/audit/entry.ts";
 
 const JOB = "ab".repeat(16);
 const CHANNEL = `training/${JOB}`;

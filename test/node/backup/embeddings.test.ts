@@ -1,13 +1,13 @@
 /** What a backup keeps of a dataset with text. */
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { expect, it, onTestFinished } from "vitest";
-import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
-import { backUp } from "../../../node/backup/backup.ts";
-import { restore } from "../../../node/backup/restore.ts";
-import { checkWithPassphrase } from "../../../node/backup/verification.ts";
-import { accountOf } from "../../../node/data/registered.ts";
-import { readEncoder } from "../../../node/encoders/installed.ts";
-import { createKeystore } from "../../../node/keystore/keystore.ts";
+import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "#crypto/primitives/passphraseEncryption.ts";
+import { backUp } from "#node/backup/backup.ts";
+import { restore } from "#node/backup/restore.ts";
+import { checkWithPassphrase } from "#node/backup/verification.ts";
+import { accountOf } from "#node/data/registered.ts";
+import { readEncoder } from "#node/encoders/installed.ts";
+import { createKeystore } from "#node/keystore/keystore.ts";
 import { Site } from "../data/deliveries/site.ts";
 import { addTiny, TEXT_MODEL } from "../encoders/tinyEncoders.ts";
 

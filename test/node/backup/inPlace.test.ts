@@ -16,15 +16,15 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { WEAK_PASSPHRASE_COST_FOR_TESTS as cost } from "../../../crypto/primitives/passphraseEncryption.ts";
-import { backUp } from "../../../node/backup/backup.ts";
-import { BackupFiles } from "../../../node/backup/backupFiles.ts";
-import { restore } from "../../../node/backup/restore.ts";
-import { createKeystore, openKeystore } from "../../../node/keystore/keystore.ts";
-import { prepareDataDirectory, RESTORING_FILE } from "../../../node/lifecycle/dataDirectory.ts";
-import { COLLECTIONS } from "../../../node/store/collection.ts";
-import { CHANGE_KIND, openStore } from "../../../node/store/index.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { WEAK_PASSPHRASE_COST_FOR_TESTS as cost } from "#crypto/primitives/passphraseEncryption.ts";
+import { backUp } from "#node/backup/backup.ts";
+import { BackupFiles } from "#node/backup/backupFiles.ts";
+import { restore } from "#node/backup/restore.ts";
+import { createKeystore, openKeystore } from "#node/keystore/keystore.ts";
+import { prepareDataDirectory, RESTORING_FILE } from "#node/lifecycle/dataDirectory.ts";
+import { COLLECTIONS } from "#node/store/collection.ts";
+import { CHANGE_KIND, openStore } from "#node/store/index.ts";
 import { runCli } from "../cli/cli.ts";
 import { watchSyncs } from "../store/powerCut.ts";
 

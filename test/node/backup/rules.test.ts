@@ -10,10 +10,10 @@ import {
 	type RecordKind,
 	ruleOfRecordKind,
 	subkindOf,
-} from "../../../node/api/restoreRules.ts";
-import { applyRules } from "../../../node/backup/rules.ts";
-import { COLLECTIONS, defineCollection } from "../../../node/store/collection.ts";
-import { openStore } from "../../../node/store/index.ts";
+} from "#node/api/restoreRules.ts";
+import { applyRules } from "#node/backup/rules.ts";
+import { COLLECTIONS, defineCollection } from "#node/store/collection.ts";
+import { openStore } from "#node/store/index.ts";
 
 const sources = globSync("node/**/*.ts", { cwd: join(import.meta.dirname, "../../..") }).map((path) => ({
 	path,

@@ -3,16 +3,16 @@ import { appendFile, copyFile, mkdtemp, readdir, readFile, rm, truncate, writeFi
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { WEAK_PASSPHRASE_COST_FOR_TESTS as cost } from "../../../crypto/primitives/passphraseEncryption.ts";
-import type { RecordKind } from "../../../node/api/restoreRules.ts";
-import { backUp } from "../../../node/backup/backup.ts";
-import { restore } from "../../../node/backup/restore.ts";
-import { checkWithPassphrase, verifyBackup } from "../../../node/backup/verification.ts";
-import { createKeystore } from "../../../node/keystore/keystore.ts";
-import { removedJobs } from "../../../node/models/removedJobs.ts";
-import { BackupChecks } from "../../../node/recovery/backupChecks.ts";
-import { openStore, type Store, summariseJournal } from "../../../node/store/index.ts";
-import { journalIn } from "../../../node/store/store.ts";
+import { WEAK_PASSPHRASE_COST_FOR_TESTS as cost } from "#crypto/primitives/passphraseEncryption.ts";
+import type { RecordKind } from "#node/api/restoreRules.ts";
+import { backUp } from "#node/backup/backup.ts";
+import { restore } from "#node/backup/restore.ts";
+import { checkWithPassphrase, verifyBackup } from "#node/backup/verification.ts";
+import { createKeystore } from "#node/keystore/keystore.ts";
+import { removedJobs } from "#node/models/removedJobs.ts";
+import { BackupChecks } from "#node/recovery/backupChecks.ts";
+import { openStore, type Store, summariseJournal } from "#node/store/index.ts";
+import { journalIn } from "#node/store/store.ts";
 
 const passphrase = "correct horse";
 const KIND = "ticket" as RecordKind;

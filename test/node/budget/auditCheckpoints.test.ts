@@ -1,18 +1,18 @@
 /** An audit from a checkpoint against a full one, on random journals with every kind of difference. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { AuditCheckpoint } from "../../../node/budget/audits/checkpoint.ts";
-import { replay } from "../../../node/budget/audits/replay.ts";
-import { ExecutedReader } from "../../../node/budget/executed.ts";
-import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
-import { PROOFS_KIND } from "../../../node/budget/restoredProofs.ts";
-import { ENTRY_KIND } from "../../../node/store/auditLog/tiles.ts";
-import { CHANGE_KIND } from "../../../node/store/index.ts";
-import { ALONE } from "../../../node/store/jobRecords/centralRounds.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
-import { auditLedger } from "../../../src/privacy/budget/audit.ts";
-import { parseEntry } from "../../../src/privacy/budget/records.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { AuditCheckpoint } from "#node/budget/audits/checkpoint.ts";
+import { replay } from "#node/budget/audits/replay.ts";
+import { ExecutedReader } from "#node/budget/executed.ts";
+import { BUDGET_KIND } from "#node/budget/ledgerRecords.ts";
+import { PROOFS_KIND } from "#node/budget/restoredProofs.ts";
+import { ENTRY_KIND } from "#node/store/auditLog/tiles.ts";
+import { CHANGE_KIND } from "#node/store/index.ts";
+import { ALONE } from "#node/store/jobRecords/centralRounds.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { auditLedger } from "#src/privacy/budget/audit.ts";
+import { parseEntry } from "#src/privacy/budget/records.ts";
 
 interface Written {
 	readonly kind: string;

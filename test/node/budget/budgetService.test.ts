@@ -2,12 +2,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { CallContext } from "../../../node/api/call.ts";
-import { budget, budgetAccount, budgetAudit, budgetReport } from "../../../node/api/data/budget.ts";
-import { LocalBudgetService } from "../../../node/budget/budgetService.ts";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
-import { gaussian, poissonSampled } from "../../../src/privacy/accounting/events.ts";
+import type { CallContext } from "#node/api/call.ts";
+import { budget, budgetAccount, budgetAudit, budgetReport } from "#node/api/data/budget.ts";
+import { LocalBudgetService } from "#node/budget/budgetService.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { gaussian, poissonSampled } from "#src/privacy/accounting/events.ts";
 
 const event = poissonSampled(0.1, gaussian(2));
 const context: CallContext = {

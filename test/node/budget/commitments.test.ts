@@ -1,9 +1,9 @@
 /** The costs of accepted jobs, while the ledger changes around them. */
 import { expect, it } from "vitest";
-import { Commitments } from "../../../node/budget/commitments.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
-import type { ChangeRecord } from "../../../src/privacy/budget/changes.ts";
-import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import { Commitments } from "#node/budget/commitments.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import type { ChangeRecord } from "#src/privacy/budget/changes.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 
 const stamp = { at: "2026-01-02T03:04:05.000Z", by: "tester" };
 const terms = { epsilonLimit: 1, deltaLimit: 1e-6, composition: "adaptive", children: "sequential" } as const;

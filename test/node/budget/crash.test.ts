@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { auditLedger } from "../../../src/privacy/budget/audit.ts";
+import { auditLedger } from "#src/privacy/budget/audit.ts";
 import { executedBy, openSite, ROUNDS, runSite } from "./siteScript.ts";
 
 const SCRIPT = fileURLToPath(new URL("./dyingSite.ts", import.meta.url));

@@ -1,8 +1,8 @@
 /** A local release takes no budget that an accepted job needs, and none from a ledger that was rolled back. */
 import { expect, it } from "vitest";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
-import { sealByProtocol } from "../../../src/privacy/kernel/sealing.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { sealByProtocol } from "#src/privacy/kernel/sealing.ts";
 
 const costs = (z: number) => [{ partition: "train", event: gaussian(z), extraDelta: 0 }] as const;
 

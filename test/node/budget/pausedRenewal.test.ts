@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { BudgetClock } from "../../../node/budget/budgetClock.ts";
-import { pausedRenewalText, warnWhileRenewalIsPaused } from "../../../node/budget/pausedRenewal.ts";
+import { BudgetClock } from "#node/budget/budgetClock.ts";
+import { pausedRenewalText, warnWhileRenewalIsPaused } from "#node/budget/pausedRenewal.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;

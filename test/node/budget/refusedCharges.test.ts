@@ -1,8 +1,8 @@
 /** When a job that waits for budget may try again. */
 import { expect, it } from "vitest";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
-import type { ChangeRecord } from "../../../src/privacy/budget/changes.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import type { ChangeRecord } from "#src/privacy/budget/changes.ts";
 
 const DAY_MS = 86_400_000;
 const COST = { partition: "train", event: gaussian(4.5), extraDelta: 0 } as const;

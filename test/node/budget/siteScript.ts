@@ -3,14 +3,14 @@
  * of which has an attempt that dies. Each step is one that the node takes; `interrupt` is called
  * around every journal write, and what leaves the site is noted where no crash can lose it.
  */
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
-import { type Journal, openJournal } from "../../../node/store/journal.ts";
-import { gaussian, poissonSampled } from "../../../src/privacy/accounting/events.ts";
-import type { CertifiedRound, DeadAttempt } from "../../../src/privacy/budget/audit.ts";
-import { type LedgerEntry, parseEntry } from "../../../src/privacy/budget/records.ts";
-import { chargesReleased, chargesToRefund } from "../../../src/privacy/budget/settlement.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { BUDGET_KIND } from "#node/budget/ledgerRecords.ts";
+import { type Journal, openJournal } from "#node/store/journal.ts";
+import { gaussian, poissonSampled } from "#src/privacy/accounting/events.ts";
+import type { CertifiedRound, DeadAttempt } from "#src/privacy/budget/audit.ts";
+import { type LedgerEntry, parseEntry } from "#src/privacy/budget/records.ts";
+import { chargesReleased, chargesToRefund } from "#src/privacy/budget/settlement.ts";
 
 const JOB = "job-1";
 export const ROUNDS = 2;

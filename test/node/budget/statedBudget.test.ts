@@ -3,23 +3,23 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { ORDER, randomScalar } from "../../../crypto/primitives/ristretto255.ts";
-import { commit } from "../../../crypto/proofs/commitment.ts";
-import { statedBudget } from "../../../node/budget/statedBudget.ts";
-import { exitCodes } from "../../../node/cli/common/exitCodes.ts";
-import { gaussian, type PrivacyEvent, poissonSampled } from "../../../src/privacy/accounting/events.ts";
-import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import { UNITS } from "../../../src/privacy/budget/proof/prices.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { ORDER, randomScalar } from "#crypto/primitives/ristretto255.ts";
+import { commit } from "#crypto/proofs/commitment.ts";
+import { statedBudget } from "#node/budget/statedBudget.ts";
+import { exitCodes } from "#node/cli/common/exitCodes.ts";
+import { gaussian, type PrivacyEvent, poissonSampled } from "#src/privacy/accounting/events.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { UNITS } from "#src/privacy/budget/proof/prices.ts";
 import {
 	type BudgetProof,
 	budgetProofFlaw,
 	budgetProofSchema,
 	proveWithinLimit,
-} from "../../../src/privacy/budget/proof/proof.ts";
-import { fingerprintOf, signBudget } from "../../../src/privacy/budget/proof/statement.ts";
-import type { Partition } from "../../../src/privacy/budget/records.ts";
+} from "#src/privacy/budget/proof/proof.ts";
+import { fingerprintOf, signBudget } from "#src/privacy/budget/proof/statement.ts";
+import type { Partition } from "#src/privacy/budget/records.ts";
 import { runCli } from "../cli/cli.ts";
 
 const key = signingKeyFromSeed(new Uint8Array(32).fill(5));

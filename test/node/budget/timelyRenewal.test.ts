@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { keepRenewing } from "../../../node/budget/timelyRenewal.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { keepRenewing } from "#node/budget/timelyRenewal.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 
 const HOUR_MS = 3_600_000;
 const PERIOD_MS = 30 * 24 * HOUR_MS;

@@ -3,10 +3,10 @@ import { appendFileSync, copyFileSync, mkdtempSync, readFileSync, rmSync, writeF
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { parseDomain } from "../../../node/cli/analyze/options.ts";
-import { progressOf } from "../../../node/cli/analyze/progress.ts";
-import { readStudy } from "../../../node/cli/analyze/study.ts";
-import { parseAnyJob } from "../../../src/catalog/specification.ts";
+import { parseDomain } from "#node/cli/analyze/options.ts";
+import { progressOf } from "#node/cli/analyze/progress.ts";
+import { readStudy } from "#node/cli/analyze/study.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
 import { jobWith } from "../../src/analysis/sweeps/jobs.ts";
 import { runCli, startCli } from "./cli.ts";
 

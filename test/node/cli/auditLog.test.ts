@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { expect, it } from "vitest";
-import { registerAuditLog } from "../../../node/cli/commands/auditLog.ts";
+import { registerAuditLog } from "#node/cli/commands/auditLog.ts";
 import { stubSession } from "./stubSession.ts";
 
 const entry = {

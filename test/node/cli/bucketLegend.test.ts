@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import type { ModelDetail } from "../../../node/api/jobs/models.ts";
-import { bucketLegend } from "../../../node/cli/models/bucketLegend.ts";
-import { bucketName } from "../../../src/data/features/bucketName.ts";
-import { bucketOfText } from "../../../src/data/features/buckets.ts";
+import type { ModelDetail } from "#node/api/jobs/models.ts";
+import { bucketLegend } from "#node/cli/models/bucketLegend.ts";
+import { bucketName } from "#src/data/features/bucketName.ts";
+import { bucketOfText } from "#src/data/features/buckets.ts";
 import { stubSession } from "./stubSession.ts";
 
 const [utah, iowa] = [bucketOfText("Utah"), bucketOfText("Iowa")];

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import type { Budget } from "../../../node/api/data/budget.ts";
-import { exitCodes } from "../../../node/cli/common/exitCodes.ts";
+import type { Budget } from "#node/api/data/budget.ts";
+import { exitCodes } from "#node/cli/common/exitCodes.ts";
 import { type Harness, startHarness } from "../rpc/harness.ts";
 import { runCli } from "./cli.ts";
 

@@ -3,12 +3,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { LocalBudgetService } from "../../../node/budget/budgetService.ts";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { freezeRestored } from "../../../node/budget/restoreFreeze.ts";
-import { exitCodes } from "../../../node/cli/common/exitCodes.ts";
-import { openStore } from "../../../node/store/index.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
+import { LocalBudgetService } from "#node/budget/budgetService.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { freezeRestored } from "#node/budget/restoreFreeze.ts";
+import { exitCodes } from "#node/cli/common/exitCodes.ts";
+import { openStore } from "#node/store/index.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 import { type Harness, startHarness } from "../rpc/harness.ts";
 import { runCli } from "./cli.ts";
 

@@ -1,6 +1,6 @@
 /** Runs the command line as a real process. */
 import { spawn } from "node:child_process";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
 
 export interface Run {
 	readonly code: number | null;

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { readCodeFolder } from "../../../node/cli/jobs/codeFolder.ts";
+import { readCodeFolder } from "#node/cli/jobs/codeFolder.ts";
 import { findPython } from "../../python.ts";
 
 type Files = Readonly<Record<string, string | Uint8Array>>;

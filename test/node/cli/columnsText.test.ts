@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { columnsText, explainMissingLabel } from "../../../node/cli/data/columnsText.ts";
+import { columnsText, explainMissingLabel } from "#node/cli/data/columnsText.ts";
 
 function cellsOf(detail: Parameters<typeof columnsText>[0]): string[][] {
 	const [, ...lines] = columnsText(detail).split("\n\n")[0]!.split("\n");

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Command } from "commander";
 import { expect, it, onTestFinished } from "vitest";
-import { registerReport } from "../../../node/cli/compliance/report.ts";
+import { registerReport } from "#node/cli/compliance/report.ts";
 import { stubSession } from "./stubSession.ts";
 
 it.each([

@@ -1,8 +1,8 @@
 /** `althing data add --schema DATASET`, against a scripted node. */
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Session } from "../../../node/cli/common/session.ts";
-import { copiedSchema } from "../../../node/cli/data/addDataset.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Session } from "#node/cli/common/session.ts";
+import { copiedSchema } from "#node/cli/data/addDataset.ts";
 
 const records = { name: "strikes" };
 async function call(_: string, { name }: { name: string }) {

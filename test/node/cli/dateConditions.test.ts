@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { queryCohortOf } from "../../../node/cli/jobs/columnArguments.ts";
-import { querySpecOf } from "../../../node/cli/jobs/queryArguments.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
+import { queryCohortOf } from "#node/cli/jobs/columnArguments.ts";
+import { querySpecOf } from "#node/cli/jobs/queryArguments.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
 import { NUMBER, schemaOf } from "../data/files/tables.ts";
 
 const schema = schemaOf({ age: NUMBER, day: { kind: "date", bounds: ["2010-01-01", "2012-01-01"] } });

@@ -1,7 +1,7 @@
 /** The options `--where` and `--derive`. */
 import { expect, it } from "vitest";
-import { derivedColumnOf } from "../../../node/training/derivationArguments.ts";
-import { shortConditionOf } from "../../../node/training/shortConditions.ts";
+import { derivedColumnOf } from "#node/training/derivationArguments.ts";
+import { shortConditionOf } from "#node/training/shortConditions.ts";
 
 const COLUMNS = [
 	{ name: "age" },

@@ -3,14 +3,14 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import type { Session } from "../../../node/cli/common/session.ts";
-import { fields } from "../../../node/cli/common/text.ts";
-import type { EvaluateOptions } from "../../../node/cli/models/evaluateOptions.ts";
-import { inStudy } from "../../../node/cli/models/federatedEvaluation.ts";
-import { initialize } from "../../../node/cli/operations/initialize.ts";
-import { checkServicePorts } from "../../../node/cli/operations/listenerChecks.ts";
-import { checkLines } from "../../../node/cli/operations/reach.ts";
-import { loadConfig } from "../../../node/config/loadConfig.ts";
+import type { Session } from "#node/cli/common/session.ts";
+import { fields } from "#node/cli/common/text.ts";
+import type { EvaluateOptions } from "#node/cli/models/evaluateOptions.ts";
+import { inStudy } from "#node/cli/models/federatedEvaluation.ts";
+import { initialize } from "#node/cli/operations/initialize.ts";
+import { checkServicePorts } from "#node/cli/operations/listenerChecks.ts";
+import { checkLines } from "#node/cli/operations/reach.ts";
+import { loadConfig } from "#node/config/loadConfig.ts";
 
 let root: string;
 beforeEach(async () => {

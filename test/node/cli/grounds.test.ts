@@ -1,8 +1,8 @@
 /** Asking for a dataset's purpose and legal basis. */
 import { expect, it } from "vitest";
-import { completeBy, givenGrounds, groundsArguments } from "../../../node/cli/data/statement/completion.ts";
-import type { RpcClient } from "../../../node/rpc/client.ts";
-import type { Statement } from "../../../src/audit/declarations/statement.ts";
+import { completeBy, givenGrounds, groundsArguments } from "#node/cli/data/statement/completion.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
+import type { Statement } from "#src/audit/declarations/statement.ts";
 
 /** @param answers undefined for a script */
 async function completed(known: Statement, answers?: string[], given = known) {

@@ -1,10 +1,10 @@
 import { type Command, CommanderError } from "commander";
 import { describe, expect, it } from "vitest";
-import { everyCommand, pathOf } from "../../../node/cli/common/commandTree.ts";
-import { acceptSynonyms, SYNONYMS } from "../../../node/cli/common/synonyms.ts";
-import { EXAMPLES } from "../../../node/cli/help/examples.ts";
-import { publicCommands } from "../../../node/cli/help/overview.ts";
-import { buildProgram } from "../../../node/cli/main.ts";
+import { everyCommand, pathOf } from "#node/cli/common/commandTree.ts";
+import { acceptSynonyms, SYNONYMS } from "#node/cli/common/synonyms.ts";
+import { EXAMPLES } from "#node/cli/help/examples.ts";
+import { publicCommands } from "#node/cli/help/overview.ts";
+import { buildProgram } from "#node/cli/main.ts";
 
 /** Parses a command line with the real parser. Returns what it printed, or what its handler would receive. */
 function parse(args: readonly string[]) {

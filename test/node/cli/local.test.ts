@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { exitCodes } from "../../../node/cli/common/exitCodes.ts";
-import { buildProgram } from "../../../node/cli/main.ts";
-import { loadConfig } from "../../../node/config/loadConfig.ts";
-import { openKeystore } from "../../../node/keystore/keystore.ts";
+import { exitCodes } from "#node/cli/common/exitCodes.ts";
+import { buildProgram } from "#node/cli/main.ts";
+import { loadConfig } from "#node/config/loadConfig.ts";
+import { openKeystore } from "#node/keystore/keystore.ts";
 import { runCli } from "./cli.ts";
 
 let directory: string;

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { PassThrough } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { createOutput } from "../../../node/cli/common/output.ts";
+import { createOutput } from "#node/cli/common/output.ts";
 
 const SCRATCH_FOLDER = new URL("../../../node/cli/common/scratchFolder.ts", import.meta.url);
 

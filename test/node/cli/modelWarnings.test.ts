@@ -1,8 +1,8 @@
 /** Every use of a model carries its warnings, from the RPC methods to the commands. */
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { sealToFederation } from "../../../node/cli/models/encryption.ts";
-import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
+import { sealToFederation } from "#node/cli/models/encryption.ts";
+import { createRpcClient, type RpcClient } from "#node/rpc/client.ts";
 import { type Harness, startHarness } from "../rpc/harness.ts";
 import { runCli } from "./cli.ts";
 

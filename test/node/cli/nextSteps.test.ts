@@ -1,11 +1,11 @@
 /** A command that is suggested after a success selects the same node, also if the output is not a terminal. */
 import { Command } from "commander";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { registerFit } from "../../../node/cli/commands/fit.ts";
-import { formatCommand, recordSelection } from "../../../node/cli/common/commandLine.ts";
-import { invitationsText } from "../../../node/cli/federation/founding.ts";
-import { jobResultText } from "../../../node/cli/jobs/resultText.ts";
-import { reportText } from "../../../node/cli/train/result/reportText.ts";
+import { registerFit } from "#node/cli/commands/fit.ts";
+import { formatCommand, recordSelection } from "#node/cli/common/commandLine.ts";
+import { invitationsText } from "#node/cli/federation/founding.ts";
+import { jobResultText } from "#node/cli/jobs/resultText.ts";
+import { reportText } from "#node/cli/train/result/reportText.ts";
 import { stubSession } from "./stubSession.ts";
 
 const START = "althing --data-dir '/srv/my node'";

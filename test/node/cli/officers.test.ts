@@ -1,11 +1,11 @@
 /** The commands that set up a privacy officer's work. */
 import { Command } from "commander";
 import { expect, it } from "vitest";
-import { registerApproval } from "../../../node/cli/commands/approval.ts";
-import { registerToken } from "../../../node/cli/commands/token.ts";
-import type { Bind } from "../../../node/cli/common/session.ts";
-import { dashboardSettings } from "../../../node/config/dashboard.ts";
-import { DashboardOnDemand } from "../../../node/rpc/dashboard/onDemand.ts";
+import { registerApproval } from "#node/cli/commands/approval.ts";
+import { registerToken } from "#node/cli/commands/token.ts";
+import type { Bind } from "#node/cli/common/session.ts";
+import { dashboardSettings } from "#node/config/dashboard.ts";
+import { DashboardOnDemand } from "#node/rpc/dashboard/onDemand.ts";
 import { stubSession } from "./stubSession.ts";
 
 const AT = "2027-01-12T23:21:31.456Z";

@@ -1,8 +1,8 @@
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
-import { withCheckProgress } from "../../../node/cli/compliance/checkProgress.ts";
-import { withEmbeddingProgress, withPassProgress } from "../../../node/cli/data/passProgress.ts";
-import { FolderPasses } from "../../../node/data/streaming/folderPasses.ts";
-import type { RpcClient } from "../../../node/rpc/client.ts";
+import { withCheckProgress } from "#node/cli/compliance/checkProgress.ts";
+import { withEmbeddingProgress, withPassProgress } from "#node/cli/data/passProgress.ts";
+import { FolderPasses } from "#node/data/streaming/folderPasses.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
 
 const pass = { path: "/visits", job: "a", runsOn: "ray", files: 4, filesDone: 1, bytes: 400, bytesDone: 100 };
 

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { exitCodes } from "../../../node/cli/common/exitCodes.ts";
+import { exitCodes } from "#node/cli/common/exitCodes.ts";
 import { type Harness, startHarness } from "../rpc/harness.ts";
 import { runCli } from "./cli.ts";
 

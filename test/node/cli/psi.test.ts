@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { psiSpecOf } from "../../../node/cli/commands/psi.ts";
-import { checkAnyJob } from "../../../src/catalog/specification.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { psiSpecOf } from "#node/cli/commands/psi.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
 
 const members = ["Own", "Harbor", "North", "North"].map((organization, i) => ({
 	peer: signingKeyFromSeed(generateIdentitySeed()).peer as string,

@@ -3,9 +3,9 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { expect, it } from "vitest";
-import { everyCommand } from "../../../node/cli/common/commandTree.ts";
-import { buildProgram } from "../../../node/cli/main.ts";
-import { USAGE } from "../../../testnet/options.ts";
+import { everyCommand } from "#node/cli/common/commandTree.ts";
+import { buildProgram } from "#node/cli/main.ts";
+import { USAGE } from "#testnet/options.ts";
 import { isFrozen, parseSource, readText, type SyntaxNode, walk } from "../../released/frozen/syntax.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");

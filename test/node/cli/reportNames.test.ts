@@ -1,7 +1,7 @@
 /** Under sudo, root writes a report into the user's folder, with a name that the less trusted node has chosen. */
 import { expect, it, vi } from "vitest";
-import { checkReportName } from "../../../node/cli/common/outputFiles.ts";
-import { writeReport } from "../../../node/cli/jobs/reportFile.ts";
+import { checkReportName } from "#node/cli/common/outputFiles.ts";
+import { writeReport } from "#node/cli/jobs/reportFile.ts";
 
 it.each([".bash_aliases", "conftest.py", ".mcp.json", "/absent/a.html"])(
 	"does not write a report that the node has named %s",

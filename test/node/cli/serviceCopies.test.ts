@@ -13,15 +13,15 @@ import {
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { ServiceAccess } from "../../../node/cli/common/serviceClient.ts";
-import { locateCopy } from "../../../node/cli/common/serviceCopies.ts";
-import { readMappingFile } from "../../../node/cli/data/mappingFile.ts";
-import { borrowNodeRights } from "../../../node/cli/data/nodePaths.ts";
-import { exportCharter } from "../../../node/cli/operations/charterExport.ts";
-import { ServiceCopies } from "../../../node/daemon/unusedCopies.ts";
-import { schemaFrom } from "../../../node/data/declarations.ts";
-import { listCopies } from "../../../node/lifecycle/serviceCopies.ts";
-import type { RpcClient } from "../../../node/rpc/client.ts";
+import { ServiceAccess } from "#node/cli/common/serviceClient.ts";
+import { locateCopy } from "#node/cli/common/serviceCopies.ts";
+import { readMappingFile } from "#node/cli/data/mappingFile.ts";
+import { borrowNodeRights } from "#node/cli/data/nodePaths.ts";
+import { exportCharter } from "#node/cli/operations/charterExport.ts";
+import { ServiceCopies } from "#node/daemon/unusedCopies.ts";
+import { schemaFrom } from "#node/data/declarations.ts";
+import { listCopies } from "#node/lifecycle/serviceCopies.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
 
 const SERVICE_UID = 10001;
 

@@ -2,11 +2,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { findDefaultDataDirectory, suggestService } from "../../../node/cli/common/service.ts";
-import { buildNetworkSection, chooseOwnPort, requireSameSettings } from "../../../node/cli/setup/network.ts";
-import { listNextSteps } from "../../../node/cli/setup/result.ts";
-import { checkProxyExceptions, checkProxyUrl } from "../../../node/cli/setup/serviceFiles.ts";
-import { parseConfig } from "../../../node/config/loadConfig.ts";
+import { findDefaultDataDirectory, suggestService } from "#node/cli/common/service.ts";
+import { buildNetworkSection, chooseOwnPort, requireSameSettings } from "#node/cli/setup/network.ts";
+import { listNextSteps } from "#node/cli/setup/result.ts";
+import { checkProxyExceptions, checkProxyUrl } from "#node/cli/setup/serviceFiles.ts";
+import { parseConfig } from "#node/config/loadConfig.ts";
 
 describe("the addresses of althing setup", () => {
 	it.each([

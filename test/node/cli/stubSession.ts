@@ -1,7 +1,7 @@
 /** A session whose node gives canned answers. */
-import { createOutput } from "../../../node/cli/common/output.ts";
-import type { Session } from "../../../node/cli/common/session.ts";
-import type { RpcClient } from "../../../node/rpc/client.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import type { Session } from "#node/cli/common/session.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
 
 /** @param answers by method. `printed` collects both output streams. */
 export function stubSession(answers: Readonly<Record<string, (params: never) => unknown>>) {

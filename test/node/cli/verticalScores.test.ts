@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import type { JobDetail } from "../../../node/api/jobs/jobs.ts";
-import { scoreFile } from "../../../node/cli/models/verticalScores.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
+import { scoreFile } from "#node/cli/models/verticalScores.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { derivationKeys } from "#src/data/features/derivationKeys.ts";
 import { NUMBER, schemaOf, scratch } from "../data/files/tables.ts";
 
 const { saved } = scratch();

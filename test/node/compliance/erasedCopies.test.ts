@@ -1,8 +1,8 @@
 /** An erasure is not complete while the system service's copy of the file has the records. */
 import { copyFile, readFile, rm } from "node:fs/promises";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { Erasures } from "../../../node/compliance/registers/erasures.ts";
-import { ServiceCopies } from "../../../node/daemon/unusedCopies.ts";
+import { Erasures } from "#node/compliance/registers/erasures.ts";
+import { ServiceCopies } from "#node/daemon/unusedCopies.ts";
 import { Site } from "../data/deliveries/site.ts";
 import { numbers, visits } from "../data/deliveries/visits.ts";
 import { fixture } from "../data/files/tables.ts";

@@ -1,11 +1,11 @@
 /** What an officer and a model's users learn after an erasure. */
 
 import { expect, it, vi } from "vitest";
-import { Erasures } from "../../../node/compliance/registers/erasures.ts";
-import { ErasureWarnings } from "../../../node/compliance/registers/erasureWarnings.ts";
-import { checkJobFile } from "../../../node/jobs/status/jobCheck.ts";
-import { erasureRecords } from "../../../src/compliance/registers/erasure.ts";
-import { historyOf } from "../../../src/compliance/registers/history.ts";
+import { Erasures } from "#node/compliance/registers/erasures.ts";
+import { ErasureWarnings } from "#node/compliance/registers/erasureWarnings.ts";
+import { checkJobFile } from "#node/jobs/status/jobCheck.ts";
+import { erasureRecords } from "#src/compliance/registers/erasure.ts";
+import { historyOf } from "#src/compliance/registers/history.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 
 type Fact = readonly [type: string, job: string | undefined, facts: object];

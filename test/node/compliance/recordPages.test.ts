@@ -2,9 +2,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { recordPage } from "../../../node/api/compliance/controls.ts";
-import { pageOfRecords } from "../../../node/compliance/controls/recordPages.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
+import { recordPage } from "#node/api/compliance/controls.ts";
+import { pageOfRecords } from "#node/compliance/controls/recordPages.ts";
+import { openStore, type Store } from "#node/store/index.ts";
 
 it("lists the jobs that a restored node missed among the stored ones, page by page", async () => {
 	const directory = await mkdtemp(join(tmpdir(), "althing-records-"));

@@ -4,11 +4,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import type { CallContext } from "../../../node/api/call.ts";
-import { Reports } from "../../../node/compliance/reporting/reports.ts";
-import { openStore } from "../../../node/store/index.ts";
-import { recipeIn } from "../../../src/compliance/reporting/recipe.ts";
-import { WORDING } from "../../../src/compliance/wordings.ts";
+import type { CallContext } from "#node/api/call.ts";
+import { Reports } from "#node/compliance/reporting/reports.ts";
+import { openStore } from "#node/store/index.ts";
+import { recipeIn } from "#src/compliance/reporting/recipe.ts";
+import { WORDING } from "#src/compliance/wordings.ts";
 
 it("rebuilds an earlier report in its own wording, and a new one in the current wording", {
 	tags: "slow",

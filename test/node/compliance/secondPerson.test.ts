@@ -2,8 +2,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, expect, it, vi } from "vitest";
-import { requireSecondPerson } from "../../../node/compliance/registers/secondPerson.ts";
-import { openStore } from "../../../node/store/index.ts";
+import { requireSecondPerson } from "#node/compliance/registers/secondPerson.ts";
+import { openStore } from "#node/store/index.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "althing-second-"));
 const store = await openStore({ directory, key: new Uint8Array(32) });

@@ -1,12 +1,12 @@
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { loadConfig, parseConfig } from "../../../node/config/loadConfig.ts";
-import { jobPayloadBytes } from "../../../node/config/payloads.ts";
-import { nodeConfigJsonSchema } from "../../../node/config/schema.ts";
-import { nearest } from "../../../src/yaml/nearest.ts";
-import type { YamlProblem } from "../../../src/yaml/read.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { loadConfig, parseConfig } from "#node/config/loadConfig.ts";
+import { jobPayloadBytes } from "#node/config/payloads.ts";
+import { nodeConfigJsonSchema } from "#node/config/schema.ts";
+import { nearest } from "#src/yaml/nearest.ts";
+import type { YamlProblem } from "#src/yaml/read.ts";
 
 const configs = fileURLToPath(new URL("../../../configs/", import.meta.url));
 

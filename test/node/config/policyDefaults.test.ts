@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { parse } from "yaml";
-import { WEAK_PASSPHRASE_COST_FOR_TESTS as cost } from "../../../crypto/primitives/passphraseEncryption.ts";
-import { initialize } from "../../../node/cli/operations/initialize.ts";
-import { INITIAL_POLICY } from "../../../node/config/initialPolicy.ts";
-import { loadConfig, parseConfig } from "../../../node/config/loadConfig.ts";
-import { keysPerYearOf } from "../../../node/jobs/admission/keyQuota.ts";
-import { policyChecks } from "../../../node/monitoring/policyCheck.ts";
+import { WEAK_PASSPHRASE_COST_FOR_TESTS as cost } from "#crypto/primitives/passphraseEncryption.ts";
+import { initialize } from "#node/cli/operations/initialize.ts";
+import { INITIAL_POLICY } from "#node/config/initialPolicy.ts";
+import { loadConfig, parseConfig } from "#node/config/loadConfig.ts";
+import { keysPerYearOf } from "#node/jobs/admission/keyQuota.ts";
+import { policyChecks } from "#node/monitoring/policyCheck.ts";
 
 const FROZEN = ["federated_learning", "query", "differential_privacy", "vertical_learning", "secure_mpc"];
 const policyOf = (policy?: object) =>

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { poolWarning, readersOf } from "../../../node/config/readers.ts";
+import { poolWarning, readersOf } from "#node/config/readers.ts";
 import { scratch } from "../data/files/tables.ts";
 
 const GiB = 2 ** 30;

@@ -2,10 +2,10 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { parseAddress } from "../../../node/data/sources/address.ts";
-import { locate } from "../../../node/data/sources/locate.ts";
-import { openRemote } from "../../../node/data/sources/remoteSource.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { parseAddress } from "#node/data/sources/address.ts";
+import { locate } from "#node/data/sources/locate.ts";
+import { openRemote } from "#node/data/sources/remoteSource.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 
 const description: DatasetSchema = {
 	name: "remote",

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { AllowedFolders } from "../../../node/data/allowedFolders.ts";
+import { AllowedFolders } from "#node/data/allowedFolders.ts";
 
 let base: string;
 const at = (path: string) => `${base}/${path}`;

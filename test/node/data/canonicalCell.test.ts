@@ -1,8 +1,8 @@
 /** The codes by which stored datasets are split. A change of any pinned value moves records between the parts. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { canonicalNumber, canonicalText } from "../../../node/data/files/canonicalCell.ts";
-import { shortestDecimal, widenCells } from "../../../node/data/sources/columns/float32Cells.ts";
+import { canonicalNumber, canonicalText } from "#node/data/files/canonicalCell.ts";
+import { shortestDecimal, widenCells } from "#node/data/sources/columns/float32Cells.ts";
 
 /** Spellings of one value each. */
 const VALUES = [

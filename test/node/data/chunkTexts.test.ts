@@ -1,7 +1,7 @@
 import { DuckDBInstance } from "@duckdb/node-api";
 import bindings from "@duckdb/node-bindings";
 import { expect, it } from "vitest";
-import { textsOf } from "../../../node/data/sources/engine/chunkTexts.ts";
+import { textsOf } from "#node/data/sources/engine/chunkTexts.ts";
 
 it.each([
 	["of all lengths, up and down", "repeat('é', (i * 7 % 40)::INT) || i", "range(3000) t(i)"],

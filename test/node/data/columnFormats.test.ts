@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { type FileLocation, locationSchema, recognized } from "../../../node/data/sources/location.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { type FileLocation, locationSchema, recognized } from "#node/data/sources/location.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import { recordsIn, surveyed } from "./reading.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "althing-formats-"));

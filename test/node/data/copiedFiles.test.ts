@@ -3,12 +3,12 @@ import { mkdtemp, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { Datasets } from "../../../node/data/datasets.ts";
-import { DATASETS } from "../../../node/data/registered.ts";
-import { digestOf, versionOf } from "../../../node/data/sources/fileDigest.ts";
-import { type FileLocation, requireUnchanged, stampOf } from "../../../node/data/sources/location.ts";
-import { RegisteredFiles } from "../../../node/data/sources/registeredFiles.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import { DATASETS } from "#node/data/registered.ts";
+import { digestOf, versionOf } from "#node/data/sources/fileDigest.ts";
+import { type FileLocation, requireUnchanged, stampOf } from "#node/data/sources/location.ts";
+import { RegisteredFiles } from "#node/data/sources/registeredFiles.ts";
+import { openStore, type Store } from "#node/store/index.ts";
 
 const description = {
 	name: "patients",

@@ -1,13 +1,9 @@
 /** The schema that a dataset's name stands for, at a member with or without its records. */
 import { expect, it } from "vitest";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import {
-	describeSchemaSource,
-	type KnownSchemas,
-	resolveSchema,
-} from "../../../node/data/offers/datasetSchema.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { describeSchemaSource, type KnownSchemas, resolveSchema } from "#node/data/offers/datasetSchema.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 
 function schemaWith(maxAge: number): DatasetSchema {
 	const columns = { age: { kind: "number", bounds: [0, maxAge] } };

@@ -3,12 +3,12 @@ import { appendFile, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from "vitest";
-import type { CallContext } from "../../../node/api/call.ts";
-import type { SplitRecords } from "../../../node/budget/budgets.ts";
-import { Datasets } from "../../../node/data/datasets.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
-import type { Trainers } from "../../../node/trainers/trainers.ts";
-import { keysSchema } from "../../../src/data/keys/keyForms.ts";
+import type { CallContext } from "#node/api/call.ts";
+import type { SplitRecords } from "#node/budget/budgets.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import type { Trainers } from "#node/trainers/trainers.ts";
+import { keysSchema } from "#src/data/keys/keyForms.ts";
 
 const description = {
 	name: "patients",

@@ -4,16 +4,16 @@ import { join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { createOutput } from "../../../node/cli/common/output.ts";
-import { describeFile } from "../../../node/cli/data/describeFile.ts";
-import { columnCodes } from "../../../node/data/sources/columns/columnCodes.ts";
-import { type FileLocation, locationSchema, type UnreadFile } from "../../../node/data/sources/location.ts";
-import { closingAfter, examined, openLocation } from "../../../node/data/sources/openLocation.ts";
-import { cellCodeOf, postgresColumn } from "../../../node/data/sources/postgres/postgresCells.ts";
-import { ANY_NUMBER } from "../../../src/data/features/cellCodes.ts";
-import { type DatasetSchema, registeredSchemaShape } from "../../../src/data/schema.ts";
-import { parseOptions } from "../../../testnet/options.ts";
-import { readSites } from "../../../testnet/rehearsal/sites.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { describeFile } from "#node/cli/data/describeFile.ts";
+import { columnCodes } from "#node/data/sources/columns/columnCodes.ts";
+import { type FileLocation, locationSchema, type UnreadFile } from "#node/data/sources/location.ts";
+import { closingAfter, examined, openLocation } from "#node/data/sources/openLocation.ts";
+import { cellCodeOf, postgresColumn } from "#node/data/sources/postgres/postgresCells.ts";
+import { ANY_NUMBER } from "#src/data/features/cellCodes.ts";
+import { type DatasetSchema, registeredSchemaShape } from "#src/data/schema.ts";
+import { parseOptions } from "#testnet/options.ts";
+import { readSites } from "#testnet/rehearsal/sites.ts";
 import { SETTINGS, surveyed, unread } from "./reading.ts";
 
 /** As durations/make.py writes them. */

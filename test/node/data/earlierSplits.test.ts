@@ -2,10 +2,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { earlierSplits } from "../../../node/data/earlierSplits.ts";
-import { DATASETS, type RegisteredDataset, splitIdOf } from "../../../node/data/registered.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
-import { catalog } from "../../../src/data/catalog.ts";
+import { earlierSplits } from "#node/data/earlierSplits.ts";
+import { DATASETS, type RegisteredDataset, splitIdOf } from "#node/data/registered.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { catalog } from "#src/data/catalog.ts";
 
 let directory: string;
 let store: Store;

@@ -3,10 +3,10 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it, vi } from "vitest";
-import { examined } from "../../../node/data/sources/openLocation.ts";
-import { SurveyTotals } from "../../../node/data/streaming/registration/surveyTotals.ts";
-import { surveySet } from "../../../node/data/streaming/surveySet.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { examined } from "#node/data/sources/openLocation.ts";
+import { SurveyTotals } from "#node/data/streaming/registration/surveyTotals.ts";
+import { surveySet } from "#node/data/streaming/surveySet.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import { SETTINGS, unread } from "./reading.ts";
 
 const ROWS = 200_000;

@@ -1,9 +1,9 @@
 /** What texts and images mean for a record's side and budget. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { writeImageTable } from "../../../node/cli/data/imageFolder.ts";
-import { headerSchema } from "../../../node/data/measuring/headerSchema.ts";
-import { accountOf, splitIdOf } from "../../../node/data/registered.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
+import { writeImageTable } from "#node/cli/data/imageFolder.ts";
+import { headerSchema } from "#node/data/measuring/headerSchema.ts";
+import { accountOf, splitIdOf } from "#node/data/registered.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
 import { addTiny, IMAGE_MODEL, plainPng, writeFiles } from "../encoders/tinyEncoders.ts";
 import { Site } from "./deliveries/site.ts";
 

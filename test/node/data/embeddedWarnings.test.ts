@@ -1,11 +1,11 @@
 /** What registration finds in the images and texts themselves. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { embeddedColumns } from "../../../node/cli/data/encoders.ts";
-import { headerSchema } from "../../../node/data/measuring/headerSchema.ts";
-import { accountOf } from "../../../node/data/registered.ts";
-import { makeEncoder } from "../../../node/encoders/adding.ts";
-import { embedAll } from "../../../node/encoders/encoder.ts";
-import { columnWith, storeEncoder } from "../../../node/encoders/installed.ts";
+import { embeddedColumns } from "#node/cli/data/encoders.ts";
+import { headerSchema } from "#node/data/measuring/headerSchema.ts";
+import { accountOf } from "#node/data/registered.ts";
+import { makeEncoder } from "#node/encoders/adding.ts";
+import { embedAll } from "#node/encoders/encoder.ts";
+import { columnWith, storeEncoder } from "#node/encoders/installed.ts";
 import { bytesOf, dicomOf, IMAGES } from "../encoders/fixtures.ts";
 import { addTiny, IMAGE_MODEL, plainPng, writeFiles } from "../encoders/tinyEncoders.ts";
 import { Site } from "./deliveries/site.ts";

@@ -2,8 +2,8 @@
 import { readdir, readFile, rm } from "node:fs/promises";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import {
 	addTiny,
 	COLORS,

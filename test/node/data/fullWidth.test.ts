@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import { recordsIn, surveyed, unread } from "./reading.ts";
 
 const columns = {

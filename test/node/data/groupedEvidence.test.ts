@@ -1,11 +1,11 @@
 /** The engine's counts of distinct cells give the same format evidence as a pass over all cells. */
 import { afterAll, expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { openLockedEngine } from "../../../node/data/sources/engine/lockedEngine.ts";
-import { tableTexts } from "../../../node/data/sources/engine/tableTexts.ts";
-import type { SourceTexts } from "../../../src/data/columns.ts";
-import { ANY_DATE, ANY_NUMBER } from "../../../src/data/features/cellCodes.ts";
-import { evidenceIn } from "../../../src/data/formats/decideFormats.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { openLockedEngine } from "#node/data/sources/engine/lockedEngine.ts";
+import { tableTexts } from "#node/data/sources/engine/tableTexts.ts";
+import type { SourceTexts } from "#src/data/columns.ts";
+import { ANY_DATE, ANY_NUMBER } from "#src/data/features/cellCodes.ts";
+import { evidenceIn } from "#src/data/formats/decideFormats.ts";
 
 const ROWS = 200_000;
 const engine = await openLockedEngine([], { threads: 1, memoryMiB: 256 });

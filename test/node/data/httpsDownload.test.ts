@@ -6,10 +6,10 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { downloadHttps } from "../../../node/data/sources/httpsDownload.ts";
-import type { RemoteSettings } from "../../../node/data/sources/remoteSettings.ts";
-import { openRemote } from "../../../node/data/sources/remoteSource.ts";
-import { locatePublicObject } from "../../../node/data/sources/s3/endpoint.ts";
+import { downloadHttps } from "#node/data/sources/httpsDownload.ts";
+import type { RemoteSettings } from "#node/data/sources/remoteSettings.ts";
+import { openRemote } from "#node/data/sources/remoteSource.ts";
+import { locatePublicObject } from "#node/data/sources/s3/endpoint.ts";
 import { AUTHORITY, identity, startProxy } from "../outbound/fixtures.ts";
 import { NUMBER, schemaOf, scratch } from "./files/tables.ts";
 

@@ -3,29 +3,25 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { type StreamedLocation, stampOf } from "../../../node/data/sources/location.ts";
-import { openLocation } from "../../../node/data/sources/openLocation.ts";
-import { JobStream } from "../../../node/data/streaming/jobStream.ts";
-import { DataStreams } from "../../../node/data/streaming/streams.ts";
-import type { SplitDataset } from "../../../src/data/split/partition.ts";
-import { difference, type LocalModel, trainLocally } from "../../../src/learning/localTraining.ts";
-import { createTrainer } from "../../../src/learning/trainer.ts";
-import type { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
-import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { LocalTrainer } from "../../../src/techniques/training/local/contribution.ts";
-import { INITIAL_LOCAL_STATE } from "../../../src/techniques/training/local/localState.ts";
-import { epochsStart, plainSteps } from "../../../src/techniques/training/local/localSteps.ts";
-import {
-	roundsAPass,
-	shuffleRows,
-	streamedWork,
-} from "../../../src/techniques/training/local/streamedRound.ts";
-import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
+import { type StreamedLocation, stampOf } from "#node/data/sources/location.ts";
+import { openLocation } from "#node/data/sources/openLocation.ts";
+import { JobStream } from "#node/data/streaming/jobStream.ts";
+import { DataStreams } from "#node/data/streaming/streams.ts";
+import type { SplitDataset } from "#src/data/split/partition.ts";
+import { difference, type LocalModel, trainLocally } from "#src/learning/localTraining.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import type { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import { INITIAL_LOCAL_STATE } from "#src/techniques/training/local/localState.ts";
+import { epochsStart, plainSteps } from "#src/techniques/training/local/localSteps.ts";
+import { roundsAPass, shuffleRows, streamedWork } from "#src/techniques/training/local/streamedRound.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import {
 	encodeGlobalState,
 	type GlobalState,
 	initialState,
-} from "../../../src/techniques/training/release/globalState.ts";
+} from "#src/techniques/training/release/globalState.ts";
 import { seededWords } from "../../src/data/seededWords.ts";
 import { relativeDistance } from "../../src/learning/reference.ts";
 import {

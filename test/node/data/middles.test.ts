@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { schemaFrom } from "../../../node/data/declarations.ts";
-import { checkAnyJob, checkSignedJob, parseAnyJob } from "../../../src/catalog/specification.ts";
+import { schemaFrom } from "#node/data/declarations.ts";
+import { checkAnyJob, checkSignedJob, parseAnyJob } from "#src/catalog/specification.ts";
 
 const schemaWith = (missing: unknown) => ({
 	name: "visits",

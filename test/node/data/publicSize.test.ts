@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { minPublicSize, publicSizes, requireCapacity } from "../../../node/data/publicSize.ts";
-import type { RegisteredDataset } from "../../../node/data/registered.ts";
-import { roundedCount } from "../../../src/data/roundedCount.ts";
+import { minPublicSize, publicSizes, requireCapacity } from "#node/data/publicSize.ts";
+import type { RegisteredDataset } from "#node/data/registered.ts";
+import { roundedCount } from "#src/data/roundedCount.ts";
 
 describe("a data set's size as others may learn of it", () => {
 	it.each([

@@ -1,14 +1,14 @@
 /** Reads files in this thread, as the threads of a node do. */
-import type { FileLocation, StreamedLocation, UnreadFile } from "../../../node/data/sources/location.ts";
-import { openLocation } from "../../../node/data/sources/openLocation.ts";
-import type { Surveyed } from "../../../node/data/streaming/streamTasks.ts";
-import { surveySet } from "../../../node/data/streaming/surveySet.ts";
-import { collectParts, collectRecords } from "../../../src/data/collect.ts";
-import type { CodedRecords } from "../../../src/data/dataset.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { SplitDataset } from "../../../src/data/split/partition.ts";
-import { neededFor, type SplitKind } from "../../../src/data/split/split.ts";
-import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
+import type { FileLocation, StreamedLocation, UnreadFile } from "#node/data/sources/location.ts";
+import { openLocation } from "#node/data/sources/openLocation.ts";
+import type { Surveyed } from "#node/data/streaming/streamTasks.ts";
+import { surveySet } from "#node/data/streaming/surveySet.ts";
+import { collectParts, collectRecords } from "#src/data/collect.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { SplitDataset } from "#src/data/split/partition.ts";
+import { neededFor, type SplitKind } from "#src/data/split/split.ts";
+import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
 
 export const SETTINGS = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 8 };
 

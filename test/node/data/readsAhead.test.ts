@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ReadsAhead } from "../../../node/data/readsAhead.ts";
+import { ReadsAhead } from "#node/data/readsAhead.ts";
 
 function startPass(read: () => Promise<string> = async () => "read") {
 	const state: object[] = [{}];

@@ -1,16 +1,16 @@
 /** REDCap dictionaries as schemas and mappings. */
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { namedSchema } from "../../../node/cli/data/addDataset.ts";
-import type { DescribeOptions } from "../../../node/cli/data/describeFile.ts";
-import { readMappingFile } from "../../../node/cli/data/mappingFile.ts";
-import { dictionaryDraft, isDictionary } from "../../../node/cli/data/redcap.ts";
-import { readSchemaFile } from "../../../node/cli/data/schemaFile.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import { withFileNames } from "../../../src/data/mapping/fileFormats.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { OwnDataOptions } from "../../../testnet/options.ts";
-import { readSites } from "../../../testnet/rehearsal/sites.ts";
+import { namedSchema } from "#node/cli/data/addDataset.ts";
+import type { DescribeOptions } from "#node/cli/data/describeFile.ts";
+import { readMappingFile } from "#node/cli/data/mappingFile.ts";
+import { dictionaryDraft, isDictionary } from "#node/cli/data/redcap.ts";
+import { readSchemaFile } from "#node/cli/data/schemaFile.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import { withFileNames } from "#src/data/mapping/fileFormats.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { OwnDataOptions } from "#testnet/options.ts";
+import { readSites } from "#testnet/rehearsal/sites.ts";
 import { NUMBER, refusal, schemaOf, scratch } from "./files/tables.ts";
 import { recordsIn } from "./reading.ts";
 

@@ -1,17 +1,17 @@
 /** Timestamps, codes, hashed categories and logarithmic numbers in files, mappings, cohorts and queries. */
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { cellWriter } from "../../../node/models/cells.ts";
-import { codesOf } from "../../../node/models/rows.ts";
-import { readableWithout } from "../../../protocols/offers/offerList.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import { bucketName } from "../../../src/data/features/bucketName.ts";
-import { bucketOfText, unlistedCode } from "../../../src/data/features/buckets.ts";
-import type { DerivationKeys } from "../../../src/data/features/derivationKeys.ts";
-import { columnsOf, dayOf } from "../../../src/data/features/featureColumns.ts";
-import { timestampText } from "../../../src/data/features/timestamps.ts";
-import { mappingShapeFor } from "../../../src/data/mapping/check.ts";
-import { cellOf, rowFilter } from "../../../src/techniques/queries/records.ts";
+import { cellWriter } from "#node/models/cells.ts";
+import { codesOf } from "#node/models/rows.ts";
+import { readableWithout } from "#protocols/offers/offerList.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { bucketName } from "#src/data/features/bucketName.ts";
+import { bucketOfText, unlistedCode } from "#src/data/features/buckets.ts";
+import type { DerivationKeys } from "#src/data/features/derivationKeys.ts";
+import { columnsOf, dayOf } from "#src/data/features/featureColumns.ts";
+import { timestampText } from "#src/data/features/timestamps.ts";
+import { mappingShapeFor } from "#src/data/mapping/check.ts";
+import { cellOf, rowFilter } from "#src/techniques/queries/records.ts";
 import { schemaOf, scratch } from "./files/tables.ts";
 import { partsIn, recordsIn, surveyed, unread } from "./reading.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { RowsDigest } from "../../../node/data/streaming/rowsDigest.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { RowsDigest } from "#node/data/streaming/rowsDigest.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { jobOf, schemaOf } from "../../src/techniques/study/trial/trying.ts";
 
 const SCHEMA = schemaOf({ age: [20, 30] });

@@ -1,6 +1,6 @@
 /** Starting a thread that reads datasets takes longer than most tests that use it. */
 import { afterAll, beforeAll } from "vitest";
-import { ThreadPool } from "../../../node/data/streaming/threadPool.ts";
+import { ThreadPool } from "#node/data/streaming/threadPool.ts";
 
 /**
  * Makes every node of this file's tests borrow its reading threads from one pool. Stopping a node then leaves the

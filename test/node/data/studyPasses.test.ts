@@ -4,19 +4,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deserialize, serialize } from "node:v8";
 import { afterAll, describe, expect, it } from "vitest";
-import type { MapExecutor } from "../../../node/data/streaming/mapExecutor.ts";
-import { runMapTask } from "../../../node/data/streaming/mapTasks.ts";
-import { DataStreams } from "../../../node/data/streaming/streams.ts";
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { CoxFit, GlmFit } from "../../../src/techniques/study/contract/answer.ts";
-import { scanTable } from "../../../src/techniques/study/contract/scan.ts";
-import { studyOf } from "../../../src/techniques/study/job/analyses.ts";
-import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
-import { BLOCK_ROWS } from "../../../src/techniques/study/passes/question.ts";
-import { scanUnits } from "../../../src/techniques/study/rounds/privateSums.ts";
-import type { StudyPlan } from "../../../src/techniques/study/rounds/studyPlan.ts";
-import { StudyRun } from "../../../src/techniques/study/rounds/studyRun.ts";
-import { codesIn, studyTable } from "../../../src/techniques/study/rounds/studyTable.ts";
+import type { MapExecutor } from "#node/data/streaming/mapExecutor.ts";
+import { runMapTask } from "#node/data/streaming/mapTasks.ts";
+import { DataStreams } from "#node/data/streaming/streams.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { CoxFit, GlmFit } from "#src/techniques/study/contract/answer.ts";
+import { scanTable } from "#src/techniques/study/contract/scan.ts";
+import { studyOf } from "#src/techniques/study/job/analyses.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { BLOCK_ROWS } from "#src/techniques/study/passes/question.ts";
+import { scanUnits } from "#src/techniques/study/rounds/privateSums.ts";
+import type { StudyPlan } from "#src/techniques/study/rounds/studyPlan.ts";
+import { StudyRun } from "#src/techniques/study/rounds/studyRun.ts";
+import { codesIn, studyTable } from "#src/techniques/study/rounds/studyTable.ts";
 import {
 	CURVES,
 	GLMS,

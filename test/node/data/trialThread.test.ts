@@ -1,6 +1,6 @@
 /** The thread that keeps what trials have read. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { StreamThread } from "../../../node/data/streaming/streamThread.ts";
+import { StreamThread } from "#node/data/streaming/streamThread.ts";
 import { jobOf } from "../../src/techniques/study/trial/trying.ts";
 import { Site } from "./deliveries/site.ts";
 import { numbers, PLAIN, visits } from "./deliveries/visits.ts";

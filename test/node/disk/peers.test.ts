@@ -1,18 +1,18 @@
 /** What a removed job still does for its own node and for the other participants. */
 import { expect, it, vi } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { Disk } from "../../../node/disk/disk.ts";
-import { markRemoved, type RemovalParts } from "../../../node/disk/removal.ts";
-import { surveyDisk } from "../../../node/disk/survey.ts";
-import { AllJobs } from "../../../node/jobs/allJobs.ts";
-import { LOCAL_STATES } from "../../../node/jobs/tasks/localStates.ts";
-import { Models, type ModelsOptions } from "../../../node/models/models.ts";
-import { removedJobs } from "../../../node/models/removedJobs.ts";
-import type { Store } from "../../../node/store/index.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { Disk } from "#node/disk/disk.ts";
+import { markRemoved, type RemovalParts } from "#node/disk/removal.ts";
+import { surveyDisk } from "#node/disk/survey.ts";
+import { AllJobs } from "#node/jobs/allJobs.ts";
+import { LOCAL_STATES } from "#node/jobs/tasks/localStates.ts";
+import { Models, type ModelsOptions } from "#node/models/models.ts";
+import { removedJobs } from "#node/models/removedJobs.ts";
+import type { Store } from "#node/store/index.ts";
 import { faults } from "../jobs/containment/faultyTechnique.ts";
 import { type Member, startMembers } from "../jobs/containment/member.ts";
 
-vi.mock("../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("../jobs/containment/faultyTechnique.ts")).tally,
 }));

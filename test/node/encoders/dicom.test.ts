@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { IMAGE_FAULTS } from "../../../node/encoders/imageFaults.ts";
-import { decodeImage, dicomFactsOf } from "../../../node/encoders/images.ts";
+import { IMAGE_FAULTS } from "#node/encoders/imageFaults.ts";
+import { decodeImage, dicomFactsOf } from "#node/encoders/images.ts";
 import { bytesOf, DICOM, dicomOf, gapBetween, PIXELS } from "./fixtures.ts";
 
 const fileOf = (name: string) => bytesOf(DICOM.read[name]!.file);

@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { filesInFolder, makeEncoder } from "../../../node/encoders/adding.ts";
-import { embedAll } from "../../../node/encoders/encoder.ts";
-import { hashedWords } from "../../../node/encoders/hashedWords.ts";
-import { listEncoders, readEncoder, storeEncoder } from "../../../node/encoders/installed.ts";
-import { windowsOf } from "../../../node/encoders/textEncoder.ts";
+import { filesInFolder, makeEncoder } from "#node/encoders/adding.ts";
+import { embedAll } from "#node/encoders/encoder.ts";
+import { hashedWords } from "#node/encoders/hashedWords.ts";
+import { listEncoders, readEncoder, storeEncoder } from "#node/encoders/installed.ts";
+import { windowsOf } from "#node/encoders/textEncoder.ts";
 import {
 	addTiny,
 	COLORS,

@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import protobuf from "protobufjs/minimal.js";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { filesInFolder, makeEncoder } from "../../../node/encoders/adding.ts";
-import { embedAll } from "../../../node/encoders/encoder.ts";
-import { weightFilesOf, withWeightsInside } from "../../../node/encoders/externalWeights.ts";
-import { columnWith, storeEncoder } from "../../../node/encoders/installed.ts";
-import { sha256Hex } from "../../../node/encoders/recipe.ts";
+import { filesInFolder, makeEncoder } from "#node/encoders/adding.ts";
+import { embedAll } from "#node/encoders/encoder.ts";
+import { weightFilesOf, withWeightsInside } from "#node/encoders/externalWeights.ts";
+import { columnWith, storeEncoder } from "#node/encoders/installed.ts";
+import { sha256Hex } from "#node/encoders/recipe.ts";
 import { addTiny, IMAGE_MODEL, plainPng, rounded, TEXT_MODEL } from "./tinyEncoders.ts";
 
 let folder: string;

@@ -5,9 +5,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
-import { withFilesOnHub } from "../../../node/encoders/hub.ts";
-import { sha256Hex } from "../../../node/encoders/recipe.ts";
-import { Connector } from "../../../node/outbound/connector.ts";
+import { withFilesOnHub } from "#node/encoders/hub.ts";
+import { sha256Hex } from "#node/encoders/recipe.ts";
+import { Connector } from "#node/outbound/connector.ts";
 
 const COMMIT = "c".repeat(40);
 

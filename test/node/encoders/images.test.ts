@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import * as fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
-import { IMAGE_FAULTS, MAX_IMAGE_MIB } from "../../../node/encoders/imageFaults.ts";
-import { decodeImage, readImage, shrinkImage } from "../../../node/encoders/images.ts";
+import { IMAGE_FAULTS, MAX_IMAGE_MIB } from "#node/encoders/imageFaults.ts";
+import { decodeImage, readImage, shrinkImage } from "#node/encoders/images.ts";
 import { bytesOf, deepPng, IMAGES, PIXELS } from "./fixtures.ts";
 import { writeFiles } from "./tinyEncoders.ts";
 

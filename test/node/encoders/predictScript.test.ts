@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it, onTestFinished } from "vitest";
-import { hashedWords } from "../../../node/encoders/hashedWords.ts";
-import { decodeImage } from "../../../node/encoders/images.ts";
-import { PREDICT_SCRIPT } from "../../../node/encoders/recipe.ts";
+import { hashedWords } from "#node/encoders/hashedWords.ts";
+import { decodeImage } from "#node/encoders/images.ts";
+import { PREDICT_SCRIPT } from "#node/encoders/recipe.ts";
 import { HAS_RUNTIMES, python as withPackages } from "../models/trees/python.ts";
 import { bytesOf, DICOM, gapBetween, IMAGES, PIXELS } from "./fixtures.ts";
 

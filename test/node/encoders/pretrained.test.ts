@@ -3,12 +3,12 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { makeEncoder } from "../../../node/encoders/adding.ts";
-import { embedAll } from "../../../node/encoders/encoder.ts";
-import { withFilesOnHub } from "../../../node/encoders/hub.ts";
-import { columnWith, storeEncoder } from "../../../node/encoders/installed.ts";
-import { windowsOf } from "../../../node/encoders/textEncoder.ts";
-import { Connector } from "../../../node/outbound/connector.ts";
+import { makeEncoder } from "#node/encoders/adding.ts";
+import { embedAll } from "#node/encoders/encoder.ts";
+import { withFilesOnHub } from "#node/encoders/hub.ts";
+import { columnWith, storeEncoder } from "#node/encoders/installed.ts";
+import { windowsOf } from "#node/encoders/textEncoder.ts";
+import { Connector } from "#node/outbound/connector.ts";
 
 const NAME = "Xenova/all-MiniLM-L6-v2";
 

@@ -1,6 +1,6 @@
 /** Stored embeddings, and members on another release, rely on the tokens that release 0.4.0 computed. */
 import { expect, it } from "vitest";
-import { windowsOf } from "../../../node/encoders/textEncoder.ts";
+import { windowsOf } from "#node/encoders/textEncoder.ts";
 
 it("lowercases a capital sigma at the end of a word to a final sigma", () => {
 	const rules = {

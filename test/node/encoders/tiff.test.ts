@@ -1,7 +1,7 @@
 /** Damaged TIFF files that the library would decode. */
 import { deflateSync } from "node:zlib";
 import { expect, it } from "vitest";
-import { decodeImage } from "../../../node/encoders/images.ts";
+import { decodeImage } from "#node/encoders/images.ts";
 
 const TAG = {
 	width: 256,

@@ -1,10 +1,10 @@
 /** Models in Hugging Face's layout that are small enough to compute by hand. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { makeEncoder } from "../../../node/encoders/adding.ts";
-import { encodeSquare } from "../../../node/encoders/formats/png.ts";
-import { columnWith, storeEncoder } from "../../../node/encoders/installed.ts";
-import { encodeOnnxModel, floatTensor, INT64, onnxNode } from "../../../src/learning/engine/onnxProtobuf.ts";
+import { makeEncoder } from "#node/encoders/adding.ts";
+import { encodeSquare } from "#node/encoders/formats/png.ts";
+import { columnWith, storeEncoder } from "#node/encoders/installed.ts";
+import { encodeOnnxModel, floatTensor, INT64, onnxNode } from "#src/learning/engine/onnxProtobuf.ts";
 
 export type TinyModel = Readonly<Record<string, Buffer>>;
 

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import decodeAsBefore, { init } from "@jsquash/webp/decode.js";
 import { expect, it } from "vitest";
-import { readHeader } from "../../../node/encoders/formats/webp.ts";
+import { readHeader } from "#node/encoders/formats/webp.ts";
 import { bytesOf, IMAGES } from "./fixtures.ts";
 
 const EARLIER_DECODER = createRequire(import.meta.url).resolve("@jsquash/webp/codec/dec/webp_dec.wasm");

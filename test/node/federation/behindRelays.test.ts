@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { contactAddresses } from "../../../node/federation/contactAddresses.ts";
-import { circuitTo } from "../../../node/network/libp2p/wire/circuits.ts";
-import { peersOf } from "../../../protocols/federation/charter/ticket.ts";
-import { parseTicket } from "../../../protocols/federation/index.ts";
+import { contactAddresses } from "#node/federation/contactAddresses.ts";
+import { circuitTo } from "#node/network/libp2p/wire/circuits.ts";
+import { peersOf } from "#protocols/federation/charter/ticket.ts";
+import { parseTicket } from "#protocols/federation/index.ts";
 import { connected, peerOf, until } from "../network/fixtures.ts";
 import { relayNamed } from "../relay/relays.ts";
 import { openFederation } from "./fixtures.ts";

@@ -1,9 +1,9 @@
 /** A candidate waits for approval only while a member holds its request, and can otherwise use another ticket. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { Candidacy } from "../../../node/federation/candidacy.ts";
-import { candidacyChecks } from "../../../node/monitoring/linkChecks.ts";
-import { freePort } from "../../../node/network/freePort.ts";
-import type { LinkFailure, PeerState } from "../../../node/network/port.ts";
+import { Candidacy } from "#node/federation/candidacy.ts";
+import { candidacyChecks } from "#node/monitoring/linkChecks.ts";
+import { freePort } from "#node/network/freePort.ts";
+import type { LinkFailure, PeerState } from "#node/network/port.ts";
 import { peerOf, until } from "../network/fixtures.ts";
 import { type OpenFederation, openFederation } from "./fixtures.ts";
 

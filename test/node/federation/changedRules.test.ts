@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { changedRules } from "../../../node/federation/changedRules.ts";
-import { rulesSchema } from "../../../protocols/federation/index.ts";
+import { changedRules } from "#node/federation/changedRules.ts";
+import { rulesSchema } from "#protocols/federation/index.ts";
 
 it("tells what of the rules becomes another", () => {
 	const before = rulesSchema.parse({ thresholdKey: { threshold: 3, refreshDays: 7 } });

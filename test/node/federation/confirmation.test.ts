@@ -1,8 +1,8 @@
 /** A newcomer's charter counts as confirmed only with the hash of a version that lists it. */
 import { describe, expect, it } from "vitest";
-import { requireSameCharter } from "../../../node/federation/confirmation.ts";
-import { signChangeRequest } from "../../../protocols/federation/charter/changeRequest.ts";
-import { CharterChain, charterHashText, parseTicket } from "../../../protocols/federation/index.ts";
+import { requireSameCharter } from "#node/federation/confirmation.ts";
+import { signChangeRequest } from "#protocols/federation/charter/changeRequest.ts";
+import { CharterChain, charterHashText, parseTicket } from "#protocols/federation/index.ts";
 import { decided } from "../../protocols/federation/links.ts";
 import { declarationOf, keyFor, type Node, Simulation } from "../../protocols/federation/simulation.ts";
 import { until } from "../network/fixtures.ts";

@@ -1,11 +1,11 @@
 /** A node's federation service, in this process. */
 import { expect, onTestFinished } from "vitest";
-import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { FederationCommands } from "../../../node/federation/commands.ts";
-import { Federation, type FederationOptions } from "../../../node/federation/federation.ts";
-import { countUsuallyNeeded } from "../../../node/jobs/admission/sumProtection.ts";
-import { createLogger } from "../../../node/logging/logger.ts";
-import type { Store } from "../../../node/store/index.ts";
+import { signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { FederationCommands } from "#node/federation/commands.ts";
+import { Federation, type FederationOptions } from "#node/federation/federation.ts";
+import { countUsuallyNeeded } from "#node/jobs/admission/sumProtection.ts";
+import { createLogger } from "#node/logging/logger.ts";
+import type { Store } from "#node/store/index.ts";
 import { seedOf } from "../network/fixtures.ts";
 
 /** Opens a node's federation, by default without a listen address. `journal` is kept in memory, for a restart. */

@@ -1,11 +1,11 @@
 /** The charter's `jobDefaults` and the key `waitFor`, among members of an earlier release. */
 import { expect, it } from "vitest";
-import { requireUpgradedMembers, unreadableRuleText } from "../../../node/federation/rules/enlargement.ts";
-import { PRESETS } from "../../../node/federation/rules/presets.ts";
-import { amendedRules } from "../../../node/federation/rules/rulesFile.ts";
-import { requireWaitable } from "../../../node/jobs/admission/waiting.ts";
-import { SPOKEN } from "../../../protocols/version.ts";
-import { checkAnyJob } from "../../../src/catalog/specification.ts";
+import { requireUpgradedMembers, unreadableRuleText } from "#node/federation/rules/enlargement.ts";
+import { PRESETS } from "#node/federation/rules/presets.ts";
+import { amendedRules } from "#node/federation/rules/rulesFile.ts";
+import { requireWaitable } from "#node/jobs/admission/waiting.ts";
+import { SPOKEN } from "#protocols/version.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { charterOf } from "../jobs/oneNode.ts";
 

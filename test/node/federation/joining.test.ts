@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AddressExchange } from "../../../node/federation/addressExchange.ts";
-import type { Packet, RequestHandler } from "../../../node/network/port.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AddressExchange } from "#node/federation/addressExchange.ts";
+import type { Packet, RequestHandler } from "#node/network/port.ts";
 import { peerOf } from "../network/fixtures.ts";
 import { openFederation } from "./fixtures.ts";
 

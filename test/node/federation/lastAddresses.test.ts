@@ -1,8 +1,8 @@
 import { setImmediate as settle } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { LastAddresses } from "../../../node/federation/lastAddresses.ts";
-import type { PeerState } from "../../../node/network/port.ts";
-import type { Store } from "../../../node/store/index.ts";
+import { LastAddresses } from "#node/federation/lastAddresses.ts";
+import type { PeerState } from "#node/network/port.ts";
+import type { Store } from "#node/store/index.ts";
 
 const SECOND_LOOK_MS = 2_000;
 const addressAt = (port: number) => `/ip4/192.0.2.1/tcp/${port}`;

@@ -3,15 +3,15 @@
  * @module-tag slow
  */
 import { expect, it } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { packetOf } from "../../../node/network/longMessages.ts";
-import { encodeFederationMessage, rulesSchema } from "../../../protocols/federation/index.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { packetOf } from "#node/network/longMessages.ts";
+import { encodeFederationMessage, rulesSchema } from "#protocols/federation/index.ts";
 import {
 	generatedChain,
 	generatedDeclaration,
 	generatedKeys,
-} from "../../../testnet/simulate/generatedFederation.ts";
+} from "#testnet/simulate/generatedFederation.ts";
 import { peerOf, seedOf } from "../network/fixtures.ts";
 import { openFederation } from "./fixtures.ts";
 

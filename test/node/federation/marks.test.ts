@@ -1,21 +1,21 @@
 /** The rule `membersWithoutRecords`: how it is written, reviewed and applied to a job's numbers. */
 import { expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { pendingText } from "../../../node/cli/federation/federationText.ts";
-import { requireUpgradedMembers } from "../../../node/federation/rules/enlargement.ts";
-import { reviewAmendment } from "../../../node/federation/rules/review.ts";
-import { amendedRules, foundingRules } from "../../../node/federation/rules/rulesFile.ts";
-import { charterRequests } from "../../../node/inbox/memberRequests.ts";
-import { requireAmendedRules } from "../../../node/jobs/admission/amendedRules.ts";
-import { requireCharter } from "../../../node/jobs/admission/charterFloor.ts";
-import { deriveStartElectorate } from "../../../node/jobs/admission/recipient.ts";
-import { countUsuallyNeeded } from "../../../node/jobs/admission/sumProtection.ts";
-import { supportAmong } from "../../../node/jobs/admission/upgrades.ts";
-import { withPublishedSchema } from "../../../node/jobs/publishedSchema.ts";
-import { quorum } from "../../../protocols/decision/index.ts";
-import { approvalsNeededFor, electorateOf } from "../../../protocols/federation/index.ts";
-import { SPOKEN } from "../../../protocols/version.ts";
-import { catalog } from "../../../src/data/catalog.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { pendingText } from "#node/cli/federation/federationText.ts";
+import { requireUpgradedMembers } from "#node/federation/rules/enlargement.ts";
+import { reviewAmendment } from "#node/federation/rules/review.ts";
+import { amendedRules, foundingRules } from "#node/federation/rules/rulesFile.ts";
+import { charterRequests } from "#node/inbox/memberRequests.ts";
+import { requireAmendedRules } from "#node/jobs/admission/amendedRules.ts";
+import { requireCharter } from "#node/jobs/admission/charterFloor.ts";
+import { deriveStartElectorate } from "#node/jobs/admission/recipient.ts";
+import { countUsuallyNeeded } from "#node/jobs/admission/sumProtection.ts";
+import { supportAmong } from "#node/jobs/admission/upgrades.ts";
+import { withPublishedSchema } from "#node/jobs/publishedSchema.ts";
+import { quorum } from "#protocols/decision/index.ts";
+import { approvalsNeededFor, electorateOf } from "#protocols/federation/index.ts";
+import { SPOKEN } from "#protocols/version.ts";
+import { catalog } from "#src/data/catalog.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 import { charterOf } from "../jobs/oneNode.ts";
 

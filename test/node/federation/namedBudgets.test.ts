@@ -2,11 +2,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
-import type { CallContext } from "../../../node/api/call.ts";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { NamedBudgets } from "../../../node/federation/namedBudgets.ts";
-import { openStore } from "../../../node/store/index.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
+import type { CallContext } from "#node/api/call.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { NamedBudgets } from "#node/federation/namedBudgets.ts";
+import { openStore } from "#node/store/index.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 
 const caller = { tokenId: "1", tokenName: "officer", role: "privacy_officer" } as const;
 const context: CallContext = { caller, signal: new AbortController().signal };

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import type { Output } from "../../../node/cli/common/output.ts";
-import { decisionText, pendingText } from "../../../node/cli/federation/federationText.ts";
-import { namedRequests } from "../../../node/cli/federation/requestNames.ts";
-import { findRequest, pendingView } from "../../../node/federation/pendingView.ts";
-import { requestIdOf, signChangeRequest } from "../../../protocols/federation/charter/changeRequest.ts";
-import type { CharterChain } from "../../../protocols/federation/index.ts";
+import type { Output } from "#node/cli/common/output.ts";
+import { decisionText, pendingText } from "#node/cli/federation/federationText.ts";
+import { namedRequests } from "#node/cli/federation/requestNames.ts";
+import { findRequest, pendingView } from "#node/federation/pendingView.ts";
+import { requestIdOf, signChangeRequest } from "#protocols/federation/charter/changeRequest.ts";
+import type { CharterChain } from "#protocols/federation/index.ts";
 import { type Node, Simulation, START } from "../../protocols/federation/simulation.ts";
 
 it("does not resolve the prefix of a reviewed request to the request that replaced it", () => {

@@ -1,9 +1,9 @@
 /** Members that are named by people: in commands, in job files and over RPC. */
 import { expect, it } from "vitest";
-import { textWithPeerIds } from "../../../node/federation/namesInJobFiles.ts";
-import { peerNamed, rosterOf } from "../../../node/federation/roster.ts";
-import { distinctName, shortPeer } from "../../../src/audit/memberNames.ts";
-import { withPeerIds } from "../../../src/jobs/keys/memberKeys.ts";
+import { textWithPeerIds } from "#node/federation/namesInJobFiles.ts";
+import { peerNamed, rosterOf } from "#node/federation/roster.ts";
+import { distinctName, shortPeer } from "#src/audit/memberNames.ts";
+import { withPeerIds } from "#src/jobs/keys/memberKeys.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { charterOf } from "../jobs/oneNode.ts";
 import { peerOf, until } from "../network/fixtures.ts";

@@ -2,16 +2,16 @@ import { readFile } from "node:fs/promises";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { reviewAmendment } from "../../../node/federation/rules/review.ts";
+import { reviewAmendment } from "#node/federation/rules/review.ts";
 import {
 	amendedRules,
 	foundingRules,
 	rulesFileOf,
 	rulesFileSchema,
-} from "../../../node/federation/rules/rulesFile.ts";
-import { RULES } from "../../../node/federation/rules/ruleTable.ts";
-import { rulesSchema } from "../../../protocols/federation/index.ts";
-import { jsonSchemaOf } from "../../../scripts/reference/keys.ts";
+} from "#node/federation/rules/rulesFile.ts";
+import { RULES } from "#node/federation/rules/ruleTable.ts";
+import { rulesSchema } from "#protocols/federation/index.ts";
+import { jsonSchemaOf } from "#scripts/reference/keys.ts";
 import { charter, organizations } from "../jobs/judging.ts";
 
 const ON = { privacyFloor: { allowExactResults: true } };

@@ -1,10 +1,10 @@
 import { describe, expect, it, vi } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { CallContext } from "../../../node/api/call.ts";
-import type { PendingRequest } from "../../../node/api/federation/membership.ts";
-import { Inbox, type InboxParts } from "../../../node/inbox/inbox.ts";
-import { openingRequest } from "../../../node/inbox/memberRequests.ts";
-import { Openings } from "../../../node/threshold/requests/openings.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { CallContext } from "#node/api/call.ts";
+import type { PendingRequest } from "#node/api/federation/membership.ts";
+import { Inbox, type InboxParts } from "#node/inbox/inbox.ts";
+import { openingRequest } from "#node/inbox/memberRequests.ts";
+import { Openings } from "#node/threshold/requests/openings.ts";
 
 const context = {} as CallContext;
 const at = "2026-01-01T00:00:00Z";

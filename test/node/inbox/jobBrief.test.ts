@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { type BriefSetting, jobBrief } from "../../../node/inbox/jobBrief.ts";
-import { shippedJobs } from "../../../scripts/disclosureTables.ts";
-import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { ALL_TECHNIQUES, disclosureOf, techniqueOf } from "../../../src/catalog/techniques.ts";
-import { ASSUMPTIONS } from "../../../src/jobs/disclosure.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { type BriefSetting, jobBrief } from "#node/inbox/jobBrief.ts";
+import { shippedJobs } from "#scripts/disclosureTables.ts";
+import { stateDisclosure } from "#src/catalog/disclosureText.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { ALL_TECHNIQUES, disclosureOf, techniqueOf } from "#src/catalog/techniques.ts";
+import { ASSUMPTIONS } from "#src/jobs/disclosure.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 
 const SHIPPED = shippedJobs();
 const BUDGET = { epsilonBefore: 1, epsilonAfter: 3.21, epsilonLimit: 10, delta: 1e-5 };

@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { columnBlocks } from "../../../node/cli/jobs/requestColumns.ts";
-import { columnMeanings } from "../../../node/inbox/columnMeanings.ts";
-import { namesText, settingsText } from "../../../node/inbox/facts.ts";
-import { columnsRead, type JobCircumstances, jobRequest } from "../../../node/inbox/jobRequests.ts";
-import { parseAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import { withDescriptions } from "../../../src/data/features/descriptions.ts";
+import { columnBlocks } from "#node/cli/jobs/requestColumns.ts";
+import { columnMeanings } from "#node/inbox/columnMeanings.ts";
+import { namesText, settingsText } from "#node/inbox/facts.ts";
+import { columnsRead, type JobCircumstances, jobRequest } from "#node/inbox/jobRequests.ts";
+import { parseAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { withDescriptions } from "#src/data/features/descriptions.ts";
 
 const EXAMPLES = join(import.meta.dirname, "../../../configs/jobs");
 const description = { ...catalog.get("breast-cancer")!.description, key: "patient" };

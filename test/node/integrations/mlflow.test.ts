@@ -1,13 +1,13 @@
 /** The parts of the integration with MLflow that need no server. */
 import { expect, it } from "vitest";
-import type { JobDetail, RoundView } from "../../../node/api/jobs/jobs.ts";
-import { mlflowConfig } from "../../../node/config/mlflow.ts";
-import { artifactFolder } from "../../../node/integrations/mlflow/api.ts";
-import { Backlog } from "../../../node/integrations/mlflow/backlog.ts";
-import { listCostTags } from "../../../node/integrations/mlflow/costTags.ts";
-import { finalMetricsOf, parametersOf } from "../../../node/integrations/mlflow/disclosure.ts";
-import { versionDescription } from "../../../node/integrations/mlflow/modelPackage.ts";
-import type { CostPart } from "../../../src/learning/formats/modelCost.ts";
+import type { JobDetail, RoundView } from "#node/api/jobs/jobs.ts";
+import { mlflowConfig } from "#node/config/mlflow.ts";
+import { artifactFolder } from "#node/integrations/mlflow/api.ts";
+import { Backlog } from "#node/integrations/mlflow/backlog.ts";
+import { listCostTags } from "#node/integrations/mlflow/costTags.ts";
+import { finalMetricsOf, parametersOf } from "#node/integrations/mlflow/disclosure.ts";
+import { versionDescription } from "#node/integrations/mlflow/modelPackage.ts";
+import type { CostPart } from "#src/learning/formats/modelCost.ts";
 
 it("backs off for one job up to five minutes, whatever it does meanwhile, and serves the others", () => {
 	const backlog = new Backlog();

@@ -2,10 +2,10 @@
 import { createServer, type RequestListener } from "node:http";
 import { connect, isIP } from "node:net";
 import { expect, it, vi } from "vitest";
-import { scopeOf } from "../../../node/integrations/outbound/addressGuard.ts";
-import type { Outbound } from "../../../node/integrations/outbound/connection.ts";
-import { sendHttp } from "../../../node/integrations/outbound/http.ts";
-import { Connector, type Dialer } from "../../../node/outbound/connector.ts";
+import { scopeOf } from "#node/integrations/outbound/addressGuard.ts";
+import type { Outbound } from "#node/integrations/outbound/connection.ts";
+import { sendHttp } from "#node/integrations/outbound/http.ts";
+import { Connector, type Dialer } from "#node/outbound/connector.ts";
 import { listen, TRUSTED, webhookReceiver } from "./alerts/receivers.ts";
 
 const get = (

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { dependsOnSubmitter } from "../../../node/jobs/status/schemaFit.ts";
+import { dependsOnSubmitter } from "#node/jobs/status/schemaFit.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 import { charterOf } from "./oneNode.ts";

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { DueModels } from "../../../node/jobs/state/dueModels.ts";
+import { DueModels } from "#node/jobs/state/dueModels.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -1,11 +1,11 @@
 import { expect, it, onTestFinished, vi } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { EARLY_LIMITS, EarlyMessages } from "../../../node/jobs/runtime/earlyMessages.ts";
-import { JobRuntime } from "../../../node/jobs/runtime/jobRuntime.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { EARLY_LIMITS, EarlyMessages } from "#node/jobs/runtime/earlyMessages.ts";
+import { JobRuntime } from "#node/jobs/runtime/jobRuntime.ts";
 import { jobOf, schemaOf } from "../../src/techniques/study/trial/trying.ts";
 
 const agreement = vi.hoisted(() => ({ state: {} }));
-vi.mock(import("../../../protocols/agreement/index.ts"), async (original) => ({
+vi.mock(import("#protocols/agreement/index.ts"), async (original) => ({
 	...(await original()),
 	JobAgreement: class {
 		constructor() {

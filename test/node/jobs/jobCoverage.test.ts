@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { JobDetail } from "../../../node/api/jobs/jobs.ts";
-import { fieldRows, withCoverageRows } from "../../../node/jobs/reporting/fieldRows.ts";
-import { coverageOf, type JobCourse } from "../../../node/jobs/status/jobCoverage.ts";
-import { coverageSummary, coverageWarnings } from "../../../src/jobs/results/coverage.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
+import { fieldRows, withCoverageRows } from "#node/jobs/reporting/fieldRows.ts";
+import { coverageOf, type JobCourse } from "#node/jobs/status/jobCoverage.ts";
+import { coverageSummary, coverageWarnings } from "#src/jobs/results/coverage.ts";
 
 type Traits = Parameters<typeof coverageOf>[0];
 const SUMS: Traits = { sums: "synchronous" };

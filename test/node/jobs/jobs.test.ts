@@ -2,17 +2,17 @@ import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { type PeerId, type SigningKey, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { checkJobFile } from "../../../node/jobs/status/jobCheck.ts";
+import { type PeerId, type SigningKey, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { checkJobFile } from "#node/jobs/status/jobCheck.ts";
 import {
 	type AgreementMessage,
 	JobAgreement,
 	type JobProposal,
 	jobIdOf,
 	signProposal,
-} from "../../../protocols/agreement/index.ts";
-import { charterHash, electorateOf } from "../../../protocols/federation/index.ts";
+} from "#protocols/agreement/index.ts";
+import { charterHash, electorateOf } from "#protocols/federation/index.ts";
 import { JobSimulation } from "../../protocols/training/jobSimulation.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 import { charterOf, OneNode } from "./oneNode.ts";

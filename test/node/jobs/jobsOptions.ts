@@ -1,17 +1,17 @@
 /** What jobs take of the node around them where a test does not say otherwise, and the worker threads' part on this one. */
 import { join } from "node:path";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { Budgets } from "../../../node/budget/budgets.ts";
-import type { JobsOptions } from "../../../node/jobs/jobsOptions.ts";
-import { performOnKeys } from "../../../node/jobs/tasks/keyTasks.ts";
-import { LocalStates } from "../../../node/jobs/tasks/localStates.ts";
-import type { WorkerTask } from "../../../node/jobs/tasks/trainingTasks.ts";
-import type { Store } from "../../../node/store/index.ts";
-import { runPiece } from "../../../protocols/aggregation/index.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import { compareProtocols, quickestProtocol } from "../../../src/catalog/protocolChoice.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import { JobCache } from "../../../src/jobs/jobCache.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import type { Budgets } from "#node/budget/budgets.ts";
+import type { JobsOptions } from "#node/jobs/jobsOptions.ts";
+import { performOnKeys } from "#node/jobs/tasks/keyTasks.ts";
+import { LocalStates } from "#node/jobs/tasks/localStates.ts";
+import type { WorkerTask } from "#node/jobs/tasks/trainingTasks.ts";
+import type { Store } from "#node/store/index.ts";
+import { runPiece } from "#protocols/aggregation/index.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import { compareProtocols, quickestProtocol } from "#src/catalog/protocolChoice.ts";
+import { techniqueOf } from "#src/catalog/techniques.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
 
 export const FEDERATION = "ab".repeat(32);
 const ignored = { inc() {}, set() {}, observe() {} };

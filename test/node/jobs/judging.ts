@@ -1,10 +1,10 @@
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { judgeJob } from "../../../node/jobs/admission/acceptance.ts";
-import type { JobPolicy } from "../../../node/jobs/admission/judgement.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import { rulesSchema } from "../../../protocols/federation/index.ts";
-import { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { judgeJob } from "#node/jobs/admission/acceptance.ts";
+import type { JobPolicy } from "#node/jobs/admission/judgement.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import { rulesSchema } from "#protocols/federation/index.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import { planJob } from "../../src/catalog/jobPlan.ts";
 
 export const keys = Array.from({ length: 5 }, () => signingKeyFromSeed(generateIdentitySeed()));

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import type { JobCause } from "../../../node/api/jobs/jobCause.ts";
-import type { JobStatus } from "../../../node/api/jobs/jobStatus.ts";
-import { describeBrokenLink } from "../../../node/federation/links/brokenLinks.ts";
-import { withBrokenLinks } from "../../../node/jobs/status/linkNotices.ts";
-import { brokenLinkChecks } from "../../../node/monitoring/linkChecks.ts";
+import type { JobCause } from "#node/api/jobs/jobCause.ts";
+import type { JobStatus } from "#node/api/jobs/jobStatus.ts";
+import { describeBrokenLink } from "#node/federation/links/brokenLinks.ts";
+import { withBrokenLinks } from "#node/jobs/status/linkNotices.ts";
+import { brokenLinkChecks } from "#node/monitoring/linkChecks.ts";
 
 const link = (one: string, other: string, via?: string) =>
 	describeBrokenLink({ pair: [one, other], via, reportedBy: [one, other] }, "c", (peer) =>

@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { type DriverOptions, MachineDriver } from "../../../node/machineDriver.ts";
-import { LONGEST_POSTPONEMENT_MS } from "../../../node/postponedWork.ts";
-import type { Effects } from "../../../protocols/contract.ts";
+import { type DriverOptions, MachineDriver } from "#node/machineDriver.ts";
+import { LONGEST_POSTPONEMENT_MS } from "#node/postponedWork.ts";
+import type { Effects } from "#protocols/contract.ts";
 
 type Step = Effects<string, string, string, string>;
 

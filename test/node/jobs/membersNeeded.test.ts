@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { judgeDraft } from "../../../node/jobs/status/jobCheck.ts";
-import { beyondQuorumNotes } from "../../../node/jobs/status/membersNeeded.ts";
-import { schemaFitOf } from "../../../node/jobs/status/schemaFit.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { judgeDraft } from "#node/jobs/status/jobCheck.ts";
+import { beyondQuorumNotes } from "#node/jobs/status/membersNeeded.ts";
+import { schemaFitOf } from "#node/jobs/status/schemaFit.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 import { charterOf } from "./oneNode.ts";
 

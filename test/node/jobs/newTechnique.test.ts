@@ -4,30 +4,26 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import {
-	generateIdentitySeed,
-	type SigningKey,
-	signingKeyFromSeed,
-} from "../../../crypto/primitives/identity.ts";
-import { publicKey } from "../../../crypto/threshold/keyset.ts";
-import { uniqueValue, valueShare } from "../../../crypto/threshold/uniqueValue.ts";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { Jobs } from "../../../node/jobs/jobs.ts";
-import { StartBeacons } from "../../../node/jobs/runtime/startBeacons.ts";
-import { RoundHistory } from "../../../node/jobs/state/roundHistory.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
-import { type BeaconOccasion, beaconName } from "../../../node/threshold/requests/jobBeacons.ts";
-import { KeyUses } from "../../../node/threshold/requests/keyUses.ts";
-import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
-import { parseAnyJob } from "../../../src/catalog/specification.ts";
-import { blankRows } from "../../../src/data/blankRecords.ts";
-import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { generateIdentitySeed, type SigningKey, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { publicKey } from "#crypto/threshold/keyset.ts";
+import { uniqueValue, valueShare } from "#crypto/threshold/uniqueValue.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { Jobs } from "#node/jobs/jobs.ts";
+import { StartBeacons } from "#node/jobs/runtime/startBeacons.ts";
+import { RoundHistory } from "#node/jobs/state/roundHistory.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { type BeaconOccasion, beaconName } from "#node/threshold/requests/jobBeacons.ts";
+import { KeyUses } from "#node/threshold/requests/keyUses.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
+import { blankRows } from "#src/data/blankRecords.ts";
+import { realClock, SimulatedWorld } from "#testnet/simulate/network.ts";
 import { dealKey } from "../../crypto/threshold/dealtKey.ts";
 import { FEDERATION, jobsOptions, log, NO_TRAINERS } from "./jobsOptions.ts";
 import { charterOf } from "./oneNode.ts";
 
-vi.mock("../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	...(await import("../../samples/tally/technique.ts")),
 }));

@@ -4,20 +4,20 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { vi } from "vitest";
-import { encodeCanonical, equalBytes } from "../../../crypto/encoding/cbor.ts";
+import { encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
 import {
 	generateIdentitySeed,
 	type PeerId,
 	type SigningKey,
 	signingKeyFromSeed,
-} from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { RecordKind } from "../../../node/api/restoreRules.ts";
-import { withSumProtection } from "../../../node/jobs/admission/sumProtection.ts";
-import { Jobs } from "../../../node/jobs/jobs.ts";
-import type { WorkerTask } from "../../../node/jobs/tasks/trainingTasks.ts";
-import type { Packet } from "../../../node/network/port.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
+} from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { RecordKind } from "#node/api/restoreRules.ts";
+import { withSumProtection } from "#node/jobs/admission/sumProtection.ts";
+import { Jobs } from "#node/jobs/jobs.ts";
+import type { WorkerTask } from "#node/jobs/tasks/trainingTasks.ts";
+import type { Packet } from "#node/network/port.ts";
+import { openStore, type Store } from "#node/store/index.ts";
 import {
 	type AgreementMessage,
 	decodeAgreementMessage,
@@ -25,10 +25,10 @@ import {
 	type JobProposal,
 	jobIdOf,
 	signProposal,
-} from "../../../protocols/agreement/index.ts";
-import { type Charter, charterHash, rulesSchema } from "../../../protocols/federation/index.ts";
-import { recordsThatCount } from "../../../protocols/training/index.ts";
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
+} from "#protocols/agreement/index.ts";
+import { type Charter, charterHash, rulesSchema } from "#protocols/federation/index.ts";
+import { recordsThatCount } from "#protocols/training/index.ts";
+import { techniqueOf } from "#src/catalog/techniques.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 import { NO_TRAINERS } from "./jobsOptions.ts";
 

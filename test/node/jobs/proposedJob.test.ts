@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { proposedJob } from "../../../node/jobs/proposedJob.ts";
+import { proposedJob } from "#node/jobs/proposedJob.ts";
 import { flowerJob } from "../../src/techniques/training/ownLoop/flowerSites.ts";
 import { charter, organizations } from "./judging.ts";
 

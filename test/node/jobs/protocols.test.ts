@@ -1,7 +1,7 @@
 /** What the choice of a protocol is estimated for: who takes part, and what others may know of this organization. */
 import { expect, it } from "vitest";
-import { Protocols } from "../../../node/jobs/protocols.ts";
-import { rulesSchema } from "../../../protocols/federation/index.ts";
+import { Protocols } from "#node/jobs/protocols.ts";
+import { rulesSchema } from "#protocols/federation/index.ts";
 
 const members = ["a", "b", "c"].map((peer) => ({ peer }));
 const rules = rulesSchema.parse({

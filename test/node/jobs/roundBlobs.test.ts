@@ -2,8 +2,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { RoundBlobs } from "../../../node/jobs/runs/training/roundBlobs.ts";
-import { openBlobs } from "../../../node/store/blobs.ts";
+import { RoundBlobs } from "#node/jobs/runs/training/roundBlobs.ts";
+import { openBlobs } from "#node/store/blobs.ts";
 
 /** Stores a state and secrets for rounds 3 to 5. */
 async function jobWith(hasModel: boolean) {

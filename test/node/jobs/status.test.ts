@@ -3,22 +3,18 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import {
-	generateIdentitySeed,
-	type SigningKey,
-	signingKeyFromSeed,
-} from "../../../crypto/primitives/identity.ts";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { jobStatusText } from "../../../node/cli/jobs/jobText.ts";
-import { Jobs } from "../../../node/jobs/jobs.ts";
-import type { WorkerTask } from "../../../node/jobs/tasks/trainingTasks.ts";
-import { openStore } from "../../../node/store/index.ts";
-import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { generateIdentitySeed, type SigningKey, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { jobStatusText } from "#node/cli/jobs/jobText.ts";
+import { Jobs } from "#node/jobs/jobs.ts";
+import type { WorkerTask } from "#node/jobs/tasks/trainingTasks.ts";
+import { openStore } from "#node/store/index.ts";
+import { realClock, SimulatedWorld } from "#testnet/simulate/network.ts";
 import { jobsOptions, NO_TRAINERS, onThisThread } from "./jobsOptions.ts";
 import { charterOf } from "./oneNode.ts";
 
-vi.mock("../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	...(await import("../../samples/tally/technique.ts")),
 }));

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { roundsText } from "../../../node/cli/jobs/roundsText.ts";
-import { summaryOf } from "../../../node/jobs/status/jobViews.ts";
+import { roundsText } from "#node/cli/jobs/roundsText.ts";
+import { summaryOf } from "#node/jobs/status/jobViews.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 import { stubSession } from "../cli/stubSession.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { jobLine } from "../../../node/cli/jobs/jobText.ts";
-import { jobNow } from "../../../node/jobs/status/jobNow.ts";
-import { STEPS } from "../../../protocols/wait.ts";
+import { jobLine } from "#node/cli/jobs/jobText.ts";
+import { jobNow } from "#node/jobs/status/jobNow.ts";
+import { STEPS } from "#protocols/wait.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 
 const peers = ["a", "b", "c"];

@@ -3,17 +3,17 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { signingKeyFromSeed } from "#crypto/primitives/identity.ts";
 import {
 	WEAK_PASSPHRASE_COST_FOR_TESTS as cost,
 	sealWithPassphrase,
-} from "../../../crypto/primitives/passphraseEncryption.ts";
-import { changePassphrase, createKeystore, openKeystore } from "../../../node/keystore/keystore.ts";
-import { readPassphrase } from "../../../node/keystore/passphrase.ts";
-import { syncDirectory } from "../../../node/store/directorySync.ts";
+} from "#crypto/primitives/passphraseEncryption.ts";
+import { changePassphrase, createKeystore, openKeystore } from "#node/keystore/keystore.ts";
+import { readPassphrase } from "#node/keystore/passphrase.ts";
+import { syncDirectory } from "#node/store/directorySync.ts";
 
-vi.mock("../../../node/store/directorySync.ts", { spy: true });
+vi.mock("#node/store/directorySync.ts", { spy: true });
 
 let parent: string;
 let directory: string;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isGrantedByRoot } from "../../../node/keystore/permissions.ts";
+import { isGrantedByRoot } from "#node/keystore/permissions.ts";
 
 test.each([
 	["as Kubernetes mounts it", {}, true],

@@ -1,4 +1,4 @@
-import type { Part, StartPart } from "../../../node/lifecycle/lifecycle.ts";
+import type { Part, StartPart } from "#node/lifecycle/lifecycle.ts";
 
 export interface Component extends Part {
 	readonly name: string;

@@ -3,11 +3,11 @@
  * `daemonProcess.ts DIRECTORY BEHAVIOUR DEADLINE_MS`. Prints what happens, line by line.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { prepareDataDirectory } from "../../../node/lifecycle/dataDirectory.ts";
-import { exitCodeOf } from "../../../node/lifecycle/exitCodes.ts";
-import { acquireInstanceLock } from "../../../node/lifecycle/instanceLock.ts";
-import { createLifecycle } from "../../../node/lifecycle/lifecycle.ts";
-import { createLogger } from "../../../node/logging/logger.ts";
+import { prepareDataDirectory } from "#node/lifecycle/dataDirectory.ts";
+import { exitCodeOf } from "#node/lifecycle/exitCodes.ts";
+import { acquireInstanceLock } from "#node/lifecycle/instanceLock.ts";
+import { createLifecycle } from "#node/lifecycle/lifecycle.ts";
+import { createLogger } from "#node/logging/logger.ts";
 import { type Component, inOrder } from "./components.ts";
 
 const [path = "", behaviour = "plain", deadline = ""] = process.argv.slice(2);

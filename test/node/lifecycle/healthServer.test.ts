@@ -1,11 +1,7 @@
 import { request } from "node:http";
 import { Counter, Registry } from "prom-client";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import {
-	createHealthServer,
-	type HealthServer,
-	type Readiness,
-} from "../../../node/lifecycle/healthServer.ts";
+import { createHealthServer, type HealthServer, type Readiness } from "#node/lifecycle/healthServer.ts";
 
 let server: HealthServer;
 let readiness: () => Readiness;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { explainHiddenPath, listHiddenFolders } from "../../../node/lifecycle/hiddenPaths.ts";
+import { explainHiddenPath, listHiddenFolders } from "#node/lifecycle/hiddenPaths.ts";
 
 const PRIVATE = "systemd-private-5f0c-althing.service-Qx1a";
 const MOUNTS = `

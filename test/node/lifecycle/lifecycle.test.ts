@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { prepareDataDirectory } from "../../../node/lifecycle/dataDirectory.ts";
-import { EXIT, exitCodeOf } from "../../../node/lifecycle/exitCodes.ts";
-import { acquireInstanceLock } from "../../../node/lifecycle/instanceLock.ts";
-import { createLifecycle, STOP_DEADLINE_MS } from "../../../node/lifecycle/lifecycle.ts";
-import { createLogger } from "../../../node/logging/logger.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { prepareDataDirectory } from "#node/lifecycle/dataDirectory.ts";
+import { EXIT, exitCodeOf } from "#node/lifecycle/exitCodes.ts";
+import { acquireInstanceLock } from "#node/lifecycle/instanceLock.ts";
+import { createLifecycle, STOP_DEADLINE_MS } from "#node/lifecycle/lifecycle.ts";
+import { createLogger } from "#node/logging/logger.ts";
 import { type Component, inOrder } from "./components.ts";
 
 let directory: string;

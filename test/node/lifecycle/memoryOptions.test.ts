@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { BUILT } from "../../../scripts/builtPackage.ts";
+import { BUILT } from "#scripts/builtPackage.ts";
 
 const FLAGS = [
 	"--max-semi-space-size=4",

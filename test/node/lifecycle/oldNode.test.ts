@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
+import manifest from "althing/package.json" with { type: "json" };
 import { expect, test } from "vitest";
-import manifest from "../../../package.json" with { type: "json" };
-import { BUILT } from "../../../scripts/builtPackage.ts";
+import { BUILT } from "#scripts/builtPackage.ts";
 
 /** Returns what a program prints that imports the package, as if on a version of Node.js. */
 function importOn(version: string): string {

@@ -15,14 +15,14 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { ServiceAccess } from "../../../node/cli/common/serviceClient.ts";
-import { requestIds } from "../../../node/cli/federation/requestNames.ts";
-import { buildNetworkSection } from "../../../node/cli/setup/network.ts";
-import { checkProxyExceptions } from "../../../node/cli/setup/serviceFiles.ts";
-import { parseConfig } from "../../../node/config/loadConfig.ts";
-import { widenedPolicy } from "../../../node/config/widening.ts";
-import { refuseOpenToOthers } from "../../../node/keystore/permissions.ts";
-import { claimDataDirectory } from "../../../node/lifecycle/dataDirectory.ts";
+import { ServiceAccess } from "#node/cli/common/serviceClient.ts";
+import { requestIds } from "#node/cli/federation/requestNames.ts";
+import { buildNetworkSection } from "#node/cli/setup/network.ts";
+import { checkProxyExceptions } from "#node/cli/setup/serviceFiles.ts";
+import { parseConfig } from "#node/config/loadConfig.ts";
+import { widenedPolicy } from "#node/config/widening.ts";
+import { refuseOpenToOthers } from "#node/keystore/permissions.ts";
+import { claimDataDirectory } from "#node/lifecycle/dataDirectory.ts";
 import { stubSession } from "../cli/stubSession.ts";
 import { provoke } from "../provokedError.ts";
 

@@ -3,13 +3,13 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
-import { MASK_ADDITION_KERNEL } from "../../../crypto/kernels/maskAdditionBytes.ts";
-import { P61_KERNEL } from "../../../crypto/kernels/p61Bytes.ts";
-import { type WasmKernel, wasmInstance } from "../../../crypto/kernels/wasmModule.ts";
-import { curveBuilds } from "../../../crypto/primitives/curve/curve25519.ts";
-import { startDaemon } from "../../../node/daemon/daemon.ts";
-import { failingSelfTests } from "../../../node/lifecycle/selfTests.ts";
-import { bytesFileOf, WASM_TEXTS } from "../../../scripts/wasm.ts";
+import { MASK_ADDITION_KERNEL } from "#crypto/kernels/maskAdditionBytes.ts";
+import { P61_KERNEL } from "#crypto/kernels/p61Bytes.ts";
+import { type WasmKernel, wasmInstance } from "#crypto/kernels/wasmModule.ts";
+import { curveBuilds } from "#crypto/primitives/curve/curve25519.ts";
+import { startDaemon } from "#node/daemon/daemon.ts";
+import { failingSelfTests } from "#node/lifecycle/selfTests.ts";
+import { bytesFileOf, WASM_TEXTS } from "#scripts/wasm.ts";
 
 const library = vi.hoisted(() => ({ acceptsAll: false }));
 vi.mock("node:crypto", async (original) => {

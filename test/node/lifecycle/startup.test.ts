@@ -13,7 +13,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { BUILT } from "../../../scripts/builtPackage.ts";
+import { BUILT } from "#scripts/builtPackage.ts";
 
 /** Texts of an entry's file and of all that it imports statically. */
 function loadedBy(file: string, texts = new Map<string, string>()): Map<string, string> {

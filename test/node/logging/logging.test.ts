@@ -1,10 +1,10 @@
 import { stripVTControlCharacters } from "node:util";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { createLogger, type LogLevel } from "../../../node/logging/logger.ts";
-import { readable } from "../../../node/logging/readable.ts";
-import { isSecretName, redact } from "../../../node/logging/redaction.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { createLogger, type LogLevel } from "#node/logging/logger.ts";
+import { readable } from "#node/logging/readable.ts";
+import { isSecretName, redact } from "#node/logging/redaction.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 function capture(level: LogLevel = "trace") {

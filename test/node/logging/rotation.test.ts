@@ -12,9 +12,9 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { keepRotating, rotateIfFull } from "../../../node/logging/rotation.ts";
-import { MAX_LOG_BYTES } from "../../../node/trainers/trainerLog.ts";
-import { TrainerProcess } from "../../../node/trainers/trainerProcess.ts";
+import { keepRotating, rotateIfFull } from "#node/logging/rotation.ts";
+import { MAX_LOG_BYTES } from "#node/trainers/trainerLog.ts";
+import { TrainerProcess } from "#node/trainers/trainerProcess.ts";
 
 const ROTATION = { maximumBytes: 4, keptFiles: 2 };
 let folder: string;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { fileHashesOf } from "../../../node/models/networks/artifacts.ts";
-import { parameterCount, parseModel } from "../../../src/learning/model.ts";
+import { fileHashesOf } from "#node/models/networks/artifacts.ts";
+import { parameterCount, parseModel } from "#src/learning/model.ts";
 
 const classes = { kind: "class" as const, column: "outcome", classes: ["home", "stays"] };
 

@@ -1,6 +1,6 @@
 /** Bounds that were measured with noise look like errors in the data, unless the card says what they are. */
 import { expect, it } from "vitest";
-import { writeMethods } from "../../../node/models/report/methods.ts";
+import { writeMethods } from "#node/models/report/methods.ts";
 
 const FEATURES = ["age clamped to [-512, 512]"];
 

@@ -1,6 +1,6 @@
 /** A card names the class of each figure that depends on which class is the event. */
 import { expect, it } from "vitest";
-import { presentMeasurement, presentTestMetrics } from "../../../node/models/report/evaluations.ts";
+import { presentMeasurement, presentTestMetrics } from "#node/models/report/evaluations.ts";
 
 it("names the class of the calibration intercept in a headline", () => {
 	const calibrationIntercept = { value: 0.03, interval: [-0.12, 0.19], standardError: 0.08 };

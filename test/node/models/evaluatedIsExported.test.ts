@@ -1,30 +1,30 @@
 /** A job's metrics are those of the file that it exports, as ONNX Runtime computes them from raw test records. */
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { JobNetwork } from "../../../node/models/networks/jobNetwork.ts";
-import { trainTrees } from "../../../src/analysis/simulation/trees.ts";
-import type { Dataset } from "../../../src/data/dataset.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
-import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";
-import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
-import { exportSafetensors, importSafetensors } from "../../../src/learning/formats/safetensors.ts";
-import { createTrainer } from "../../../src/learning/trainer.ts";
-import { withFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
-import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { LocalTrainer } from "../../../src/techniques/training/local/contribution.ts";
-import { appLoop } from "../../../src/techniques/training/ownLoop/localLoops.ts";
-import { loopContribution } from "../../../src/techniques/training/ownLoop/loopRound.ts";
-import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { JobNetwork } from "#node/models/networks/jobNetwork.ts";
+import { trainTrees } from "#src/analysis/simulation/trees.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
+import { exportOnnx } from "#src/learning/formats/onnx/onnx.ts";
+import { exportSafetensors, importSafetensors } from "#src/learning/formats/safetensors.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { withFinalEvaluation } from "#src/techniques/training/evaluation/evaluationBudget.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import { appLoop } from "#src/techniques/training/ownLoop/localLoops.ts";
+import { loopContribution } from "#src/techniques/training/ownLoop/loopRound.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import {
 	encodeGlobalState,
 	type GlobalState,
 	initialState,
-} from "../../../src/techniques/training/release/globalState.ts";
-import { exportTreesOnnx } from "../../../src/techniques/trees/formats/onnx.ts";
-import { TREE_KINDS } from "../../../src/techniques/trees/job/treeJob.ts";
-import { dealt } from "../../../testnet/simulate/generatedTables.ts";
+} from "#src/techniques/training/release/globalState.ts";
+import { exportTreesOnnx } from "#src/techniques/trees/formats/onnx.ts";
+import { TREE_KINDS } from "#src/techniques/trees/job/treeJob.ts";
+import { dealt } from "#testnet/simulate/generatedTables.ts";
 import { drawsOf, TWO_CLASSES } from "../../src/techniques/training/additive/fitting.ts";
 import { digitsJob, TestFederation } from "../../src/techniques/training/federation.ts";
 import { flowerJob } from "../../src/techniques/training/ownLoop/flowerSites.ts";

@@ -1,8 +1,8 @@
 /** The cards of a study's fits, and who may evaluate them. */
 import { expect, it } from "vitest";
-import { evaluateFit } from "../../../node/analysis/evaluation/fitEvaluation.ts";
-import { exportFit, showFit } from "../../../node/models/fits/fitUses.ts";
-import { StudyFits } from "../../../node/models/fits/studyFits.ts";
+import { evaluateFit } from "#node/analysis/evaluation/fitEvaluation.ts";
+import { exportFit, showFit } from "#node/models/fits/fitUses.ts";
+import { StudyFits } from "#node/models/fits/studyFits.ts";
 import { detailOfStudy } from "../../src/techniques/study/presentation/jobDetail.ts";
 import { finishedStudy } from "../../src/techniques/study/presentation/studies.ts";
 

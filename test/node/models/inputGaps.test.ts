@@ -1,17 +1,12 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { withScratchFolder } from "../../../node/cli/common/scratchFolder.ts";
-import { withRows } from "../../../node/cli/models/rowsFile.ts";
-import {
-	countLearnedCells,
-	describeFilledColumns,
-	GapCounter,
-	gapsWarning,
-} from "../../../node/models/inputGaps.ts";
-import { codesOf } from "../../../node/models/rows.ts";
-import { bucketOfText } from "../../../src/data/features/buckets.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { withScratchFolder } from "#node/cli/common/scratchFolder.ts";
+import { withRows } from "#node/cli/models/rowsFile.ts";
+import { countLearnedCells, describeFilledColumns, GapCounter, gapsWarning } from "#node/models/inputGaps.ts";
+import { codesOf } from "#node/models/rows.ts";
+import { bucketOfText } from "#src/data/features/buckets.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 
 const SCHEMA: DatasetSchema = {
 	name: "wages",

@@ -2,11 +2,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { Models } from "../../../node/models/models.ts";
-import { RecordedModels } from "../../../node/models/recordedModels.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
-import { initialOptimizerState } from "../../../src/learning/optimizer.ts";
-import { encodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
+import { Models } from "#node/models/models.ts";
+import { RecordedModels } from "#node/models/recordedModels.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { initialOptimizerState } from "#src/learning/optimizer.ts";
+import { encodeGlobalState } from "#src/techniques/training/release/globalState.ts";
 import { flowerJob } from "../../src/techniques/training/ownLoop/flowerSites.ts";
 
 const HASH = "ab".repeat(32);

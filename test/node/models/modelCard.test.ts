@@ -1,19 +1,19 @@
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { describeNetwork } from "../../../node/models/networks/description.ts";
-import { writeCard } from "../../../node/models/report/sections.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { describeNetwork } from "#node/models/networks/description.ts";
+import { writeCard } from "#node/models/report/sections.ts";
 import {
 	createModelCard,
 	type ModelCard,
 	type ModelCardFacts,
 	modelCardJson,
-} from "../../../src/learning/formats/modelCard.ts";
+} from "#src/learning/formats/modelCard.ts";
 import {
 	multilayerPerceptron,
 	parameterCount,
 	parametersHash,
 	softmaxRegression,
-} from "../../../src/learning/model.ts";
+} from "#src/learning/model.ts";
 
 const modelCardMarkdown = (card: ModelCard) => writeCard(describeNetwork(card));
 const model = softmaxRegression(2, 3);

@@ -3,34 +3,30 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { Role } from "../../../node/api/common.ts";
-import type { JobState } from "../../../node/api/jobs/jobs.ts";
-import { defaultFormatOf } from "../../../node/cli/models/modelExport.ts";
-import { hashesOf } from "../../../node/models/exportedFiles.ts";
-import { Models } from "../../../node/models/models.ts";
-import type { FinishedRound } from "../../../node/models/recordedModels.ts";
-import { StartingModels } from "../../../node/models/startingModels.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
-import { correctionOf } from "../../../src/audit/disclosureCorrection.ts";
-import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
-import { prepare } from "../../../src/data/schema.ts";
-import type { StartingModel } from "../../../src/jobs/traits.ts";
-import { importLayersModel } from "../../../src/learning/formats/layersModelImport.ts";
-import { importOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
-import { importSafetensors } from "../../../src/learning/formats/safetensors.ts";
-import { initialParameters, parameterCount, parametersHash } from "../../../src/learning/model.ts";
-import { initialOptimizerState } from "../../../src/learning/optimizer.ts";
-import { createTrainer } from "../../../src/learning/trainer.ts";
-import {
-	checkJobSpec,
-	type ResolvedJobSpec,
-	resolveJobSpec,
-} from "../../../src/techniques/training/job/jobSpec.ts";
-import { encodeLocalState } from "../../../src/techniques/training/local/localState.ts";
-import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
-import { encodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { Role } from "#node/api/common.ts";
+import type { JobState } from "#node/api/jobs/jobs.ts";
+import { defaultFormatOf } from "#node/cli/models/modelExport.ts";
+import { hashesOf } from "#node/models/exportedFiles.ts";
+import { Models } from "#node/models/models.ts";
+import type { FinishedRound } from "#node/models/recordedModels.ts";
+import { StartingModels } from "#node/models/startingModels.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { correctionOf } from "#src/audit/disclosureCorrection.ts";
+import { stateDisclosure } from "#src/catalog/disclosureText.ts";
+import { prepare } from "#src/data/schema.ts";
+import type { StartingModel } from "#src/jobs/traits.ts";
+import { importLayersModel } from "#src/learning/formats/layersModelImport.ts";
+import { importOnnx } from "#src/learning/formats/onnx/onnx.ts";
+import { importSafetensors } from "#src/learning/formats/safetensors.ts";
+import { initialParameters, parameterCount, parametersHash } from "#src/learning/model.ts";
+import { initialOptimizerState } from "#src/learning/optimizer.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { encodeLocalState } from "#src/techniques/training/local/localState.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
+import { encodeGlobalState } from "#src/techniques/training/release/globalState.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 const key = new Uint8Array(32).fill(5);

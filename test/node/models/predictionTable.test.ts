@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { Predictions } from "../../../node/api/jobs/models.ts";
-import { addDecisions, formatPredictionsCsv } from "../../../node/models/predictionFiles/predictionTable.ts";
+import type { Predictions } from "#node/api/jobs/models.ts";
+import { addDecisions, formatPredictionsCsv } from "#node/models/predictionFiles/predictionTable.ts";
 
 async function formatCsv(answers: readonly Predictions[], threshold?: number): Promise<string[]> {
 	async function* decide() {

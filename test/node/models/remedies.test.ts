@@ -1,12 +1,12 @@
 /** Each test makes a mistake in naming or applying a model, follows the remedy in the error, and checks that it works. */
 import { truncate } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { detailOf } from "../../../node/data/datasetViews.ts";
-import { applyFit } from "../../../node/models/fits/fitUses.ts";
-import { StudyFits } from "../../../node/models/fits/studyFits.ts";
-import { chooseInputFormats } from "../../../node/models/inputFormats.ts";
-import { withCheckedRows } from "../../../node/models/predictionFiles/rowsFile.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { detailOf } from "#node/data/datasetViews.ts";
+import { applyFit } from "#node/models/fits/fitUses.ts";
+import { StudyFits } from "#node/models/fits/studyFits.ts";
+import { chooseInputFormats } from "#node/models/inputFormats.ts";
+import { withCheckedRows } from "#node/models/predictionFiles/rowsFile.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import { detailOfStudy } from "../../src/techniques/study/presentation/jobDetail.ts";
 import { finishedStudy } from "../../src/techniques/study/presentation/studies.ts";
 import { Site } from "../data/deliveries/site.ts";

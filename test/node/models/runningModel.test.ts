@@ -4,10 +4,10 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
-import { startDaemon } from "../../../node/daemon/daemon.ts";
-import { createKeystore } from "../../../node/keystore/keystore.ts";
-import { createRpcClient } from "../../../node/rpc/client.ts";
+import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "#crypto/primitives/passphraseEncryption.ts";
+import { startDaemon } from "#node/daemon/daemon.ts";
+import { createKeystore } from "#node/keystore/keystore.ts";
+import { createRpcClient } from "#node/rpc/client.ts";
 
 const passphrase = "a passphrase for tests";
 const description = {

@@ -3,13 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { withRows } from "../../../node/cli/models/rowsFile.ts";
-import { artifactsOf } from "../../../node/models/networks/artifacts.ts";
-import { featuresOf, predictionsOf } from "../../../node/models/rows.ts";
-import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
-import { initialParameters, logisticRegression } from "../../../src/learning/model.ts";
-import { createTrainer } from "../../../src/learning/trainer.ts";
+import { withRows } from "#node/cli/models/rowsFile.ts";
+import { artifactsOf } from "#node/models/networks/artifacts.ts";
+import { featuresOf, predictionsOf } from "#node/models/rows.ts";
+import { inputCount } from "#src/data/features/featureEncoder.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { initialParameters, logisticRegression } from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
 import { HAS_RUNTIMES, python } from "./trees/python.ts";
 
 /** The docs' own example is what runs. */

@@ -1,10 +1,10 @@
 /** Which stored metrics of a round and of a personal model the RPC shows. */
 import { describe, expect, it } from "vitest";
-import type { RoundView } from "../../../node/api/jobs/jobs.ts";
-import { modelDetail } from "../../../node/api/jobs/models.ts";
-import { evaluationView } from "../../../node/models/evaluationView.ts";
-import { viewPersonalMetrics } from "../../../node/models/networks/personal.ts";
-import { selectStoredMetrics, selectStoredRound } from "../../../node/models/storedMetrics.ts";
+import type { RoundView } from "#node/api/jobs/jobs.ts";
+import { modelDetail } from "#node/api/jobs/models.ts";
+import { evaluationView } from "#node/models/evaluationView.ts";
+import { viewPersonalMetrics } from "#node/models/networks/personal.ts";
+import { selectStoredMetrics, selectStoredRound } from "#node/models/storedMetrics.ts";
 
 describe("stored metrics", { tags: ["core"] }, () => {
 	const job = {

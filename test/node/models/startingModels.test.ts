@@ -2,20 +2,15 @@ import { mkdtemp, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { StartingModels } from "../../../node/models/startingModels.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";
-import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
-import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
-import {
-	initialParameters,
-	multilayerPerceptron,
-	parametersHash,
-	parseModel,
-} from "../../../src/learning/model.ts";
-import { startingModelOf } from "../../../src/techniques/training/job/startingModel.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { StartingModels } from "#node/models/startingModels.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
+import { exportOnnx } from "#src/learning/formats/onnx/onnx.ts";
+import { exportSafetensors } from "#src/learning/formats/safetensors.ts";
+import { initialParameters, multilayerPerceptron, parametersHash, parseModel } from "#src/learning/model.ts";
+import { startingModelOf } from "#src/techniques/training/job/startingModel.ts";
 import { ADMISSIONS, COHORT } from "../../src/data/derivation/admissions.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 

@@ -2,25 +2,25 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	checkAdvisories,
 	detailLines,
 	findAdvisory,
 	indexLines,
 	summaryLines,
-} from "../../../node/cli/operations/advisories.ts";
-import { Advisories } from "../../../node/monitoring/advisories/advisories.ts";
-import { applyAdvisory } from "../../../node/monitoring/advisories/findings.ts";
-import { addEntry, emptyHistory } from "../../../node/monitoring/advisories/history.ts";
-import { affectedReleases, type Tag } from "../../../node/monitoring/advisories/list/advisory.ts";
-import { ADVISORIES } from "../../../node/monitoring/advisories/list/index.ts";
-import { RELEASES, releasesFrom, releasesNamed } from "../../../node/monitoring/advisories/list/releases.ts";
-import { describeNode, listResults, type Stored } from "../../../node/monitoring/advisories/results.ts";
-import { type JobProfile, profileJob, tagDataset } from "../../../node/monitoring/advisories/tags.ts";
-import { openStore } from "../../../node/store/index.ts";
-import { VERSION } from "../../../node/version.ts";
-import { shippedJobs } from "../../../scripts/disclosureTables.ts";
+} from "#node/cli/operations/advisories.ts";
+import { Advisories } from "#node/monitoring/advisories/advisories.ts";
+import { applyAdvisory } from "#node/monitoring/advisories/findings.ts";
+import { addEntry, emptyHistory } from "#node/monitoring/advisories/history.ts";
+import { affectedReleases, type Tag } from "#node/monitoring/advisories/list/advisory.ts";
+import { ADVISORIES } from "#node/monitoring/advisories/list/index.ts";
+import { RELEASES, releasesFrom, releasesNamed } from "#node/monitoring/advisories/list/releases.ts";
+import { describeNode, listResults, type Stored } from "#node/monitoring/advisories/results.ts";
+import { type JobProfile, profileJob, tagDataset } from "#node/monitoring/advisories/tags.ts";
+import { openStore } from "#node/store/index.ts";
+import { VERSION } from "#node/version.ts";
+import { shippedJobs } from "#scripts/disclosureTables.ts";
 
 const boot = (version: string) => ({
 	type: "node.started",

@@ -1,7 +1,7 @@
 import { chmod, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { lostFilesOf } from "../../../node/jobs/status/lostFiles.ts";
-import { dataChecks } from "../../../node/monitoring/dataChecks.ts";
+import { lostFilesOf } from "#node/jobs/status/lostFiles.ts";
+import { dataChecks } from "#node/monitoring/dataChecks.ts";
 import { Site } from "../data/deliveries/site.ts";
 import { numbers, VISITS, visits } from "../data/deliveries/visits.ts";
 import { mockBucket } from "../data/s3/mockBucket.ts";

@@ -1,11 +1,11 @@
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { NodeConfig } from "../../../node/config/schema.ts";
-import type { Federation } from "../../../node/federation/federation.ts";
-import { examineNode } from "../../../node/monitoring/doctor.ts";
-import { memberChecks, relayChecks } from "../../../node/monitoring/linkChecks.ts";
-import type { LinkFailure, PeerState } from "../../../node/network/port.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { NodeConfig } from "#node/config/schema.ts";
+import type { Federation } from "#node/federation/federation.ts";
+import { examineNode } from "#node/monitoring/doctor.ts";
+import { memberChecks, relayChecks } from "#node/monitoring/linkChecks.ts";
+import type { LinkFailure, PeerState } from "#node/network/port.ts";
 import { Simulation } from "../../protocols/federation/simulation.ts";
 
 interface Clocks {

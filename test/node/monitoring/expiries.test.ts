@@ -1,18 +1,18 @@
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import type { ApprovalView } from "../../../node/api/jobs/approvals.ts";
-import { parseConfig } from "../../../node/config/loadConfig.ts";
-import { endingCertificates } from "../../../node/monitoring/expiries/certificates.ts";
-import { crowdingMembers, lowLimits } from "../../../node/monitoring/expiries/limits.ts";
-import { LoggedDates } from "../../../node/monitoring/expiries/loggedDates.ts";
+import type { ApprovalView } from "#node/api/jobs/approvals.ts";
+import { parseConfig } from "#node/config/loadConfig.ts";
+import { endingCertificates } from "#node/monitoring/expiries/certificates.ts";
+import { crowdingMembers, lowLimits } from "#node/monitoring/expiries/limits.ts";
+import { LoggedDates } from "#node/monitoring/expiries/loggedDates.ts";
 import {
 	endingApprovals,
 	endingBudgets,
 	endingTokens,
 	lapsingProposals,
 	lapsingRequests,
-} from "../../../node/monitoring/expiries/terms.ts";
-import { openStore } from "../../../node/store/index.ts";
+} from "#node/monitoring/expiries/terms.ts";
+import { openStore } from "#node/store/index.ts";
 import { certificateDirectory, TLS } from "../outbound/fixtures.ts";
 
 const DAY_MS = 86_400_000;

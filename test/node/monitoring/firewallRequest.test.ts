@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import type { MemberReach, Obstacle } from "../../../node/api/operations/reach.ts";
-import { clockChecks } from "../../../node/monitoring/reach/clock.ts";
-import { readEndpoints } from "../../../node/monitoring/reach/machine.ts";
-import { writeRequest } from "../../../node/monitoring/reach/requestText.ts";
-import { deriveRules, needsInbound, type Situation } from "../../../node/monitoring/reach/rules.ts";
-import { chooseFailure } from "../../../node/network/libp2p/discovery/addressKinds.ts";
+import type { MemberReach, Obstacle } from "#node/api/operations/reach.ts";
+import { clockChecks } from "#node/monitoring/reach/clock.ts";
+import { readEndpoints } from "#node/monitoring/reach/machine.ts";
+import { writeRequest } from "#node/monitoring/reach/requestText.ts";
+import { deriveRules, needsInbound, type Situation } from "#node/monitoring/reach/rules.ts";
+import { chooseFailure } from "#node/network/libp2p/discovery/addressKinds.ts";
 
 const WORKING: MemberReach = {
 	peer: "w",

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { Conduct, EXCUSED_REFUSALS, FAULT_POINTS } from "../../../node/network/libp2p/limits/conduct.ts";
-import { DEFAULT_LIMITS } from "../../../node/network/libp2p/options.ts";
+import { Conduct, EXCUSED_REFUSALS, FAULT_POINTS } from "#node/network/libp2p/limits/conduct.ts";
+import { DEFAULT_LIMITS } from "#node/network/libp2p/options.ts";
 
 /** Returns how a peer stands after it was refused so many times, at this interval. */
 function afterRefusals(count: number, pauseMs: number) {

@@ -1,11 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import {
-	MAX_ANNOUNCEMENT_BYTES,
-	MAX_MESSAGE_BYTES,
-	type Network,
-	type Packet,
-} from "../../../node/network/port.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { MAX_ANNOUNCEMENT_BYTES, MAX_MESSAGE_BYTES, type Network, type Packet } from "#node/network/port.ts";
 import { bytes, connected, lost, peerOf, string, type TestMembership } from "./fixtures.ts";
 
 /** Three members, A, B and C, linked, and one node M that may be anything. */

@@ -1,12 +1,8 @@
 import { expect, it, onTestFinished, vi } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { offerOf } from "../../../node/network/libp2p/payloads/payloadSender.ts";
-import {
-	inlinePayload,
-	MAX_INLINE_BYTES,
-	readInlinePayload,
-} from "../../../node/network/libp2p/wire/frames.ts";
-import type { Packet } from "../../../node/network/port.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { offerOf } from "#node/network/libp2p/payloads/payloadSender.ts";
+import { inlinePayload, MAX_INLINE_BYTES, readInlinePayload } from "#node/network/libp2p/wire/frames.ts";
+import type { Packet } from "#node/network/port.ts";
 import { codeOf, pattern } from "./contract.ts";
 import { bytes, startLinked } from "./fixtures.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { Detours, Network } from "../../../node/network/port.ts";
+import type { Detours, Network } from "#node/network/port.ts";
 import { codeOf, pattern } from "./contract.ts";
 import { bytes, string, type TestMembership, until } from "./fixtures.ts";
 

@@ -1,9 +1,9 @@
 /** Real nodes on loopback whose connections to each other can be refused or silently dropped. */
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { onTestFinished } from "vitest";
-import type { Libp2pNetwork, NetworkOptions } from "../../../node/network/libp2p/index.ts";
-import type { Network } from "../../../node/network/port.ts";
-import { Connector } from "../../../node/outbound/connector.ts";
+import type { Libp2pNetwork, NetworkOptions } from "#node/network/libp2p/index.ts";
+import type { Network } from "#node/network/port.ts";
+import { Connector } from "#node/outbound/connector.ts";
 import { connected, startNode, TestMembership } from "./fixtures.ts";
 
 type Rule = "pass" | "refuse" | "drop";

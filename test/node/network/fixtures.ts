@@ -2,20 +2,16 @@ import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
 import type { Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { afterEach } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { peerIdFromPublicKey, publicKeyOf, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { createNode, openProtocols } from "../../../node/network/libp2p/config.ts";
-import {
-	createLibp2pNetwork,
-	type NetworkOptions,
-	type PeerClass,
-} from "../../../node/network/libp2p/index.ts";
-import { Libp2pNetwork } from "../../../node/network/libp2p/network.ts";
-import type { Node } from "../../../node/network/libp2p/node.ts";
-import { DEFAULT_LIMITS } from "../../../node/network/libp2p/options.ts";
-import { federationNames } from "../../../node/network/libp2p/wire/names.ts";
-import type { Network } from "../../../node/network/port.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { peerIdFromPublicKey, publicKeyOf, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { createNode, openProtocols } from "#node/network/libp2p/config.ts";
+import { createLibp2pNetwork, type NetworkOptions, type PeerClass } from "#node/network/libp2p/index.ts";
+import { Libp2pNetwork } from "#node/network/libp2p/network.ts";
+import type { Node } from "#node/network/libp2p/node.ts";
+import { DEFAULT_LIMITS } from "#node/network/libp2p/options.ts";
+import { federationNames } from "#node/network/libp2p/wire/names.ts";
+import type { Network } from "#node/network/port.ts";
 
 const text = new TextEncoder();
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { freePort } from "../../../node/network/freePort.ts";
+import { freePort } from "#node/network/freePort.ts";
 
 async function listen(port: number) {
 	const server = createServer().listen(port, "127.0.0.1");

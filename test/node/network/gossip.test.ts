@@ -1,11 +1,11 @@
 import type { GossipSub } from "@libp2p/gossipsub";
 import type { Connection } from "@libp2p/interface";
 import { expect, it } from "vitest";
-import { Handlers } from "../../../node/network/channels.ts";
-import { Gossip, MAX_GOSSIP_BYTES } from "../../../node/network/libp2p/gossip.ts";
-import type { Conduct } from "../../../node/network/libp2p/limits/conduct.ts";
-import { federationNames } from "../../../node/network/libp2p/wire/names.ts";
-import { MAX_ANNOUNCEMENT_BYTES } from "../../../node/network/port.ts";
+import { Handlers } from "#node/network/channels.ts";
+import { Gossip, MAX_GOSSIP_BYTES } from "#node/network/libp2p/gossip.ts";
+import type { Conduct } from "#node/network/libp2p/limits/conduct.ts";
+import { federationNames } from "#node/network/libp2p/wire/names.ts";
+import { MAX_ANNOUNCEMENT_BYTES } from "#node/network/port.ts";
 import { FEDERATION, peerOf, startRogue } from "./fixtures.ts";
 
 interface Rpc {

@@ -1,6 +1,6 @@
 import { RELAY_V2_HOP_CODEC } from "@libp2p/circuit-relay-v2";
 import { describe, expect, it } from "vitest";
-import type { Libp2pNetwork, NetworkOptions } from "../../../node/network/libp2p/index.ts";
+import type { Libp2pNetwork, NetworkOptions } from "#node/network/libp2p/index.ts";
 import { codeOf, pattern } from "./contract.ts";
 import { bothSee, detourContract, pathOf } from "./detourContract.ts";
 import { startFirewalled } from "./firewalled.ts";

@@ -1,18 +1,14 @@
 import type { Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { encodeHello, type Hello } from "../../../node/network/libp2p/links/hello.ts";
-import {
-	encodeHeader,
-	encodeOffer,
-	readAnswer,
-} from "../../../node/network/libp2p/payloads/payloadFormat.ts";
-import { TCP_IDLE_MS } from "../../../node/network/libp2p/transports/transports.ts";
-import { encodeFrame, FRAME } from "../../../node/network/libp2p/wire/frames.ts";
-import { federationNames } from "../../../node/network/libp2p/wire/names.ts";
-import { Wire } from "../../../node/network/libp2p/wire/wire.ts";
-import { PROTOCOL_VERSION } from "../../../protocols/version.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { encodeHello, type Hello } from "#node/network/libp2p/links/hello.ts";
+import { encodeHeader, encodeOffer, readAnswer } from "#node/network/libp2p/payloads/payloadFormat.ts";
+import { TCP_IDLE_MS } from "#node/network/libp2p/transports/transports.ts";
+import { encodeFrame, FRAME } from "#node/network/libp2p/wire/frames.ts";
+import { federationNames } from "#node/network/libp2p/wire/names.ts";
+import { Wire } from "#node/network/libp2p/wire/wire.ts";
+import { PROTOCOL_VERSION } from "#protocols/version.ts";
 import { codeOf, pattern } from "./contract.ts";
 import {
 	bytes,

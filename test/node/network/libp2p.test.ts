@@ -3,9 +3,9 @@ import { createServer, type Socket, connect as tcpConnect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
-import { requireListenable } from "../../../node/network/libp2p/index.ts";
-import { SLICE_BYTES, Wire } from "../../../node/network/libp2p/wire/wire.ts";
+import { releaseMemory } from "#crypto/encoding/releaseMemory.ts";
+import { requireListenable } from "#node/network/libp2p/index.ts";
+import { SLICE_BYTES, Wire } from "#node/network/libp2p/wire/wire.ts";
 import { codeOf, pattern } from "./contract.ts";
 import {
 	bytes,

@@ -1,9 +1,9 @@
 import type { Connection } from "@libp2p/interface";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { Heartbeat } from "../../../node/network/libp2p/links/heartbeat.ts";
-import { Link } from "../../../node/network/libp2p/links/link.ts";
-import { DEFAULT_LIMITS } from "../../../node/network/libp2p/options.ts";
-import { decodeFrame, encodeFrame, FRAME } from "../../../node/network/libp2p/wire/frames.ts";
+import { Heartbeat } from "#node/network/libp2p/links/heartbeat.ts";
+import { Link } from "#node/network/libp2p/links/link.ts";
+import { DEFAULT_LIMITS } from "#node/network/libp2p/options.ts";
+import { decodeFrame, encodeFrame, FRAME } from "#node/network/libp2p/wire/frames.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

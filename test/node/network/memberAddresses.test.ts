@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { peerIdFromString } from "@libp2p/peer-id";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { openAddressBook } from "../../../node/network/libp2p/discovery/addressBook.ts";
-import { Dialer } from "../../../node/network/libp2p/discovery/dialer.ts";
+import { openAddressBook } from "#node/network/libp2p/discovery/addressBook.ts";
+import { Dialer } from "#node/network/libp2p/discovery/dialer.ts";
 import { connected, silentLog, startNode, TestMembership } from "./fixtures.ts";
 
 const NAMES = ["a", "b"];

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { MemberSearch } from "../../../node/network/libp2p/discovery/memberSearch.ts";
+import { MemberSearch } from "#node/network/libp2p/discovery/memberSearch.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

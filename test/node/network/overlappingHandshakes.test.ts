@@ -3,9 +3,9 @@ import { noise } from "@chainsafe/libp2p-noise";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p } from "libp2p";
 import { expect, it, onTestFinished } from "vitest";
-import { multiplexer, pingService } from "../../../node/network/libp2p/config.ts";
-import { transport } from "../../../node/network/libp2p/transports/transports.ts";
-import { federationNames } from "../../../node/network/libp2p/wire/names.ts";
+import { multiplexer, pingService } from "#node/network/libp2p/config.ts";
+import { transport } from "#node/network/libp2p/transports/transports.ts";
+import { federationNames } from "#node/network/libp2p/wire/names.ts";
 import { relayNamed } from "../relay/relays.ts";
 import { FEDERATION, startNode, TestMembership } from "./fixtures.ts";
 

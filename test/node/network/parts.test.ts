@@ -1,12 +1,12 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { Redialer } from "../../../node/network/libp2p/discovery/redial.ts";
-import { PermitPool } from "../../../node/network/libp2p/limits/permits.ts";
-import { TokenBucket } from "../../../node/network/libp2p/limits/tokenBucket.ts";
-import { encodeHello, type Hello, readHello } from "../../../node/network/libp2p/links/hello.ts";
-import { decodeFrame, encodeFrame, FRAME, FrameCutter } from "../../../node/network/libp2p/wire/frames.ts";
-import { releaseSpent } from "../../../node/network/libp2p/wire/spent.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { Redialer } from "#node/network/libp2p/discovery/redial.ts";
+import { PermitPool } from "#node/network/libp2p/limits/permits.ts";
+import { TokenBucket } from "#node/network/libp2p/limits/tokenBucket.ts";
+import { encodeHello, type Hello, readHello } from "#node/network/libp2p/links/hello.ts";
+import { decodeFrame, encodeFrame, FRAME, FrameCutter } from "#node/network/libp2p/wire/frames.ts";
+import { releaseSpent } from "#node/network/libp2p/wire/spent.ts";
 
 describe("frames", () => {
 	// Spec: ENC-7

@@ -1,16 +1,12 @@
 /** What payloads on their way in take of the node, whatever becomes of their streams. */
 import type { Stream } from "@libp2p/interface";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { hashOf } from "../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { DEFAULT_LIMITS } from "../../../node/network/libp2p/options.ts";
-import {
-	encodeHeader,
-	encodeOffer,
-	readAnswer,
-} from "../../../node/network/libp2p/payloads/payloadFormat.ts";
-import { PayloadReceiver } from "../../../node/network/libp2p/payloads/payloadReceiver.ts";
-import { PayloadLimits } from "../../../node/network/payloadLimits.ts";
+import { hashOf } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { DEFAULT_LIMITS } from "#node/network/libp2p/options.ts";
+import { encodeHeader, encodeOffer, readAnswer } from "#node/network/libp2p/payloads/payloadFormat.ts";
+import { PayloadReceiver } from "#node/network/libp2p/payloads/payloadReceiver.ts";
+import { PayloadLimits } from "#node/network/payloadLimits.ts";
 
 const PAYLOAD = new Uint8Array(1000).fill(7);
 

@@ -1,13 +1,13 @@
 /** Payloads that are sent ahead of their grant, counted in one-way delays on a link of 80 ms and 100 Mbit/s. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { rememberHash, sha256 } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { rememberHash, sha256 } from "#crypto/primitives/hash.ts";
 import {
 	allowanceBytes,
 	encodeAheadOffer,
 	MAX_OPEN_OFFERS,
-} from "../../../node/network/libp2p/payloads/aheadFormat.ts";
-import { encodeFrame, FRAME } from "../../../node/network/libp2p/wire/frames.ts";
+} from "#node/network/libp2p/payloads/aheadFormat.ts";
+import { encodeFrame, FRAME } from "#node/network/libp2p/wire/frames.ts";
 import { BYTES_PER_DELAY, Receiving, SteppedLink } from "./steppedLink.ts";
 
 const MiB = 2 ** 20;

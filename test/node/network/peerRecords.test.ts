@@ -3,8 +3,8 @@ import { MemoryDatastore } from "datastore-core/memory";
 import { Key } from "interface-datastore";
 import { base32 } from "multiformats/bases/base32";
 import { expect, it } from "vitest";
-import { PeerRecords } from "../../../node/network/libp2p/discovery/peerRecords.ts";
-import { federationNames } from "../../../node/network/libp2p/wire/names.ts";
+import { PeerRecords } from "#node/network/libp2p/discovery/peerRecords.ts";
+import { federationNames } from "#node/network/libp2p/wire/names.ts";
 import { FEDERATION, peerOf } from "./fixtures.ts";
 
 const { provider } = federationNames(FEDERATION, "test");

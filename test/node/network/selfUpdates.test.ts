@@ -1,5 +1,5 @@
 import { expect, it, vi } from "vitest";
-import { pushChanges } from "../../../node/network/libp2p/discovery/selfUpdates.ts";
+import { pushChanges } from "#node/network/libp2p/discovery/selfUpdates.ts";
 
 /** @returns counts the pushes after an update */
 function started(connections: object[]) {

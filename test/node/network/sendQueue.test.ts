@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { SendQueue } from "../../../node/network/libp2p/links/sendQueue.ts";
+import { SendQueue } from "#node/network/libp2p/links/sendQueue.ts";
 
 const MIB = 2 ** 20;
 

@@ -1,7 +1,7 @@
 /** The window of a link, on a modeled line in simulated time. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { SendWindow } from "../../../node/network/libp2p/links/sendWindow.ts";
-import { DEFAULT_LIMITS as limits } from "../../../node/network/libp2p/options.ts";
+import { SendWindow } from "#node/network/libp2p/links/sendWindow.ts";
+import { DEFAULT_LIMITS as limits } from "#node/network/libp2p/options.ts";
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }));
 afterEach(() => void vi.useRealTimers());

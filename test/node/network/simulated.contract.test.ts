@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { realClock, SimulatedWorld, VirtualClock } from "../../../testnet/simulate/network.ts";
+import { realClock, SimulatedWorld, VirtualClock } from "#testnet/simulate/network.ts";
 import { codeOf, MAX_BLOB_BYTES, networkContract } from "./contract.ts";
 import { detourContract } from "./detourContract.ts";
 import { bytes, peerOf, string, TestMembership } from "./fixtures.ts";

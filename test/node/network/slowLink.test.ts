@@ -1,6 +1,6 @@
 /** One node behind a slow link, over real sockets. Sizes and times are scaled down together. */
 import { describe, expect, it } from "vitest";
-import { freePort } from "../../../node/network/freePort.ts";
+import { freePort } from "#node/network/freePort.ts";
 import { bytes, connected, lost, peerOf, startNode, TestMembership, until } from "./fixtures.ts";
 import { ThrottledLink } from "./throttledLink.ts";
 

@@ -7,9 +7,9 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Logger, MultiaddrConnection, Upgrader } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { expect, it, onTestFinished } from "vitest";
-import { endpointOf } from "../../../node/network/libp2p/transports/endpoint.ts";
-import { SocketListener } from "../../../node/network/libp2p/transports/socketListener.ts";
-import { StreamConnection } from "../../../node/network/libp2p/transports/streamConnection.ts";
+import { endpointOf } from "#node/network/libp2p/transports/endpoint.ts";
+import { SocketListener } from "#node/network/libp2p/transports/socketListener.ts";
+import { StreamConnection } from "#node/network/libp2p/transports/streamConnection.ts";
 
 const log = Object.assign(() => {}, { trace() {}, error() {}, newScope: () => log }) as unknown as Logger;
 const LOOPBACK = multiaddr("/ip4/127.0.0.1/tcp/0");

@@ -1,22 +1,22 @@
 /** The real sending and serving ends of a link, joined by a wire that a test advances one delay at a time. */
 import type { Connection, Stream } from "@libp2p/interface";
 import { onTestFinished, vi } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { Handlers } from "../../../node/network/channels.ts";
-import type { Conduct } from "../../../node/network/libp2p/limits/conduct.ts";
-import { Heartbeat } from "../../../node/network/libp2p/links/heartbeat.ts";
-import { readRefusal } from "../../../node/network/libp2p/links/hello.ts";
-import { Link } from "../../../node/network/libp2p/links/link.ts";
-import { ControlServer } from "../../../node/network/libp2p/links/serve.ts";
-import { DEFAULT_LIMITS, type NetworkLimits } from "../../../node/network/libp2p/options.ts";
-import { AheadReceiver } from "../../../node/network/libp2p/payloads/aheadReceiver.ts";
-import { MessageSender } from "../../../node/network/libp2p/payloads/messageSender.ts";
-import { PayloadReceiver } from "../../../node/network/libp2p/payloads/payloadReceiver.ts";
-import { PayloadSender } from "../../../node/network/libp2p/payloads/payloadSender.ts";
-import { FRAME } from "../../../node/network/libp2p/wire/frames.ts";
-import { PayloadLimits } from "../../../node/network/payloadLimits.ts";
-import type { SendOptions } from "../../../node/network/port.ts";
-import { SPOKEN } from "../../../protocols/version.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { Handlers } from "#node/network/channels.ts";
+import type { Conduct } from "#node/network/libp2p/limits/conduct.ts";
+import { Heartbeat } from "#node/network/libp2p/links/heartbeat.ts";
+import { readRefusal } from "#node/network/libp2p/links/hello.ts";
+import { Link } from "#node/network/libp2p/links/link.ts";
+import { ControlServer } from "#node/network/libp2p/links/serve.ts";
+import { DEFAULT_LIMITS, type NetworkLimits } from "#node/network/libp2p/options.ts";
+import { AheadReceiver } from "#node/network/libp2p/payloads/aheadReceiver.ts";
+import { MessageSender } from "#node/network/libp2p/payloads/messageSender.ts";
+import { PayloadReceiver } from "#node/network/libp2p/payloads/payloadReceiver.ts";
+import { PayloadSender } from "#node/network/libp2p/payloads/payloadSender.ts";
+import { FRAME } from "#node/network/libp2p/wire/frames.ts";
+import { PayloadLimits } from "#node/network/payloadLimits.ts";
+import type { SendOptions } from "#node/network/port.ts";
+import { SPOKEN } from "#protocols/version.ts";
 import { bytes, silentLog as log, string } from "./fixtures.ts";
 
 /** What 100 Mbit/s carry in a one-way delay of 40 ms. */

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { inspect, promisify } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { proxyChecks } from "../../../node/outbound/checks.ts";
-import { Connector } from "../../../node/outbound/connector.ts";
-import { fetchThrough } from "../../../node/outbound/http.ts";
+import { proxyChecks } from "#node/outbound/checks.ts";
+import { Connector } from "#node/outbound/connector.ts";
+import { fetchThrough } from "#node/outbound/http.ts";
 import { listen } from "../integrations/alerts/receivers.ts";
 import { AUTHORITY, certificateDirectory, identity, startProxy, TLS, walledConnector } from "./fixtures.ts";
 

@@ -7,8 +7,8 @@ import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
-import { Connector, type Dialer } from "../../../node/outbound/connector.ts";
-import type { Environment } from "../../../node/outbound/proxy.ts";
+import { Connector, type Dialer } from "#node/outbound/connector.ts";
+import type { Environment } from "#node/outbound/proxy.ts";
 import { listen } from "../integrations/alerts/receivers.ts";
 
 export const TLS = join(import.meta.dirname, "tls");

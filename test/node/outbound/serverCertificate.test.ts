@@ -1,8 +1,8 @@
 import { chmod, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { certificateChecks } from "../../../node/outbound/checks.ts";
-import { openServerCertificate } from "../../../node/outbound/serverCertificate.ts";
+import { certificateChecks } from "#node/outbound/checks.ts";
+import { openServerCertificate } from "#node/outbound/serverCertificate.ts";
 import { certificateDirectory } from "./fixtures.ts";
 
 const WSS = "/ip4/127.0.0.1/tcp/0/wss";

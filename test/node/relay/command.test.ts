@@ -2,10 +2,10 @@ import { chmod, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { main } from "../../../node/cli/main.ts";
-import { initialize } from "../../../node/cli/operations/initialize.ts";
-import { nodeConfigSchema } from "../../../node/config/schema.ts";
-import { type RelayFlags, relayContact, runRelay } from "../../../node/relay/run.ts";
+import { main } from "#node/cli/main.ts";
+import { initialize } from "#node/cli/operations/initialize.ts";
+import { nodeConfigSchema } from "#node/config/schema.ts";
+import { type RelayFlags, relayContact, runRelay } from "#node/relay/run.ts";
 import { FEDERATION, peerOf } from "../network/fixtures.ts";
 
 const PUBLIC = "/dns4/relay.example.org/tcp/443/wss";

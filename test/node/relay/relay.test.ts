@@ -5,9 +5,9 @@ import type { Stream } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { Registry } from "prom-client";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import type { Libp2pNetwork } from "../../../node/network/libp2p/index.ts";
-import { TCP_IDLE_MS } from "../../../node/network/libp2p/transports/transports.ts";
-import { circuitTo } from "../../../node/network/libp2p/wire/circuits.ts";
+import type { Libp2pNetwork } from "#node/network/libp2p/index.ts";
+import { TCP_IDLE_MS } from "#node/network/libp2p/transports/transports.ts";
+import { circuitTo } from "#node/network/libp2p/wire/circuits.ts";
 import {
 	bytes,
 	FEDERATION,

@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { onTestFinished } from "vitest";
-import type { Libp2pNetwork, NetworkOptions } from "../../../node/network/libp2p/index.ts";
-import { type RelayOptions, type RunningRelay, startRelay } from "../../../node/relay/server.ts";
+import type { Libp2pNetwork, NetworkOptions } from "#node/network/libp2p/index.ts";
+import { type RelayOptions, type RunningRelay, startRelay } from "#node/relay/server.ts";
 import {
 	connected,
 	FEDERATION,

@@ -2,12 +2,12 @@
 import { globSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { ownsData, roles } from "../../../node/api/roles.ts";
-import { methods } from "../../../node/rpc/methods/index.ts";
-import { permits } from "../../../node/rpc/registry.ts";
-import { EVENT_FIELDS, RESULT_FIELDS } from "../../../node/rpc/visibility/allowList.ts";
-import { type Fields, parseFields, selectFields } from "../../../node/rpc/visibility/fields.ts";
-import { visibleResult } from "../../../node/rpc/visibility/visibility.ts";
+import { ownsData, roles } from "#node/api/roles.ts";
+import { methods } from "#node/rpc/methods/index.ts";
+import { permits } from "#node/rpc/registry.ts";
+import { EVENT_FIELDS, RESULT_FIELDS } from "#node/rpc/visibility/allowList.ts";
+import { type Fields, parseFields, selectFields } from "#node/rpc/visibility/fields.ts";
+import { visibleResult } from "#node/rpc/visibility/visibility.ts";
 
 const HOW = `Data scientists and auditors do not get these until node/rpc/visibility/allowList.ts classifies them.
 Write "name" if the value does not depend on records, or a disclosure statement or a charge covers it; "name{ ... }" for an object;

@@ -1,11 +1,11 @@
 import { PassThrough } from "node:stream";
 import { queryObjects } from "node:v8";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import type { NodeEvent } from "../../../node/api/call.ts";
-import { createRpcClient } from "../../../node/rpc/client.ts";
-import { sseEvents } from "../../../node/rpc/eventStreamReader.ts";
-import { EventHub } from "../../../node/rpc/events.ts";
-import { writeEvents } from "../../../node/rpc/http/eventStream.ts";
+import type { NodeEvent } from "#node/api/call.ts";
+import { createRpcClient } from "#node/rpc/client.ts";
+import { sseEvents } from "#node/rpc/eventStreamReader.ts";
+import { EventHub } from "#node/rpc/events.ts";
+import { writeEvents } from "#node/rpc/http/eventStream.ts";
 import { type Harness, send, startHarness } from "./harness.ts";
 
 const clock = { nowMs: () => 1_000_000 };

@@ -1,14 +1,14 @@
 /** What data scientists and auditors do not see of this organization's own records, and the data's owner does. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Role } from "../../../node/api/common.ts";
-import { type Dataset, dataset } from "../../../node/api/data/datasets.ts";
-import type { JobDetail, RoundView } from "../../../node/api/jobs/jobs.ts";
-import type { Services } from "../../../node/api/services.ts";
-import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
-import { localRpc } from "../../../node/rpc/localRpc.ts";
-import { withPublicCounts, withPublicRecords } from "../../../node/rpc/visibility/publicValues.ts";
-import { visibleResult } from "../../../node/rpc/visibility/visibility.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Role } from "#node/api/common.ts";
+import { type Dataset, dataset } from "#node/api/data/datasets.ts";
+import type { JobDetail, RoundView } from "#node/api/jobs/jobs.ts";
+import type { Services } from "#node/api/services.ts";
+import { createRpcClient, type RpcClient } from "#node/rpc/client.ts";
+import { localRpc } from "#node/rpc/localRpc.ts";
+import { withPublicCounts, withPublicRecords } from "#node/rpc/visibility/publicValues.ts";
+import { visibleResult } from "#node/rpc/visibility/visibility.ts";
 import { type Harness, startHarness } from "./harness.ts";
 
 let one: Harness;

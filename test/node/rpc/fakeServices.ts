@@ -3,10 +3,10 @@
  * its calls are recorded, and it returns an example of its result schema unless sampleAnswers.ts has an answer.
  */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { CallContext } from "../../../node/api/call.ts";
-import type { OnDemandService, Services } from "../../../node/api/services.ts";
-import { methods } from "../../../node/rpc/methods/index.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { CallContext } from "#node/api/call.ts";
+import type { OnDemandService, Services } from "#node/api/services.ts";
+import { methods } from "#node/rpc/methods/index.ts";
 import { exampleValue } from "./exampleValue.ts";
 import { createSampleState, type SampleState, sampleAnswers } from "./sampleAnswers.ts";
 

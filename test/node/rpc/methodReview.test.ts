@@ -1,10 +1,10 @@
 /** No role gets a method, and no number enters the audit log, until someone has said what it reveals about records. */
 import { expect, it } from "vitest";
 import { z } from "zod";
-import { ownsData, roles } from "../../../node/api/roles.ts";
-import { methods } from "../../../node/rpc/methods/index.ts";
-import { permits } from "../../../node/rpc/registry.ts";
-import { ENTRY_TYPES } from "../../../src/audit/entryTypes/index.ts";
+import { ownsData, roles } from "#node/api/roles.ts";
+import { methods } from "#node/rpc/methods/index.ts";
+import { permits } from "#node/rpc/registry.ts";
+import { ENTRY_TYPES } from "#src/audit/entryTypes/index.ts";
 import { REVIEWED_CALLS } from "./methodReview.ts";
 
 const words = (text: string) => text.trim().split(/\s+/);

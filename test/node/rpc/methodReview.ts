@@ -9,8 +9,8 @@
  * | `exact` | Also counts, statistics or flags without noise, which can describe a single record |
  * | `contents` | Also the text of cells, or the lines that hold them |
  */
-import type { Role } from "../../../node/api/common.ts";
-import { roles } from "../../../node/api/roles.ts";
+import type { Role } from "#node/api/common.ts";
+import { roles } from "#node/api/roles.ts";
 
 type Level = "public" | "released" | "exact" | "contents";
 

@@ -3,11 +3,11 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { afterAll, expect, it, onTestFinished } from "vitest";
-import { actorOf, type Caller, tokenHolderOf } from "../../../node/api/call.ts";
-import { parseActor, personName, signedInActor, unverifiedActor } from "../../../src/audit/actor.ts";
-import type { Entry } from "../../../src/audit/entry.ts";
-import { matches } from "../../../src/audit/entryFilter.ts";
-import { exporterText } from "../../../src/compliance/actorText.ts";
+import { actorOf, type Caller, tokenHolderOf } from "#node/api/call.ts";
+import { parseActor, personName, signedInActor, unverifiedActor } from "#src/audit/actor.ts";
+import type { Entry } from "#src/audit/entry.ts";
+import { matches } from "#src/audit/entryFilter.ts";
+import { exporterText } from "#src/compliance/actorText.ts";
 import { runCli } from "../cli/cli.ts";
 import { post, startHarness } from "./harness.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { methods } from "../../../node/rpc/methods/index.ts";
-import { openApiDocument } from "../../../node/rpc/openapi.ts";
+import { methods } from "#node/rpc/methods/index.ts";
+import { openApiDocument } from "#node/rpc/openapi.ts";
 import { send, startHarness } from "./harness.ts";
 
 /** Every `$ref` of the document must lead somewhere inside it. */

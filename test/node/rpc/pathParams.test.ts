@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { methods } from "../../../node/rpc/methods/index.ts";
-import { findPathKeys, listNamedPaths } from "../../../node/rpc/pathParams.ts";
+import { methods } from "#node/rpc/methods/index.ts";
+import { findPathKeys, listNamedPaths } from "#node/rpc/pathParams.ts";
 
 describe("the paths in a call", () => {
 	it("include every parameter that is named like one", () => {

@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, expectTypeOf, it } from "vitest";
-import type { LocalMethods } from "../../../node/api/localRpc.ts";
-import { roles } from "../../../node/api/roles.ts";
-import type { ParamsOf, ResultOf } from "../../../node/rpc/methods/index.ts";
-import { methods } from "../../../node/rpc/methods/index.ts";
+import type { LocalMethods } from "#node/api/localRpc.ts";
+import { roles } from "#node/api/roles.ts";
+import type { ParamsOf, ResultOf } from "#node/rpc/methods/index.ts";
+import { methods } from "#node/rpc/methods/index.ts";
 import { exampleValue } from "./exampleValue.ts";
 import { NOT_FAKED } from "./fakeServices.ts";
 import { type Harness, post, startHarness } from "./harness.ts";

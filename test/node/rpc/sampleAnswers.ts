@@ -1,15 +1,15 @@
 /** The values with which the fake services answer, where an example of the result schema is not enough. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { CallContext } from "../../../node/api/call.ts";
-import type { Budget, BudgetAccount, BudgetAudit, BudgetReport } from "../../../node/api/data/budget.ts";
-import type { DatasetDetail } from "../../../node/api/data/datasets.ts";
-import type { OpeningRequest, OpeningView } from "../../../node/api/federation/decryption.ts";
-import type { FederationView, PendingRequest } from "../../../node/api/federation/membership.ts";
-import type { JobDetail, JobSummary } from "../../../node/api/jobs/jobs.ts";
-import type { TrainerView } from "../../../node/api/jobs/trainers.ts";
-import type { Services } from "../../../node/api/services.ts";
-import { rulesSchema } from "../../../protocols/federation/charter/rules.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { CallContext } from "#node/api/call.ts";
+import type { Budget, BudgetAccount, BudgetAudit, BudgetReport } from "#node/api/data/budget.ts";
+import type { DatasetDetail } from "#node/api/data/datasets.ts";
+import type { OpeningRequest, OpeningView } from "#node/api/federation/decryption.ts";
+import type { FederationView, PendingRequest } from "#node/api/federation/membership.ts";
+import type { JobDetail, JobSummary } from "#node/api/jobs/jobs.ts";
+import type { TrainerView } from "#node/api/jobs/trainers.ts";
+import type { Services } from "#node/api/services.ts";
+import { rulesSchema } from "#protocols/federation/charter/rules.ts";
 
 const PREVIEW = { differences: [], warnings: [], charterVersion: 1, approvalsNeeded: 1 };
 

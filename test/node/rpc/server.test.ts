@@ -6,9 +6,9 @@ import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, describe, expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { UNTIMED_METHODS } from "../../../node/api/untimedMethods.ts";
-import { createRpcServer } from "../../../node/rpc/server.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { UNTIMED_METHODS } from "#node/api/untimedMethods.ts";
+import { createRpcServer } from "#node/rpc/server.ts";
 import { fakeServices } from "./fakeServices.ts";
 import { type Harness, post, send, silentLog, startHarness } from "./harness.ts";
 

@@ -1,9 +1,9 @@
 /** A method that names a service gets its call, and the type of that call, from its declaration. */
 import { expect, expectTypeOf, it, vi } from "vitest";
 import { z } from "zod";
-import type { CallContext } from "../../../node/api/call.ts";
-import { defineMethod, type MethodContext } from "../../../node/rpc/registry.ts";
-import type { ServicesFor } from "../../../node/rpc/serviceCall.ts";
+import type { CallContext } from "#node/api/call.ts";
+import { defineMethod, type MethodContext } from "#node/rpc/registry.ts";
+import type { ServicesFor } from "#node/rpc/serviceCall.ts";
 
 const common = { summary: "", roles: [] } as const;
 const nothing = z.strictObject({});

@@ -2,8 +2,8 @@ import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../../../node/api/paths.ts";
-import { MAX_TOKENS, openTokenStore } from "../../../node/rpc/tokens.ts";
+import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "#node/api/paths.ts";
+import { MAX_TOKENS, openTokenStore } from "#node/rpc/tokens.ts";
 import { runCli } from "../cli/cli.ts";
 import { post, startHarness } from "./harness.ts";
 

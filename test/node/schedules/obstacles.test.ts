@@ -3,8 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { Schedules } from "../../../node/schedules/schedules.ts";
-import { openStore } from "../../../node/store/store.ts";
+import { Schedules } from "#node/schedules/schedules.ts";
+import { openStore } from "#node/store/store.ts";
 import { silentLog } from "../network/fixtures.ts";
 
 const caller = { tokenId: "1", tokenName: "ann", role: "data_scientist" } as const;

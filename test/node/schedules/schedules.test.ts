@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { PERIODS } from "../../../node/api/jobs/schedulePeriods.ts";
-import { scheduleChecks } from "../../../node/monitoring/scheduleChecks.ts";
-import { beginningOf, PERIODS_PER_YEAR, periodAt } from "../../../node/schedules/calendar.ts";
-import { MAX_SCHEDULES, RETRY_MS, Schedules } from "../../../node/schedules/schedules.ts";
-import { openStore, type Store } from "../../../node/store/store.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { PERIODS } from "#node/api/jobs/schedulePeriods.ts";
+import { scheduleChecks } from "#node/monitoring/scheduleChecks.ts";
+import { beginningOf, PERIODS_PER_YEAR, periodAt } from "#node/schedules/calendar.ts";
+import { MAX_SCHEDULES, RETRY_MS, Schedules } from "#node/schedules/schedules.ts";
+import { openStore, type Store } from "#node/store/store.ts";
 import { silentLog } from "../network/fixtures.ts";
 
 const caller = { tokenId: "1", tokenName: "analyst", role: "data_scientist" } as const;

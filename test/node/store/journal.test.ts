@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { type Journal, type JournalRecord, openJournal } from "../../../node/store/journal.ts";
+import { type Journal, type JournalRecord, openJournal } from "#node/store/journal.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 let directory: string;

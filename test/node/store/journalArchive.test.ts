@@ -3,14 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type Journal, openJournal, summariseJournal } from "../../../node/store/journal.ts";
-import type { ArchivePosition } from "../../../node/store/journalArchive.ts";
-import {
-	type Choose,
-	type Condense,
-	type JournalSummary,
-	writeSummary,
-} from "../../../node/store/journalSummary.ts";
+import { type Journal, openJournal, summariseJournal } from "#node/store/journal.ts";
+import type { ArchivePosition } from "#node/store/journalArchive.ts";
+import { type Choose, type Condense, type JournalSummary, writeSummary } from "#node/store/journalSummary.ts";
 import { sampleSize } from "../../sampleSize.ts";
 import { untilDiskDies } from "./dyingDisk.ts";
 

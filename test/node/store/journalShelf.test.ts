@@ -3,8 +3,8 @@ import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type Journal, openJournal, summariseJournal } from "../../../node/store/index.ts";
-import { encodeShelving, SHELF_KIND } from "../../../node/store/journalShelf.ts";
+import { type Journal, openJournal, summariseJournal } from "#node/store/index.ts";
+import { encodeShelving, SHELF_KIND } from "#node/store/journalShelf.ts";
 
 const key = new Uint8Array(32).fill(7);
 const text = (body: Uint8Array) => Buffer.from(body).toString();

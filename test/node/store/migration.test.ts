@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { RecordKind } from "../../../node/api/restoreRules.ts";
-import { defineCollection } from "../../../node/store/collection.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
-import type { Migration } from "../../../node/store/migration.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { RecordKind } from "#node/api/restoreRules.ts";
+import { defineCollection } from "#node/store/collection.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import type { Migration } from "#node/store/migration.ts";
 
 /** Calls to the file system that a process still makes before it dies. */
 const life = vi.hoisted(() => ({ calls: Number.POSITIVE_INFINITY }));

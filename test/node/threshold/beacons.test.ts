@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { KeyBeacons } from "../../../node/threshold/requests/beacons.ts";
-import type { RequestDriver } from "../../../node/threshold/requests/requestDriver.ts";
-import type { CurrentKey } from "../../../protocols/threshold/requests/index.ts";
+import { KeyBeacons } from "#node/threshold/requests/beacons.ts";
+import type { RequestDriver } from "#node/threshold/requests/requestDriver.ts";
+import type { CurrentKey } from "#protocols/threshold/requests/index.ts";
 
 const PUBLIC_KEY = new Uint8Array(32).fill(6);
 const KEY = { keyset: { commitments: { beacon: [PUBLIC_KEY] } } } as unknown as CurrentKey;

@@ -1,14 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../crypto/error.ts";
-import { openingShare, openKey } from "../../../crypto/threshold/encryption.ts";
-import { type KeyShare, publicKey } from "../../../crypto/threshold/keyset.ts";
-import {
-	openFiles,
-	readHeading,
-	type SealedDescription,
-	sealFiles,
-} from "../../../node/threshold/encryptedFile.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hasCode } from "#crypto/error.ts";
+import { openingShare, openKey } from "#crypto/threshold/encryption.ts";
+import { type KeyShare, publicKey } from "#crypto/threshold/keyset.ts";
+import { openFiles, readHeading, type SealedDescription, sealFiles } from "#node/threshold/encryptedFile.ts";
 import { dealKey, holderNames } from "../../crypto/threshold/dealtKey.ts";
 
 const { keyset, shares } = dealKey({ holders: holderNames(3), threshold: 2 });

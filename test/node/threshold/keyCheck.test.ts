@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { KeyStatus } from "../../../node/api/federation/thresholdKey.ts";
-import { keyChecks } from "../../../node/threshold/keyCheck.ts";
+import type { KeyStatus } from "#node/api/federation/thresholdKey.ts";
+import { keyChecks } from "#node/threshold/keyCheck.ts";
 
 const status = (ready: readonly boolean[], more: Partial<KeyStatus> = {}): KeyStatus => ({
 	key: {

@@ -3,23 +3,23 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../crypto/error.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { hasCode } from "#crypto/error.ts";
 import {
 	peerIdFromPublicKey,
 	type SigningKey,
 	signingKeyFromSeed,
 	verifySignature,
-} from "../../../crypto/primitives/identity.ts";
-import { publicKey } from "../../../crypto/threshold/keyset.ts";
-import type { CallContext } from "../../../node/api/call.ts";
-import type { SealedHeadingParameters } from "../../../node/api/federation/decryption.ts";
-import { openStore, type Store } from "../../../node/store/index.ts";
-import { readHeading, type SealedDescription, sealFiles } from "../../../node/threshold/encryptedFile.ts";
-import { type BeaconOccasion, beaconName } from "../../../node/threshold/requests/jobBeacons.ts";
-import { KeyUses } from "../../../node/threshold/requests/keyUses.ts";
-import type { ReleasedModel } from "../../../node/threshold/requests/released/statements.ts";
-import { realClock, SimulatedWorld } from "../../../testnet/simulate/network.ts";
+} from "#crypto/primitives/identity.ts";
+import { publicKey } from "#crypto/threshold/keyset.ts";
+import type { CallContext } from "#node/api/call.ts";
+import type { SealedHeadingParameters } from "#node/api/federation/decryption.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { readHeading, type SealedDescription, sealFiles } from "#node/threshold/encryptedFile.ts";
+import { type BeaconOccasion, beaconName } from "#node/threshold/requests/jobBeacons.ts";
+import { KeyUses } from "#node/threshold/requests/keyUses.ts";
+import type { ReleasedModel } from "#node/threshold/requests/released/statements.ts";
+import { realClock, SimulatedWorld } from "#testnet/simulate/network.ts";
 import { dealKey } from "../../crypto/threshold/dealtKey.ts";
 import { charterOf } from "../jobs/oneNode.ts";
 

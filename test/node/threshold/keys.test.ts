@@ -1,7 +1,7 @@
 /** The federation's key follows its charter, also when that changes while a node starts. */
 import { afterEach, expect, it, vi } from "vitest";
-import { Keyring } from "../../../node/threshold/keyring.ts";
-import { Keys } from "../../../node/threshold/keys.ts";
+import { Keyring } from "#node/threshold/keyring.ts";
+import { Keys } from "#node/threshold/keys.ts";
 
 afterEach(() => vi.restoreAllMocks());
 

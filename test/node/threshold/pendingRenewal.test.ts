@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { pendingRenewal } from "../../../node/threshold/pendingRenewal.ts";
+import { pendingRenewal } from "#node/threshold/pendingRenewal.ts";
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;

@@ -2,7 +2,7 @@ import { copyFile, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ShareFile } from "../../../node/threshold/shareFile.ts";
+import { ShareFile } from "#node/threshold/shareFile.ts";
 
 const KEY = new Uint8Array(32).fill(7);
 const first = new Uint8Array(300).fill(1);

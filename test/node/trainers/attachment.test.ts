@@ -1,7 +1,7 @@
 /** The one question that is open at a trainer's process, over restarts of the process, the node and its jobs. */
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { Attachment } from "../../../node/trainers/attachment.ts";
-import { HeldRecords } from "../../../node/trainers/heldRecords.ts";
+import { Attachment } from "#node/trainers/attachment.ts";
+import { HeldRecords } from "#node/trainers/heldRecords.ts";
 
 const HASH = "ab".repeat(32);
 

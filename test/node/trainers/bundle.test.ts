@@ -4,17 +4,17 @@ import { join } from "node:path";
 import { applyPatch } from "diff";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { codeFolderText, readCodeFolder } from "../../../node/cli/jobs/codeFolder.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { codeFolderText, readCodeFolder } from "#node/cli/jobs/codeFolder.ts";
 import {
 	bundleOf,
 	decodeBundle,
 	encodeBundle,
 	MAX_BUNDLE_BYTES,
 	MAX_BUNDLE_FILES,
-} from "../../../node/trainers/bundle.ts";
-import { reviewedFiles } from "../../../node/trainers/bundleReview.ts";
-import { hashCode } from "../../../node/trainers/codeFolder.ts";
+} from "#node/trainers/bundle.ts";
+import { reviewedFiles } from "#node/trainers/bundleReview.ts";
+import { hashCode } from "#node/trainers/codeFolder.ts";
 
 const bundleWith = (files: Record<string, string>) =>
 	bundleOf(Object.entries({ "train.py": "", ...files }).map(([path, text]) => ({ path, text })));

@@ -2,11 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import {
-	bubblewrapAdvice,
-	pythonAdvice,
-	type Surroundings,
-} from "../../../node/trainers/isolation/diagnosis.ts";
+import { bubblewrapAdvice, pythonAdvice, type Surroundings } from "#node/trainers/isolation/diagnosis.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const FREE: Surroundings = {

@@ -1,11 +1,8 @@
 import { expect, it } from "vitest";
-import { bundlesConfig } from "../../../node/config/bundles.ts";
-import { bundleOf } from "../../../node/trainers/bundle.ts";
-import { entryOf } from "../../../node/trainers/entry.ts";
-import {
-	argumentsSchema,
-	type ScriptArguments,
-} from "../../../src/techniques/training/job/scriptArguments.ts";
+import { bundlesConfig } from "#node/config/bundles.ts";
+import { bundleOf } from "#node/trainers/bundle.ts";
+import { entryOf } from "#node/trainers/entry.ts";
+import { argumentsSchema, type ScriptArguments } from "#src/techniques/training/job/scriptArguments.ts";
 
 const CONFIG = bundlesConfig.parse({ records: { net: "/data/wards.csv" } });
 const DECLARED = `

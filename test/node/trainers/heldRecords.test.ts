@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { expect, it } from "vitest";
-import { personSketchOfDigests } from "../../../node/data/overlap/personSketch.ts";
-import { sketchOfDigests } from "../../../node/data/overlap/sketch.ts";
-import { HeldRecords } from "../../../node/trainers/heldRecords.ts";
-import { takeRows } from "../../../src/learning/batch.ts";
-import { featureOfIndex, indicesOf } from "../../../src/techniques/training/local/recordIndices.ts";
+import { personSketchOfDigests } from "#node/data/overlap/personSketch.ts";
+import { sketchOfDigests } from "#node/data/overlap/sketch.ts";
+import { HeldRecords } from "#node/trainers/heldRecords.ts";
+import { takeRows } from "#src/learning/batch.ts";
+import { featureOfIndex, indicesOf } from "#src/techniques/training/local/recordIndices.ts";
 
 const LIMIT = 100_000_000;
 

@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { bundlesConfig } from "../../../node/config/bundles.ts";
-import { isolationChecks } from "../../../node/monitoring/isolationChecks.ts";
-import { GpuPool } from "../../../node/trainers/isolation/gpus.ts";
-import { type IsolationOptions, openIsolation } from "../../../node/trainers/isolation.ts";
+import { bundlesConfig } from "#node/config/bundles.ts";
+import { isolationChecks } from "#node/monitoring/isolationChecks.ts";
+import { GpuPool } from "#node/trainers/isolation/gpus.ts";
+import { type IsolationOptions, openIsolation } from "#node/trainers/isolation.ts";
 import { findPython } from "../../python.ts";
 
 const SDK = join(import.meta.dirname, "../../../sdk/python/src");

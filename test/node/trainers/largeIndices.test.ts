@@ -1,10 +1,10 @@
 /** Records that float32 cannot number, from the sampler to a Python trainer. heldRecords.test.ts splits that many. */
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { batchOfExamples } from "../../../src/data/batches/exampleBatches.ts";
-import { poissonSample } from "../../../src/data/batches/poissonSampling.ts";
-import type { Dataset } from "../../../src/data/dataset.ts";
-import { featureOfIndex } from "../../../src/techniques/training/local/recordIndices.ts";
+import { batchOfExamples } from "#src/data/batches/exampleBatches.ts";
+import { poissonSample } from "#src/data/batches/poissonSampling.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { featureOfIndex } from "#src/techniques/training/local/recordIndices.ts";
 import { findPython } from "../../python.ts";
 import { openBench } from "../../replay/trainers/trainerBench.ts";
 

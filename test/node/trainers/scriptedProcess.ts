@@ -3,9 +3,9 @@ import { once } from "node:events";
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { type RequestOptions, request } from "node:https";
 import { buffer } from "node:stream/consumers";
-import type { TrainerCredentials } from "../../../node/api/jobs/trainers.ts";
-import { packMessage, unpackMessage } from "../../../node/trainers/trainerMessage.ts";
-import type { TrainerMessage } from "../../../src/techniques/training/local/trainerMessage.ts";
+import type { TrainerCredentials } from "#node/api/jobs/trainers.ts";
+import { packMessage, unpackMessage } from "#node/trainers/trainerMessage.ts";
+import type { TrainerMessage } from "#src/techniques/training/local/trainerMessage.ts";
 
 export const INITIAL = [0.5, 0.25, -1];
 

@@ -3,9 +3,9 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate as settled } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { STARTING_CALL_MS, STARTING_METHODS } from "../../../node/api/jobs/slowStarts.ts";
-import { methods } from "../../../node/rpc/methods/index.ts";
-import { MAX_STARTS, StartQueue } from "../../../node/trainers/startQueue.ts";
+import { STARTING_CALL_MS, STARTING_METHODS } from "#node/api/jobs/slowStarts.ts";
+import { methods } from "#node/rpc/methods/index.ts";
+import { MAX_STARTS, StartQueue } from "#node/trainers/startQueue.ts";
 
 function open() {
 	const queue = new StartQueue();

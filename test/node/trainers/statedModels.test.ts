@@ -1,8 +1,8 @@
 import { setImmediate as settled } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { epochNotice } from "../../../node/trainers/epochNotice.ts";
-import { type Asker, StartQueue } from "../../../node/trainers/startQueue.ts";
-import { StatedModels } from "../../../node/trainers/statedModels.ts";
+import { epochNotice } from "#node/trainers/epochNotice.ts";
+import { type Asker, StartQueue } from "#node/trainers/startQueue.ts";
+import { StatedModels } from "#node/trainers/statedModels.ts";
 import { flowerJob } from "../../src/techniques/training/ownLoop/flowerSites.ts";
 
 const { flower: CONFIGS, ...TRAINER } = flowerJob().model as {

@@ -1,11 +1,11 @@
 /** What may be said of a script's error, by this node's trainer or by another member. */
 import { describe, expect, it } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { CodeFailure } from "../../../node/api/jobs/codeFailure.ts";
-import { MAX_REPORTS, reportSchema, TrainerErrors } from "../../../node/jobs/runtime/trainerErrors.ts";
-import { ScriptErrors } from "../../../node/trainers/scriptErrors.ts";
-import { confined, lastTraceback, MAX_FRAMES, scriptErrorText } from "../../../node/trainers/traceback.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { CodeFailure } from "#node/api/jobs/codeFailure.ts";
+import { MAX_REPORTS, reportSchema, TrainerErrors } from "#node/jobs/runtime/trainerErrors.ts";
+import { ScriptErrors } from "#node/trainers/scriptErrors.ts";
+import { confined, lastTraceback, MAX_FRAMES, scriptErrorText } from "#node/trainers/traceback.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 
 const FILES = [
 	{

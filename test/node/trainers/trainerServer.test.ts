@@ -7,10 +7,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { type Attached, Attachment } from "../../../node/trainers/attachment.ts";
-import { packMessage, unpackMessage } from "../../../node/trainers/trainerMessage.ts";
-import type { TrainerRequests } from "../../../node/trainers/trainerRoutes.ts";
-import { TrainerServer } from "../../../node/trainers/trainerServer.ts";
+import { type Attached, Attachment } from "#node/trainers/attachment.ts";
+import { packMessage, unpackMessage } from "#node/trainers/trainerMessage.ts";
+import type { TrainerRequests } from "#node/trainers/trainerRoutes.ts";
+import { TrainerServer } from "#node/trainers/trainerServer.ts";
 
 const MESSAGE = Buffer.concat(packMessage({ facts: {}, arrays: { values: new Float32Array(8) } }));
 

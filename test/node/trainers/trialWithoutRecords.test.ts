@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { CodeFailure } from "../../../node/api/jobs/codeFailure.ts";
-import { bundlesConfig } from "../../../node/config/bundles.ts";
-import { findMistake } from "../../../node/trainers/trialWithoutRecords.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { CodeFailure } from "#node/api/jobs/codeFailure.ts";
+import { bundlesConfig } from "#node/config/bundles.ts";
+import { findMistake } from "#node/trainers/trialWithoutRecords.ts";
 
 const CONFIG = bundlesConfig.parse({ records: { net: "/data/wards.csv" } });
 

@@ -1,11 +1,11 @@
 /** What `althing train --again` takes from an earlier training, and what it takes from today. */
 import { expect, it } from "vitest";
-import type { CallContext } from "../../../node/api/call.ts";
-import type { TrainStartRequest } from "../../../node/api/jobs/trainings.ts";
-import { EarlierTrainings } from "../../../node/training/again/earlierTrainings.ts";
-import { chooseRepeatedWaitFor, requireOnlyDelivery } from "../../../node/training/again/retraining.ts";
-import { refuseWithoutLabel } from "../../../node/training/requests.ts";
-import type { JointParts } from "../../../node/training/runs/parts.ts";
+import type { CallContext } from "#node/api/call.ts";
+import type { TrainStartRequest } from "#node/api/jobs/trainings.ts";
+import { EarlierTrainings } from "#node/training/again/earlierTrainings.ts";
+import { chooseRepeatedWaitFor, requireOnlyDelivery } from "#node/training/again/retraining.ts";
+import { refuseWithoutLabel } from "#node/training/requests.ts";
+import type { JointParts } from "#node/training/runs/parts.ts";
 import { runCli } from "../cli/cli.ts";
 
 type WaitFor = TrainStartRequest["waitFor"];

@@ -3,9 +3,9 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { schemaFrom } from "../../../node/data/declarations.ts";
-import { draftFile } from "../../../node/training/draft/draftFile.ts";
-import { type Answer, listDeclarations } from "../../../web/pages/files/declarations.ts";
+import { schemaFrom } from "#node/data/declarations.ts";
+import { draftFile } from "#node/training/draft/draftFile.ts";
+import { type Answer, listDeclarations } from "#web/pages/files/declarations.ts";
 
 let folder: string;
 let path: string;

@@ -1,5 +1,5 @@
 /** A generated table, and the single records that once changed what its proposal published. */
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 
 const USUAL = { id: "added", age: 44, hiv: "no", stage: 2, unit: 101, sex: "male", ill: 1 };
 

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { Budgets } from "../../../node/budget/budgets.ts";
-import { findSchemaCost } from "../../../node/training/train/schemaCost.ts";
-import type { FieldSource } from "../../../src/data/fieldSources.ts";
-import { gaussian } from "../../../src/privacy/accounting/events.ts";
-import { gaussianNoiseMultiplier } from "../../../src/privacy/accounting/gaussian.ts";
-import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { findSchemaCost } from "#node/training/train/schemaCost.ts";
+import type { FieldSource } from "#src/data/fieldSources.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { gaussianNoiseMultiplier } from "#src/privacy/accounting/gaussian.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
 
 /** @param epsilons of the measurements, by their IDs */
 async function openLedger(epsilons: Record<string, number>) {

@@ -1,14 +1,14 @@
 /** Runs the steps of a training on this thread, against a node whose answers a test can replace. */
-import type { TrainingStep } from "../../../node/api/jobs/trainings.ts";
-import type { RpcClient } from "../../../node/rpc/client.ts";
-import type { FileReading } from "../../../node/training/fileReadings.ts";
-import { startTraining } from "../../../node/training/pipeline.ts";
-import type { FileRequest, NodeSteps, Publication } from "../../../node/training/run.ts";
-import { nothingSpent, withCost } from "../../../node/training/spending.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import { described } from "../../../src/jobs/keys/describedRecords.ts";
-import { openTrainingSchema, planView, withPlan } from "../../../src/techniques/training/job/openTraining.ts";
-import { plannedJob } from "../../../src/techniques/training/job/plannedJob.ts";
+import type { TrainingStep } from "#node/api/jobs/trainings.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
+import type { FileReading } from "#node/training/fileReadings.ts";
+import { startTraining } from "#node/training/pipeline.ts";
+import type { FileRequest, NodeSteps, Publication } from "#node/training/run.ts";
+import { nothingSpent, withCost } from "#node/training/spending.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { described } from "#src/jobs/keys/describedRecords.ts";
+import { openTrainingSchema, planView, withPlan } from "#src/techniques/training/job/openTraining.ts";
+import { plannedJob } from "#src/techniques/training/job/plannedJob.ts";
 
 export type Answers = Record<string, (params: Record<string, unknown>) => unknown>;
 

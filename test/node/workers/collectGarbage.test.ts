@@ -1,6 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 import { expect, test } from "vitest";
-import { collectGarbageIfLarge } from "../../../node/workers/collectGarbage.ts";
+import { collectGarbageIfLarge } from "#node/workers/collectGarbage.ts";
 
 const MIB = 2 ** 20;
 

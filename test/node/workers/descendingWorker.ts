@@ -1,8 +1,8 @@
 /** Takes as many gradient steps on ONNX Runtime as it is asked for, and counts them in `workerData`. */
 import { workerData } from "node:worker_threads";
-import { serveTasks } from "../../../node/workers/serveTasks.ts";
-import { multilayerPerceptron } from "../../../src/learning/model.ts";
-import { createTrainer } from "../../../src/learning/trainer.ts";
+import { serveTasks } from "#node/workers/serveTasks.ts";
+import { multilayerPerceptron } from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
 
 const taken = workerData as Int32Array;
 const [rows, inputs] = [4096, 16];

@@ -1,6 +1,6 @@
 /** A worker script that does what its tests ask. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { serveTasks } from "../../../node/workers/serveTasks.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { serveTasks } from "#node/workers/serveTasks.ts";
 
 export type EchoTask =
 	| { readonly kind: "echo"; readonly value: unknown }

@@ -1,7 +1,7 @@
 /** Moments at which ending a thread would abort the whole process. */
 import { globSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { createWorkerPool } from "../../../node/workers/workerPool.ts";
+import { createWorkerPool } from "#node/workers/workerPool.ts";
 
 function started(script: string, task: unknown) {
 	const word = new Int32Array(new SharedArrayBuffer(4));

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { FairQueue } from "../../../node/workers/fairQueue.ts";
+import { FairQueue } from "#node/workers/fairQueue.ts";
 
 interface Item {
 	readonly group: string;

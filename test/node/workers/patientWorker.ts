@@ -1,8 +1,8 @@
 /** Waits in an uninterrupted call until its thread is to end. `workerData` is 1 during the call, and then 2. */
 import { once } from "node:events";
 import { workerData } from "node:worker_threads";
-import { serveTasks } from "../../../node/workers/serveTasks.ts";
-import { uninterruptedUntilEnding } from "../../../src/uninterrupted.ts";
+import { serveTasks } from "#node/workers/serveTasks.ts";
+import { uninterruptedUntilEnding } from "#src/uninterrupted.ts";
 
 const stage = workerData as Int32Array;
 

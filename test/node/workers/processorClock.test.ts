@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ProcessorClock } from "../../../node/workers/processorClock.ts";
+import { ProcessorClock } from "#node/workers/processorClock.ts";
 
 function machine() {
 	const time = { processorMs: 500, elapsedMs: 9000 };

@@ -1,7 +1,7 @@
 /** Reads a bundled dataset with DuckDB for ever, and counts the passes in `workerData`. */
 import { workerData } from "node:worker_threads";
-import { loadCatalogDataset, SHIPPED_FOLDER } from "../../../node/data/catalogRecords.ts";
-import { serveTasks } from "../../../node/workers/serveTasks.ts";
+import { loadCatalogDataset, SHIPPED_FOLDER } from "#node/data/catalogRecords.ts";
+import { serveTasks } from "#node/workers/serveTasks.ts";
 
 /** Enough that one of them nearly always waits for DuckDB. */
 const READERS = 8;

@@ -1,6 +1,6 @@
 import { Worker } from "node:worker_threads";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { createWorkerPool, type WorkerPool } from "../../../node/workers/workerPool.ts";
+import { createWorkerPool, type WorkerPool } from "#node/workers/workerPool.ts";
 import type { EchoTask } from "./echoWorker.ts";
 
 const script = new URL("./echoWorker.ts", import.meta.url);

@@ -1,7 +1,7 @@
 /** Two members whose tags of their common mask differ are not masked against each other: everybody has to go by that alike. */
 import { expect, test } from "vitest";
-import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
-import type { Bundle } from "../../../protocols/aggregation/wire/messages.ts";
+import { cohortGraph } from "#protocols/aggregation/cohort/cohortGraph.ts";
+import type { Bundle } from "#protocols/aggregation/wire/messages.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 import { blamed, corrupt, reproposed, resign } from "./corruption.ts";
 

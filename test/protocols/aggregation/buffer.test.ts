@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { encodeMembers } from "../../../protocols/memberSet.ts";
+import { encodeMembers } from "#protocols/memberSet.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 import { corrupt } from "./corruption.ts";
 

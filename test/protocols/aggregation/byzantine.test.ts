@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from "vitest";
-import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import { decodeCanonical } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
 import {
 	advertLeaf,
 	bundleLeaf,
@@ -9,16 +9,11 @@ import {
 	metaLeaf,
 	rosterRootOf,
 	shareSetHashOf,
-} from "../../../protocols/aggregation/cohort/cohort.ts";
-import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
-import {
-	decodeMessage,
-	encodeMessage,
-	runAggregationTask,
-	valueHash,
-} from "../../../protocols/aggregation/index.ts";
-import { proposalHash } from "../../../protocols/aggregation/proposal.ts";
-import { decodeSecrets, encodeSecrets } from "../../../protocols/aggregation/unmasking/secrets.ts";
+} from "#protocols/aggregation/cohort/cohort.ts";
+import { cohortGraph } from "#protocols/aggregation/cohort/cohortGraph.ts";
+import { decodeMessage, encodeMessage, runAggregationTask, valueHash } from "#protocols/aggregation/index.ts";
+import { proposalHash } from "#protocols/aggregation/proposal.ts";
+import { decodeSecrets, encodeSecrets } from "#protocols/aggregation/unmasking/secrets.ts";
 import type {
 	Bundle,
 	Complaint,
@@ -26,10 +21,10 @@ import type {
 	MessageOf,
 	Projection,
 	ProposalHeader,
-} from "../../../protocols/aggregation/wire/messages.ts";
-import { canonical, signStatement, statementHash } from "../../../protocols/aggregation/wire/statements.ts";
-import { signStatement as signVote } from "../../../protocols/decision/statements.ts";
-import { encodeMembers } from "../../../protocols/memberSet.ts";
+} from "#protocols/aggregation/wire/messages.ts";
+import { canonical, signStatement, statementHash } from "#protocols/aggregation/wire/statements.ts";
+import { signStatement as signVote } from "#protocols/decision/statements.ts";
+import { encodeMembers } from "#protocols/memberSet.ts";
 import {
 	type CohortMessage,
 	CohortSimulation,
@@ -41,8 +36,8 @@ import { blamed, corrupt, type Instead, resign } from "./corruption.ts";
 
 /** Dealers that seal zeros for their second holder, or share another self seed than they commit to. */
 const liars = vi.hoisted(() => new Map<unknown, "seals zeros" | "shares another seed">());
-vi.mock("../../../crypto/sharing/verifiableSharing.ts", async (original) => {
-	const real = await original<typeof import("../../../crypto/sharing/verifiableSharing.ts")>();
+vi.mock("#crypto/sharing/verifiableSharing.ts", async (original) => {
+	const real = await original<typeof import("#crypto/sharing/verifiableSharing.ts")>();
 	return {
 		...real,
 		dealShares: (request: Parameters<typeof real.dealShares>[0]) => {

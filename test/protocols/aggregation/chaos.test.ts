@@ -3,7 +3,7 @@
  * plain sum of one set of inputs; the simulation itself watches that secrets of one proposal at most are opened.
  */
 import { describe, expect, test } from "vitest";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { sampleSize } from "../../sampleSize.ts";
 import { type CohortOptions, CohortSimulation } from "./cohortSimulation.ts";
 

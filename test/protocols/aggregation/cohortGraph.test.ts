@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { cohortGraph, graphSeedOf } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
-import type { CohortParameters } from "../../../protocols/aggregation/cohort/cohortParameters.ts";
-import { decodeMembers, encodeMembers } from "../../../protocols/memberSet.ts";
+import { cohortGraph, graphSeedOf } from "#protocols/aggregation/cohort/cohortGraph.ts";
+import type { CohortParameters } from "#protocols/aggregation/cohort/cohortParameters.ts";
+import { decodeMembers, encodeMembers } from "#protocols/memberSet.ts";
 
 const SPARSE: CohortParameters = { graph: "ring", holders: 6, threshold: 4, mates: 4, windowSurvivors: 2 };
 const seed = new Uint8Array(32).fill(5);

@@ -4,8 +4,8 @@ import {
 	cohortParameters,
 	custodyParameters,
 	mateCountAgainstChance,
-} from "../../../protocols/aggregation/cohort/cohortParameters.ts";
-import { MAX_COMPLETE_COHORT } from "../../../protocols/aggregation/wire/limits.ts";
+} from "#protocols/aggregation/cohort/cohortParameters.ts";
+import { MAX_COMPLETE_COHORT } from "#protocols/aggregation/wire/limits.ts";
 
 interface Reference {
 	readonly members: number;

@@ -1,9 +1,9 @@
 /** A cohort that computes one secure sum in the simulator, with inputs and the expected total. */
 import { z } from "zod";
-import { joined as whole } from "../../../crypto/encoding/byteParts.ts";
-import { decodeCanonical, encodeCanonical, equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
-import { type SigningKey, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { joined as whole } from "#crypto/encoding/byteParts.ts";
+import { decodeCanonical, encodeCanonical, equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { type SigningKey, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import {
 	type AggregationConfig,
 	type AggregationMessage,
@@ -21,10 +21,10 @@ import {
 	type SumRecord,
 	sumMessages,
 	sumRecordSchema,
-} from "../../../protocols/aggregation/index.ts";
-import type { Effects, PeerId } from "../../../protocols/contract.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+} from "#protocols/aggregation/index.ts";
+import type { Effects, PeerId } from "#protocols/contract.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { runSharedTask } from "./sharedWork.ts";
 
 /** What travels, with a session's messages as themselves, so that tests can change them. */

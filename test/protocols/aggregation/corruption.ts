@@ -1,10 +1,10 @@
 /** Members of a simulated cohort that send something else than the protocol has them send. */
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { AggregationMessage } from "../../../protocols/aggregation/index.ts";
-import { proposalHash } from "../../../protocols/aggregation/proposal.ts";
-import type { Complaint, MessageOf, Proposal } from "../../../protocols/aggregation/wire/messages.ts";
-import { signStatement } from "../../../protocols/aggregation/wire/statements.ts";
-import type { PeerId, RandomBytes } from "../../../protocols/contract.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import type { AggregationMessage } from "#protocols/aggregation/index.ts";
+import { proposalHash } from "#protocols/aggregation/proposal.ts";
+import type { Complaint, MessageOf, Proposal } from "#protocols/aggregation/wire/messages.ts";
+import { signStatement } from "#protocols/aggregation/wire/statements.ts";
+import type { PeerId, RandomBytes } from "#protocols/contract.ts";
 import type { CohortMessage, CohortSimulation } from "./cohortSimulation.ts";
 
 /** What a message travels with. */

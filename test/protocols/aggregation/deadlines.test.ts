@@ -1,6 +1,6 @@
 /** No member can make an honest coordinator's iteration fail by choosing when to speak. */
 import { describe, expect, test } from "vitest";
-import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
+import { cohortGraph } from "#protocols/aggregation/cohort/cohortGraph.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 import { blamed, complaintsAbout, corrupt, resign } from "./corruption.ts";
 

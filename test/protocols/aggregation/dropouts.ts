@@ -1,6 +1,6 @@
 /** Members of a simulated cohort that drop out, and what is expected of those that stay. */
 import { expect } from "vitest";
-import type { PeerId } from "../../../protocols/contract.ts";
+import type { PeerId } from "#protocols/contract.ts";
 import type { CohortMessage, CohortSimulation } from "./cohortSimulation.ts";
 
 /** Messages at whose first sending a member dies. */

@@ -1,9 +1,9 @@
 /** A coordinator that shows a member two versions of one thing must not make it act on a mixture of them. */
 import { describe, expect, test } from "vitest";
-import { bundleLeaf, cohortTree, shareSetHashOf } from "../../../protocols/aggregation/cohort/cohort.ts";
-import { type CohortGraph, cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
-import type { Advert, Bundle, MessageOf } from "../../../protocols/aggregation/wire/messages.ts";
-import { encodeMembers } from "../../../protocols/memberSet.ts";
+import { bundleLeaf, cohortTree, shareSetHashOf } from "#protocols/aggregation/cohort/cohort.ts";
+import { type CohortGraph, cohortGraph } from "#protocols/aggregation/cohort/cohortGraph.ts";
+import type { Advert, Bundle, MessageOf } from "#protocols/aggregation/wire/messages.ts";
+import { encodeMembers } from "#protocols/memberSet.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 import { blamed, corrupt, resign } from "./corruption.ts";
 

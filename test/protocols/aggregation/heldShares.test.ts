@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { MAX_PROOF_BYTES, SHARE_BYTES, SHARE_SALT_BYTES } from "../../../crypto/sharing/verifiableSharing.ts";
-import { HeldShares } from "../../../protocols/aggregation/participant/heldShares.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { MAX_PROOF_BYTES, SHARE_BYTES, SHARE_SALT_BYTES } from "#crypto/sharing/verifiableSharing.ts";
+import { HeldShares } from "#protocols/aggregation/participant/heldShares.ts";
 
 const shareWith = (index: number, proofBytes: number) => ({
 	index,

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { InputSum } from "../../../protocols/aggregation/coordinator/inputSum.ts";
-import { Outbox } from "../../../protocols/aggregation/runtime/outbox.ts";
-import { type AggregationTask, runAggregationTask } from "../../../protocols/aggregation/tasks/tasks.ts";
+import { packRing, unpackRing } from "#crypto/masking/ringPacking.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { InputSum } from "#protocols/aggregation/coordinator/inputSum.ts";
+import { Outbox } from "#protocols/aggregation/runtime/outbox.ts";
+import { type AggregationTask, runAggregationTask } from "#protocols/aggregation/tasks/tasks.ts";
 
 type SumResult = Parameters<InputSum["completed"]>[0];
 

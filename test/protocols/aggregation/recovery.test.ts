@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
 import { type CohortMessage, CohortSimulation } from "./cohortSimulation.ts";
 import { corrupt } from "./corruption.ts";
 

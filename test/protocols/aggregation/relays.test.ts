@@ -1,10 +1,10 @@
 /** A ring of 14 whose members send each other their shares, the masked sum and its secrets. */
 import { describe, expect, test } from "vitest";
-import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
-import type { CohortParameters } from "../../../protocols/aggregation/index.ts";
-import { decodeMessage, encodeMessage } from "../../../protocols/aggregation/wire/messages.ts";
-import type { PeerId } from "../../../protocols/contract.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+import { cohortGraph } from "#protocols/aggregation/cohort/cohortGraph.ts";
+import type { CohortParameters } from "#protocols/aggregation/index.ts";
+import { decodeMessage, encodeMessage } from "#protocols/aggregation/wire/messages.ts";
+import type { PeerId } from "#protocols/contract.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import {
 	type CohortMessage,
 	type CohortOptions,

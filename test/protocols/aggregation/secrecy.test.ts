@@ -1,17 +1,17 @@
 import { describe, expect, test } from "vitest";
-import { type ByteParts, joined } from "../../../crypto/encoding/byteParts.ts";
-import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
-import { agree, generateAgreementKey } from "../../../crypto/primitives/keyAgreement.ts";
-import { preliminarySessionId } from "../../../protocols/aggregation/configuration/sessionParameters.ts";
-import { runAggregationTask, sumRecordSchema } from "../../../protocols/aggregation/index.ts";
+import { type ByteParts, joined } from "#crypto/encoding/byteParts.ts";
+import { decodeCanonical } from "#crypto/encoding/cbor.ts";
+import { packRing, unpackRing } from "#crypto/masking/ringPacking.ts";
+import { agree, generateAgreementKey } from "#crypto/primitives/keyAgreement.ts";
+import { preliminarySessionId } from "#protocols/aggregation/configuration/sessionParameters.ts";
+import { runAggregationTask, sumRecordSchema } from "#protocols/aggregation/index.ts";
 import {
 	type ChannelKeys,
 	channelKeys,
 	edgeTag,
 	pairSeeds,
 	sessionId,
-} from "../../../protocols/aggregation/wire/sessionId.ts";
+} from "#protocols/aggregation/wire/sessionId.ts";
 import { CohortSimulation, keysForTests, type MemberConfig } from "./cohortSimulation.ts";
 
 /** Masks `value` in every coordinate towards one mate. */

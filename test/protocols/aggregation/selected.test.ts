@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { generateAgreementKey } from "../../../crypto/primitives/keyAgreement.ts";
-import { merkleRoot } from "../../../crypto/primitives/merkle.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { Advert, RosterHeader } from "../../../protocols/aggregation/wire/messages.ts";
-import { canonical, signStatement } from "../../../protocols/aggregation/wire/statements.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { generateAgreementKey } from "#crypto/primitives/keyAgreement.ts";
+import { merkleRoot } from "#crypto/primitives/merkle.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { Advert, RosterHeader } from "#protocols/aggregation/wire/messages.ts";
+import { canonical, signStatement } from "#protocols/aggregation/wire/statements.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 
 /** Seven voters, of whom some may contribute. */

@@ -1,11 +1,11 @@
 /** What simulated members in one process need not all do again: each of them checks the same proofs. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,
 	runAggregationTask,
-} from "../../../protocols/aggregation/index.ts";
+} from "#protocols/aggregation/index.ts";
 
 const checked = new Map<string, AggregationTaskResult>();
 

@@ -1,8 +1,8 @@
 /** Pair keys and masks serve once. */
 import { expect, test } from "vitest";
-import { FastContext } from "../../../protocols/aggregation/fast/context.ts";
-import { FastContributor } from "../../../protocols/aggregation/fast/contributor.ts";
-import { PairKeys } from "../../../protocols/aggregation/fast/pairKeys.ts";
+import { FastContext } from "#protocols/aggregation/fast/context.ts";
+import { FastContributor } from "#protocols/aggregation/fast/contributor.ts";
+import { PairKeys } from "#protocols/aggregation/fast/pairKeys.ts";
 import { CohortSimulation, type MemberConfig } from "./cohortSimulation.ts";
 
 const keysFor = (mates: readonly string[]) =>

@@ -1,16 +1,11 @@
 /** Sessions over a forced sparse graph: 14 members with 6 share holders, 4 masked mates each. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { rosterOf } from "../../../protocols/aggregation/cohort/cohort.ts";
-import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
-import type { CohortParameters } from "../../../protocols/aggregation/index.ts";
-import { convicts, listingOf } from "../../../protocols/aggregation/unmasking/conviction.ts";
-import type {
-	Advert,
-	Bundle,
-	OpenedPartMessage,
-	Proposed,
-} from "../../../protocols/aggregation/wire/messages.ts";
+import { rosterOf } from "#protocols/aggregation/cohort/cohort.ts";
+import { cohortGraph } from "#protocols/aggregation/cohort/cohortGraph.ts";
+import type { CohortParameters } from "#protocols/aggregation/index.ts";
+import { convicts, listingOf } from "#protocols/aggregation/unmasking/conviction.ts";
+import type { Advert, Bundle, OpenedPartMessage, Proposed } from "#protocols/aggregation/wire/messages.ts";
 import { type CohortOptions, CohortSimulation } from "./cohortSimulation.ts";
 import { blamed, corrupt, resign, withOtherMaskKey } from "./corruption.ts";
 import { dropAt, expectAgreement, LAST_WORDS } from "./dropouts.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { isWellFormed, type SumValue, valueHash } from "../../../protocols/aggregation/sum/sumValue.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { isWellFormed, type SumValue, valueHash } from "#protocols/aggregation/sum/sumValue.ts";
 
 // Spec: RND-1
 test("no two well-formed values have one hash", () => {

@@ -1,17 +1,13 @@
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { leafHash } from "../../../crypto/primitives/merkle.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import {
-	committedShares,
-	SEALED_SHARE_BYTES,
-	sharingTree,
-} from "../../../crypto/sharing/verifiableSharing.ts";
-import { EncryptedShares } from "../../../protocols/aggregation/cohort/encryptedShares.ts";
-import type { Context } from "../../../protocols/aggregation/runtime/context.ts";
-import { Outbox } from "../../../protocols/aggregation/runtime/outbox.ts";
-import { type Phase, Phases } from "../../../protocols/aggregation/runtime/phases.ts";
-import { Turns } from "../../../protocols/aggregation/runtime/turns.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { leafHash } from "#crypto/primitives/merkle.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { committedShares, SEALED_SHARE_BYTES, sharingTree } from "#crypto/sharing/verifiableSharing.ts";
+import { EncryptedShares } from "#protocols/aggregation/cohort/encryptedShares.ts";
+import type { Context } from "#protocols/aggregation/runtime/context.ts";
+import { Outbox } from "#protocols/aggregation/runtime/outbox.ts";
+import { type Phase, Phases } from "#protocols/aggregation/runtime/phases.ts";
+import { Turns } from "#protocols/aggregation/runtime/turns.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 
 const members = Array.from({ length: 200 }, (_, i) => `peer-${i}`);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { applyMasks } from "../../../crypto/masking/maskStream.ts";
-import { toWide } from "../../../crypto/masking/wideRing.ts";
-import { add, additionFlaw } from "../../../protocols/aggregation/hierarchy/combination.ts";
+import { applyMasks } from "#crypto/masking/maskStream.ts";
+import { toWide } from "#crypto/masking/wideRing.ts";
+import { add, additionFlaw } from "#protocols/aggregation/hierarchy/combination.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 
 test.each([3, 2 ** 16 + 9])("sums %i totals of ten billion records a site as BigInt does", (length) => {

@@ -1,14 +1,14 @@
 /** An acceptance's budget limits and omitted deliveries: signed fields under `edition-5`, and sentences in other jobs. */
 import { describe, expect, it } from "vitest";
-import { MemberAnswers } from "../../../node/jobs/state/memberAnswers.ts";
+import { MemberAnswers } from "#node/jobs/state/memberAnswers.ts";
 import {
 	type AcceptanceFacts,
 	decodeAgreementMessage,
 	encodeAgreementMessage,
 	type JobResponse,
-} from "../../../protocols/agreement/index.ts";
-import { signResponse, verifyResponse } from "../../../protocols/agreement/messages.ts";
-import { isValidStart } from "../../../protocols/agreement/validity.ts";
+} from "#protocols/agreement/index.ts";
+import { signResponse, verifyResponse } from "#protocols/agreement/messages.ts";
+import { isValidStart } from "#protocols/agreement/validity.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 
 const LIMITS = { epsilonLimit: 2.5, deltaLimit: 1e-7, weights: "broad" } as const;

@@ -1,22 +1,18 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { decodeAgreementMessage, startBeacon, startHash } from "../../../protocols/agreement/index.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { decodeAgreementMessage, startBeacon, startHash } from "#protocols/agreement/index.ts";
 import {
 	commitmentTo,
 	type JobStart,
 	signAbort,
 	signResponse,
 	signReveal,
-} from "../../../protocols/agreement/messages.ts";
-import { startSlot } from "../../../protocols/agreement/validity.ts";
-import { decodeWriteAhead, encodeWriteAhead } from "../../../protocols/agreement/writeAhead.ts";
-import {
-	type DecisionMessage,
-	type SignedStatement,
-	signStatement,
-} from "../../../protocols/decision/index.ts";
+} from "#protocols/agreement/messages.ts";
+import { startSlot } from "#protocols/agreement/validity.ts";
+import { decodeWriteAhead, encodeWriteAhead } from "#protocols/agreement/writeAhead.ts";
+import { type DecisionMessage, type SignedStatement, signStatement } from "#protocols/decision/index.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 

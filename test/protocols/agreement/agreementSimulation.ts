@@ -1,8 +1,8 @@
 /** A federation agreeing on one job, in the simulator. */
 
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { AcceptanceFacts } from "../../../protocols/agreement/acceptanceFacts.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import type { AcceptanceFacts } from "#protocols/agreement/acceptanceFacts.ts";
 import {
 	type AgreementMessage,
 	type AgreementOutput,
@@ -14,13 +14,13 @@ import {
 	proposalAmong,
 	signProposal,
 	startHash,
-} from "../../../protocols/agreement/index.ts";
-import type { CertifiedStart } from "../../../protocols/agreement/messages.ts";
-import { leadersOf } from "../../../protocols/agreement/validity.ts";
-import { decodeWriteAhead } from "../../../protocols/agreement/writeAhead.ts";
-import type { Machine, PeerId } from "../../../protocols/contract.ts";
-import { contradicts } from "../../../protocols/decision/statements.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/agreement/index.ts";
+import type { CertifiedStart } from "#protocols/agreement/messages.ts";
+import { leadersOf } from "#protocols/agreement/validity.ts";
+import { decodeWriteAhead } from "#protocols/agreement/writeAhead.ts";
+import type { Machine, PeerId } from "#protocols/contract.ts";
+import { contradicts } from "#protocols/decision/statements.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { seededRandomForTests } from "../federation/simulation.ts";
 

@@ -1,6 +1,6 @@
 /** A job that no member can join later waits for the members that are still deciding. */
 import { expect, test } from "vitest";
-import { signAbort } from "../../../protocols/agreement/messages.ts";
+import { signAbort } from "#protocols/agreement/messages.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 
 const SETTINGS = { members: 4, joinable: false, waitFor: "connected" } as const;

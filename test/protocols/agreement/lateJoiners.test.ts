@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { type JobStart, startBeacon, startHash } from "../../../protocols/agreement/index.ts";
-import { signReveal } from "../../../protocols/agreement/messages.ts";
-import { isValidStart, leadersOf, startSlot } from "../../../protocols/agreement/validity.ts";
-import { signStatement } from "../../../protocols/decision/index.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { type JobStart, startBeacon, startHash } from "#protocols/agreement/index.ts";
+import { signReveal } from "#protocols/agreement/messages.ts";
+import { isValidStart, leadersOf, startSlot } from "#protocols/agreement/validity.ts";
+import { signStatement } from "#protocols/decision/index.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 
 /** The starts that a member was told of, in order. */

@@ -1,6 +1,6 @@
 /** Agreement in a large federation: a whole start travels only on request, and retransmissions are bounded. */
 import { expect, test } from "vitest";
-import { RESEND_FANOUT, Resending } from "../../../protocols/agreement/resending.ts";
+import { RESEND_FANOUT, Resending } from "#protocols/agreement/resending.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 
 function large(settings: ConstructorParameters<typeof AgreementSimulation>[0] = {}) {

@@ -1,11 +1,11 @@
 /** Jobs that were proposed or started before the decision protocol: their records and certificates of format 1. */
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { type JobStart, startHash } from "../../../protocols/agreement/index.ts";
-import type { CertifiedStart } from "../../../protocols/agreement/messages.ts";
-import { isCertifiedStart } from "../../../protocols/agreement/validity.ts";
-import { encodeWriteAhead } from "../../../protocols/agreement/writeAhead.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { type JobStart, startHash } from "#protocols/agreement/index.ts";
+import type { CertifiedStart } from "#protocols/agreement/messages.ts";
+import { isCertifiedStart } from "#protocols/agreement/validity.ts";
+import { encodeWriteAhead } from "#protocols/agreement/writeAhead.ts";
 import { castBallot } from "../decision/castBallots.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 

@@ -1,9 +1,9 @@
 /** A job that waits for all members or for named ones, for days, and until it expires. */
 import { describe, expect, test } from "vitest";
-import { JobAgreement, startHash } from "../../../protocols/agreement/index.ts";
-import { isValidStart, startSlot } from "../../../protocols/agreement/validity.ts";
-import { decodeWriteAhead } from "../../../protocols/agreement/writeAhead.ts";
-import { signStatement } from "../../../protocols/decision/statements.ts";
+import { JobAgreement, startHash } from "#protocols/agreement/index.ts";
+import { isValidStart, startSlot } from "#protocols/agreement/validity.ts";
+import { decodeWriteAhead } from "#protocols/agreement/writeAhead.ts";
+import { signStatement } from "#protocols/decision/statements.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 
 const MINUTE_MS = 60_000;

@@ -1,23 +1,23 @@
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { signingKeyFromSeed } from "#crypto/primitives/identity.ts";
 import {
 	type AuditKeys,
 	areBound,
 	bindKeys,
 	isAuthentic,
 	signHead,
-} from "../../../protocols/audit/witnessing/keys.ts";
+} from "#protocols/audit/witnessing/keys.ts";
 import {
 	decodeWitnessMessage,
 	decodeWitnessRecord,
 	recordName,
 	type WitnessMessage,
-} from "../../../protocols/audit/witnessing/messages.ts";
-import type { ProofTask, WitnessOutput } from "../../../protocols/audit/witnessing/state.ts";
-import { requiredCosignatures, Witnessing } from "../../../protocols/audit/witnessing/witnessing.ts";
-import { consistencyProof } from "../../../src/audit/tree/proofs.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/audit/witnessing/messages.ts";
+import type { ProofTask, WitnessOutput } from "#protocols/audit/witnessing/state.ts";
+import { requiredCosignatures, Witnessing } from "#protocols/audit/witnessing/witnessing.ts";
+import { consistencyProof } from "#src/audit/tree/proofs.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysOf, madeLog, seedOf, withProofs } from "../../src/audit/madeLogs.ts";
 
 const everybody = [0, 1, 2, 3];

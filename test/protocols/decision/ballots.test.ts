@@ -1,12 +1,7 @@
 /** Certificates of format 1: what charters, starts and results of commit 03bc768 rest on. */
 import { expect, test } from "vitest";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import {
-	isVotedFor,
-	type QuorumCertificate,
-	type Slot,
-	verifyBallot,
-} from "../../../protocols/decision/index.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { isVotedFor, type QuorumCertificate, type Slot, verifyBallot } from "#protocols/decision/index.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { castBallot, certificateBy } from "./castBallots.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { type PeerId, type SigningKey, verification } from "../../../crypto/primitives/identity.ts";
-import type { Fault } from "../../../protocols/contract.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { type PeerId, type SigningKey, verification } from "#crypto/primitives/identity.ts";
+import type { Fault } from "#protocols/contract.ts";
 import {
 	type Certificate,
 	Decision,
@@ -11,9 +11,9 @@ import {
 	type SignedStatement,
 	type Statement,
 	signStatement,
-} from "../../../protocols/decision/index.ts";
-import { certificateOf } from "../../../protocols/decision/statements.ts";
-import { SLOT, simulatedKeys, valueNamed } from "../../../testnet/simulate/decisions/contest.ts";
+} from "#protocols/decision/index.ts";
+import { certificateOf } from "#protocols/decision/statements.ts";
+import { SLOT, simulatedKeys, valueNamed } from "#testnet/simulate/decisions/contest.ts";
 
 function member(members: number, place: number) {
 	const keys = simulatedKeys(members);

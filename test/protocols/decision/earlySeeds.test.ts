@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { canRunFast, mayRevealSeed, shareThreshold } from "../../../protocols/aggregation/fast/rules.ts";
-import { NOTHING_SIGNED } from "../../../protocols/decision/rules.ts";
+import { canRunFast, mayRevealSeed, shareThreshold } from "#protocols/aggregation/fast/rules.ts";
+import { NOTHING_SIGNED } from "#protocols/decision/rules.ts";
 import {
 	allSessions,
 	exploreSeeds,
@@ -8,8 +8,8 @@ import {
 	PRODUCT_REVEALS,
 	type Reveals,
 	UNSAFE_REVEALS,
-} from "../../../testnet/simulate/decisions/earlySeeds.ts";
-import { exploreStatements } from "../../../testnet/simulate/decisions/statementSets.ts";
+} from "#testnet/simulate/decisions/earlySeeds.ts";
+import { exploreStatements } from "#testnet/simulate/decisions/statementSets.ts";
 
 const FOUR = { members: 4, corrupt: 1, inSession: 4, corruptInSession: 1 };
 

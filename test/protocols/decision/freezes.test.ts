@@ -1,13 +1,8 @@
 /** Situations in which votes that bind for ever would leave a question open for good. */
 import { describe, expect, it } from "vitest";
-import type { Certificate, Statement } from "../../../protocols/decision/index.ts";
-import { RULES, type Rules } from "../../../protocols/decision/rules.ts";
-import {
-	type Calm,
-	Contest,
-	type ContestMember,
-	valueNamed,
-} from "../../../testnet/simulate/decisions/contest.ts";
+import type { Certificate, Statement } from "#protocols/decision/index.ts";
+import { RULES, type Rules } from "#protocols/decision/rules.ts";
+import { type Calm, Contest, type ContestMember, valueNamed } from "#testnet/simulate/decisions/contest.ts";
 
 const vote = (value: string): Statement => ({ kind: "vote", iteration: 0, value: valueNamed(value) });
 const final = (value: string): Statement => ({ kind: "final", iteration: 0, value: valueNamed(value) });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { RULES } from "../../../protocols/decision/rules.ts";
-import { exploreOrders } from "../../../testnet/simulate/decisions/messageOrders.ts";
-import { Endings, fromStatements, fromStates } from "../../../testnet/simulate/decisions/situations.ts";
-import { exploreStatements } from "../../../testnet/simulate/decisions/statementSets.ts";
+import { RULES } from "#protocols/decision/rules.ts";
+import { exploreOrders } from "#testnet/simulate/decisions/messageOrders.ts";
+import { Endings, fromStatements, fromStates } from "#testnet/simulate/decisions/situations.ts";
+import { exploreStatements } from "#testnet/simulate/decisions/statementSets.ts";
 
 describe("every order of messages, timers and restarts", () => {
 	// Spec: CON-3

@@ -1,10 +1,6 @@
 import { expect, it } from "vitest";
-import {
-	generateIdentitySeed,
-	type PeerId,
-	signingKeyFromSeed,
-} from "../../../crypto/primitives/identity.ts";
-import { Decision, type DecisionMessage, Pace, type PaceOptions } from "../../../protocols/decision/index.ts";
+import { generateIdentitySeed, type PeerId, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { Decision, type DecisionMessage, Pace, type PaceOptions } from "#protocols/decision/index.ts";
 
 /** One member whose leader is silent, and what it says in ten minutes. */
 function lonely(options: Partial<PaceOptions>) {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { RULES, type Rules } from "../../../protocols/decision/rules.ts";
-import { exploreByIteration, exploreStatements } from "../../../testnet/simulate/decisions/statementSets.ts";
+import { RULES, type Rules } from "#protocols/decision/rules.ts";
+import { exploreByIteration, exploreStatements } from "#testnet/simulate/decisions/statementSets.ts";
 
 describe("the rules of a decision", () => {
 	// Spec: CON-1, CON-2, CON-3, CON-4

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { Contest } from "../../../testnet/simulate/decisions/contest.ts";
-import { decideInPairs } from "../../../testnet/simulate/decisions/encounters.ts";
-import { Endings, randomCohorts, randomSituation } from "../../../testnet/simulate/decisions/situations.ts";
+import { Contest } from "#testnet/simulate/decisions/contest.ts";
+import { decideInPairs } from "#testnet/simulate/decisions/encounters.ts";
+import { Endings, randomCohorts, randomSituation } from "#testnet/simulate/decisions/situations.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 describe("after a time under an adversary's hand", () => {

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { type RankingContext, rankMembers } from "../../../protocols/election/index.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { type RankingContext, rankMembers } from "#protocols/election/index.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 
 const members = keysForTests(7).map(({ peer }) => peer);

@@ -1,14 +1,10 @@
 /** An amendment that was made under earlier rules must never revert a later one, and no request stays open. */
 import { expect, test } from "vitest";
-import {
-	requestIdOf,
-	signChangeRequest,
-	signVerdict,
-} from "../../../protocols/federation/charter/changeRequest.ts";
-import { CHARTER_PATIENCE_MS } from "../../../protocols/federation/constants.ts";
-import { type CharterChain, charterHash, parseTicket } from "../../../protocols/federation/index.ts";
-import { leadersOf } from "../../../protocols/federation/version/proposal.ts";
-import { decodeWriteAhead } from "../../../protocols/federation/writeAhead.ts";
+import { requestIdOf, signChangeRequest, signVerdict } from "#protocols/federation/charter/changeRequest.ts";
+import { CHARTER_PATIENCE_MS } from "#protocols/federation/constants.ts";
+import { type CharterChain, charterHash, parseTicket } from "#protocols/federation/index.ts";
+import { leadersOf } from "#protocols/federation/version/proposal.ts";
+import { decodeWriteAhead } from "#protocols/federation/writeAhead.ts";
 import { declarationOf, keyFor, type Node, Simulation, START, say } from "./simulation.ts";
 
 const DAY_MS = 86_400_000;

@@ -1,12 +1,12 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { QuorumCertificate } from "../../../protocols/decision/index.ts";
-import { quorum } from "../../../protocols/decision/index.ts";
-import { type Change, signChangeRequest } from "../../../protocols/federation/charter/changeRequest.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { QuorumCertificate } from "#protocols/decision/index.ts";
+import { quorum } from "#protocols/decision/index.ts";
+import { type Change, signChangeRequest } from "#protocols/federation/charter/changeRequest.ts";
 import {
 	type ChainLink,
 	type Charter,
@@ -22,7 +22,7 @@ import {
 	parseTicket,
 	rulesSchema,
 	verifyTicket,
-} from "../../../protocols/federation/index.ts";
+} from "#protocols/federation/index.ts";
 import { decided, voted } from "./links.ts";
 import { declarationOf, keyFor } from "./simulation.ts";
 

@@ -1,15 +1,10 @@
 /** Deciding versions of the charter against corrupt leaders, absence, restarts, clocks and floods. */
 import { describe, expect, test } from "vitest";
-import type { Statement } from "../../../protocols/decision/index.ts";
-import { signChangeRequest, signVerdict } from "../../../protocols/federation/charter/changeRequest.ts";
-import {
-	type Charter,
-	type CharterChain,
-	charterHash,
-	requestIdOf,
-} from "../../../protocols/federation/index.ts";
-import { checkProposal, leadersOf } from "../../../protocols/federation/version/proposal.ts";
-import { decodeWriteAhead } from "../../../protocols/federation/writeAhead.ts";
+import type { Statement } from "#protocols/decision/index.ts";
+import { signChangeRequest, signVerdict } from "#protocols/federation/charter/changeRequest.ts";
+import { type Charter, type CharterChain, charterHash, requestIdOf } from "#protocols/federation/index.ts";
+import { checkProposal, leadersOf } from "#protocols/federation/version/proposal.ts";
+import { decodeWriteAhead } from "#protocols/federation/writeAhead.ts";
 import {
 	expectNoContradiction,
 	expectOneChain,

@@ -1,13 +1,13 @@
 /** Certified links of a chain, as members' signatures make them. */
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { certificateOf, type Statement, signStatement } from "../../../protocols/decision/index.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { certificateOf, type Statement, signStatement } from "#protocols/decision/index.ts";
 import {
 	type ChainLink,
 	type Charter,
 	type CharterChain,
 	charterHash,
 	charterSlot,
-} from "../../../protocols/federation/index.ts";
+} from "#protocols/federation/index.ts";
 import { certificateBy } from "../decision/castBallots.ts";
 
 /** Decided by those of `signers` that are members. */

@@ -1,20 +1,20 @@
 /** The rule `maximumMembers`: its limits, and what keeps an older build out of a large federation. */
 
 import { expect, test } from "vitest";
-import { Candidate } from "../../../protocols/federation/candidate.ts";
-import { signVerdict } from "../../../protocols/federation/charter/changeRequest.ts";
-import { applyChanges, MAX_CHANGES } from "../../../protocols/federation/charter/charter.ts";
-import { MAX_MEMBERS } from "../../../protocols/federation/charter/rules.ts";
-import { RETRIES_PER_PIECE } from "../../../protocols/federation/constants.ts";
-import { encodeFederationMessage, rulesSchema } from "../../../protocols/federation/index.ts";
-import { leadersOf } from "../../../protocols/federation/version/proposal.ts";
-import { MAX_LONG_MESSAGE_BYTES } from "../../../protocols/wire.ts";
+import { Candidate } from "#protocols/federation/candidate.ts";
+import { signVerdict } from "#protocols/federation/charter/changeRequest.ts";
+import { applyChanges, MAX_CHANGES } from "#protocols/federation/charter/charter.ts";
+import { MAX_MEMBERS } from "#protocols/federation/charter/rules.ts";
+import { RETRIES_PER_PIECE } from "#protocols/federation/constants.ts";
+import { encodeFederationMessage, rulesSchema } from "#protocols/federation/index.ts";
+import { leadersOf } from "#protocols/federation/version/proposal.ts";
+import { MAX_LONG_MESSAGE_BYTES } from "#protocols/wire.ts";
 import {
 	GENERATED_AT,
 	generatedChain,
 	generatedJoin,
 	generatedKeys,
-} from "../../../testnet/simulate/generatedFederation.ts";
+} from "#testnet/simulate/generatedFederation.ts";
 import { keyFor, type Node, Simulation } from "./simulation.ts";
 
 const LARGE = rulesSchema.parse({ maximumMembers: MAX_MEMBERS });

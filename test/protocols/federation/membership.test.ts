@@ -1,17 +1,13 @@
 import { expect, test } from "vitest";
-import {
-	requestIdOf,
-	signChangeRequest,
-	signVerdict,
-} from "../../../protocols/federation/charter/changeRequest.ts";
+import { requestIdOf, signChangeRequest, signVerdict } from "#protocols/federation/charter/changeRequest.ts";
 import {
 	CharterChain,
 	type ForkProof,
 	memberOf,
 	parseTicket,
 	verifyForkProof,
-} from "../../../protocols/federation/index.ts";
-import { encodeWriteAhead } from "../../../protocols/federation/writeAhead.ts";
+} from "#protocols/federation/index.ts";
+import { encodeWriteAhead } from "#protocols/federation/writeAhead.ts";
 import { decided } from "./links.ts";
 import {
 	declarationOf,

@@ -1,7 +1,7 @@
 /** The sentence that `federation create`, `federation show` and `doctor` print, checked against what it claims. */
 import { expect, test } from "vitest";
-import { quorum } from "../../../protocols/decision/index.ts";
-import { DEFAULT_MAX_MEMBERS } from "../../../protocols/federation/charter/rules.ts";
+import { quorum } from "#protocols/decision/index.ts";
+import { DEFAULT_MAX_MEMBERS } from "#protocols/federation/charter/rules.ts";
 import {
 	type Charter,
 	corruptionOf,
@@ -9,10 +9,10 @@ import {
 	minimumSurvivorsOf,
 	protectionOf,
 	rulesSchema,
-} from "../../../protocols/federation/index.ts";
-import { thresholdOf } from "../../../protocols/threshold/plan.ts";
-import { knownShares } from "../../../src/jobs/participation.ts";
-import { committeeSize } from "../../../src/techniques/mpc/committee.ts";
+} from "#protocols/federation/index.ts";
+import { thresholdOf } from "#protocols/threshold/plan.ts";
+import { knownShares } from "#src/jobs/participation.ts";
+import { committeeSize } from "#src/techniques/mpc/committee.ts";
 
 function charterOf(members: number, rules: object = {}): Charter {
 	const named = Array.from({ length: members }, (_, index) => ({ peer: `peer-${index}` }));

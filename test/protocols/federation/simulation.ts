@@ -1,9 +1,9 @@
 /** A small simulated network of membership machines under virtual time, from a seed. */
 import { createHash } from "node:crypto";
 import { expect } from "vitest";
-import { type SigningKey, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import type { Effects, Fault, PeerId } from "../../../protocols/contract.ts";
-import { type Statement, signStatement } from "../../../protocols/decision/index.ts";
+import { type SigningKey, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import type { Effects, Fault, PeerId } from "#protocols/contract.ts";
+import { type Statement, signStatement } from "#protocols/decision/index.ts";
 import {
 	type ChangeRequest,
 	CharterChain,
@@ -18,9 +18,9 @@ import {
 	Membership,
 	parseTicket,
 	rulesSchema,
-} from "../../../protocols/federation/index.ts";
-import type { Proposal } from "../../../protocols/federation/version/proposal.ts";
-import { decodeWriteAhead } from "../../../protocols/federation/writeAhead.ts";
+} from "#protocols/federation/index.ts";
+import type { Proposal } from "#protocols/federation/version/proposal.ts";
+import { decodeWriteAhead } from "#protocols/federation/writeAhead.ts";
 
 export const START = Date.parse("2030-01-01T00:00:00Z");
 

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { certificateOf, signStatement } from "../../../protocols/decision/statements.ts";
+import { certificateOf, signStatement } from "#protocols/decision/statements.ts";
 import {
 	type Change,
 	REQUEST_LIFETIME_MS,
 	signChangeRequest,
-} from "../../../protocols/federation/charter/changeRequest.ts";
-import { handoverSlot } from "../../../protocols/federation/charter/succession.ts";
+} from "#protocols/federation/charter/changeRequest.ts";
+import { handoverSlot } from "#protocols/federation/charter/succession.ts";
 import {
 	type ChainLink,
 	type ChangeRequest,
@@ -16,8 +16,8 @@ import {
 	predecessorsOf,
 	rulesSchema,
 	signGrant,
-} from "../../../protocols/federation/index.ts";
-import { decodeWriteAhead } from "../../../protocols/federation/writeAhead.ts";
+} from "#protocols/federation/index.ts";
+import { decodeWriteAhead } from "#protocols/federation/writeAhead.ts";
 import {
 	declarationOf,
 	expectOneChain,

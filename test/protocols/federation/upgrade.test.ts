@@ -1,8 +1,8 @@
 /** Federations whose charter was last changed before protocol 2, when versions were certified by votes of one phase. */
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { ChangeRequest, Verdict } from "../../../protocols/federation/charter/changeRequest.ts";
-import { signChangeRequest, signVerdict } from "../../../protocols/federation/charter/changeRequest.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { ChangeRequest, Verdict } from "#protocols/federation/charter/changeRequest.ts";
+import { signChangeRequest, signVerdict } from "#protocols/federation/charter/changeRequest.ts";
 import {
 	type Charter,
 	CharterChain,
@@ -11,9 +11,9 @@ import {
 	issueTicket,
 	requestIdOf,
 	rulesSchema,
-} from "../../../protocols/federation/index.ts";
-import { leadersOf } from "../../../protocols/federation/version/proposal.ts";
-import { decodeWriteAhead } from "../../../protocols/federation/writeAhead.ts";
+} from "#protocols/federation/index.ts";
+import { leadersOf } from "#protocols/federation/version/proposal.ts";
+import { decodeWriteAhead } from "#protocols/federation/writeAhead.ts";
 import { playCase } from "../../adversary/harness/sweep.ts";
 import { target } from "../../adversary/targets/membership.ts";
 import { voted } from "./links.ts";

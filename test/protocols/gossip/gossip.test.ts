@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { GossipJob } from "../../../protocols/gossip/index.ts";
-import { signModel } from "../../../protocols/gossip/messages.ts";
-import { standsAt } from "../../../protocols/gossip/writeAhead.ts";
-import { float32ToBytes } from "../../../src/learning/littleEndian.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { GossipJob } from "#protocols/gossip/index.ts";
+import { signModel } from "#protocols/gossip/messages.ts";
+import { standsAt } from "#protocols/gossip/writeAhead.ts";
+import { float32ToBytes } from "#src/learning/littleEndian.ts";
 import { GossipSimulation, LENGTH, targetOf } from "./gossipSimulation.ts";
 
 /** Where all models would be if everybody's records were in one place. */

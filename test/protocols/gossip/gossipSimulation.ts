@@ -1,10 +1,10 @@
 /** Gossip jobs in the simulator: a learner that pulls towards a target of its own, links, restarts, and what must always hold. */
 
 import { expect } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { PeerId } from "../../../protocols/contract.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import type { PeerId } from "#protocols/contract.ts";
 import {
 	bytesNeeded,
 	decodeGossipMessage,
@@ -15,17 +15,13 @@ import {
 	type GossipOutput,
 	type GossipTask,
 	type GossipTaskResult,
-} from "../../../protocols/gossip/index.ts";
-import { decodeWriteAhead } from "../../../protocols/gossip/writeAhead.ts";
-import { float32FromBytes, float32ToBytes } from "../../../src/learning/littleEndian.ts";
-import { seal } from "../../../src/privacy/kernel/sealing.ts";
-import { mix } from "../../../src/techniques/training/gossip/mixing.ts";
-import {
-	drawTopology,
-	neighboursOf,
-	type Topology,
-} from "../../../src/techniques/training/gossip/topology.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/gossip/index.ts";
+import { decodeWriteAhead } from "#protocols/gossip/writeAhead.ts";
+import { float32FromBytes, float32ToBytes } from "#src/learning/littleEndian.ts";
+import { seal } from "#src/privacy/kernel/sealing.ts";
+import { mix } from "#src/techniques/training/gossip/mixing.ts";
+import { drawTopology, neighboursOf, type Topology } from "#src/techniques/training/gossip/topology.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { opened } from "../../src/privacy/kernel/unpaid.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { type OwnedTask, owned, ownedMachine } from "../ownedMachine.ts";

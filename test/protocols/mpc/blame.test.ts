@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { readFrom } from "../../../crypto/homomorphic/sharedKey.ts";
-import { createPartyError } from "../../../crypto/partyFault.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { blameFor } from "../../../protocols/mpc/blame.ts";
-import { cheating } from "../../../src/techniques/mpc/execution/openings.ts";
-import { cheating as garbledCheating } from "../../../src/techniques/mpc/garbled/execution/messages.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { readFrom } from "#crypto/homomorphic/sharedKey.ts";
+import { createPartyError } from "#crypto/partyFault.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { blameFor } from "#protocols/mpc/blame.ts";
+import { cheating } from "#src/techniques/mpc/execution/openings.ts";
+import { cheating as garbledCheating } from "#src/techniques/mpc/garbled/execution/messages.ts";
 
 const parties = ["peer-a", "peer-b", "peer-c"] as PeerId[];
 

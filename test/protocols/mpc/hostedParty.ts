@@ -1,6 +1,6 @@
 /** Carries out a machine's tasks on a party's host, as the node's worker thread does. */
-import type { MpcTask, MpcTaskResult } from "../../../protocols/mpc/index.ts";
-import type { PartyHost, Turn } from "../../../src/techniques/mpc/execution/host.ts";
+import type { MpcTask, MpcTaskResult } from "#protocols/mpc/index.ts";
+import type { PartyHost, Turn } from "#src/techniques/mpc/execution/host.ts";
 
 export type Inputs = Readonly<Record<string, Float64Array>>;
 

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
 import {
 	decodeMpcMessage,
 	encodeMpcMessage,
 	type MpcMessage,
 	type MpcOptions,
 	standingIn,
-} from "../../../protocols/mpc/index.ts";
+} from "#protocols/mpc/index.ts";
 import { sampleSize } from "../../sampleSize.ts";
 import { MpcSimulation } from "./mpcSimulation.ts";
 

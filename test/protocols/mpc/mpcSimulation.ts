@@ -1,11 +1,11 @@
 /** Computations on shares in the simulator: real shares, two stages, crashes and cheats, and what must always hold. */
 
 import assert from "node:assert/strict";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import {
 	bytesNeeded,
 	decodeMpcMessage,
@@ -16,12 +16,12 @@ import {
 	type MpcOutput,
 	type MpcTask,
 	type MpcTaskResult,
-} from "../../../protocols/mpc/index.ts";
-import type { Circuit } from "../../../src/techniques/mpc/circuit.ts";
-import { CircuitBuilder } from "../../../src/techniques/mpc/circuitBuilder.ts";
-import { PartyHost } from "../../../src/techniques/mpc/execution/host.ts";
-import { readResult } from "../../../src/techniques/mpc/result.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/mpc/index.ts";
+import type { Circuit } from "#src/techniques/mpc/circuit.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
+import { PartyHost } from "#src/techniques/mpc/execution/host.ts";
+import { readResult } from "#src/techniques/mpc/result.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { type OwnedTask, ownedMachine } from "../ownedMachine.ts";
 import { HostedParty, type Inputs } from "./hostedParty.ts";

@@ -2,11 +2,11 @@
  * A small survival analysis between two organizations and a third without records. The second one shares negative counts
  * and reads every opening, to learn from a range check whether the first one's counts make up for them.
  */
-import { AlthingError } from "../../../crypto/error.ts";
-import { FIELDS } from "../../../crypto/mpc/fields/field.ts";
-import { openedFrom } from "../../../src/techniques/mpc/execution/openings.ts";
-import { survival } from "../../../src/techniques/mpc/programs/survival/survival.ts";
-import { StageCircuit } from "../../../src/techniques/mpc/stageCircuit.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
+import { openedFrom } from "#src/techniques/mpc/execution/openings.ts";
+import { survival } from "#src/techniques/mpc/programs/survival/survival.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
 import { MpcSimulation } from "./mpcSimulation.ts";
 
 export const PROBER = 1;

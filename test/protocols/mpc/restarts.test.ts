@@ -1,12 +1,12 @@
 /** The bound on restarts within a stage, and whom it names. */
 import { describe, expect, it } from "vitest";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import {
 	MAX_RESTARTS,
 	MAX_RESTARTS_AFTER_INPUTS,
 	type MpcMessage,
 	standingIn,
-} from "../../../protocols/mpc/index.ts";
+} from "#protocols/mpc/index.ts";
 import { MpcSimulation } from "./mpcSimulation.ts";
 
 const CHEATER = 2;

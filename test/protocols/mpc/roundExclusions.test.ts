@@ -1,6 +1,6 @@
 /** Rounds under MPC with a participant that keeps restarting, or that tries to have another one excluded. */
 import { expect, it } from "vitest";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import { inputOf, RoundsSimulation } from "./roundsSimulation.ts";
 
 const sumsOf = (indices: readonly number[]) =>

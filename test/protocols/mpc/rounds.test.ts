@@ -1,10 +1,10 @@
 /** Rounds on shares, each of which starts from what the one before opened: parties crash and come back, cheat, or leave. */
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields, sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import {
 	decodeRoundMessage,
 	encodeRoundMessage,
@@ -16,11 +16,11 @@ import {
 	type RoundTask,
 	type RoundTaskResult,
 	roundBytesNeeded,
-} from "../../../protocols/mpc/index.ts";
-import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
-import { CircuitBuilder } from "../../../src/techniques/mpc/circuitBuilder.ts";
-import { PartyHost } from "../../../src/techniques/mpc/execution/host.ts";
-import { readResult } from "../../../src/techniques/mpc/result.ts";
+} from "#protocols/mpc/index.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
+import { PartyHost } from "#src/techniques/mpc/execution/host.ts";
+import { readResult } from "#src/techniques/mpc/result.ts";
 import { sampleSize } from "../../sampleSize.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 

@@ -1,9 +1,9 @@
 /** Rounds under MPC in the simulator. In each round every participant adds a number of four bits to the state. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { Machine } from "../../../protocols/contract.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { Machine } from "#protocols/contract.ts";
 import {
 	decodeRoundMessage,
 	encodeRoundMessage,
@@ -15,12 +15,12 @@ import {
 	type RoundTask,
 	type RoundTaskResult,
 	roundBytesNeeded,
-} from "../../../protocols/mpc/index.ts";
-import type { Circuit } from "../../../src/techniques/mpc/circuit.ts";
-import { CircuitBuilder } from "../../../src/techniques/mpc/circuitBuilder.ts";
-import { PartyHost } from "../../../src/techniques/mpc/execution/host.ts";
-import { readResult } from "../../../src/techniques/mpc/result.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/mpc/index.ts";
+import type { Circuit } from "#src/techniques/mpc/circuit.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
+import { PartyHost } from "#src/techniques/mpc/execution/host.ts";
+import { readResult } from "#src/techniques/mpc/result.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { type OwnedTask, ownedMachine } from "../ownedMachine.ts";
 import { HostedParty } from "./hostedParty.ts";

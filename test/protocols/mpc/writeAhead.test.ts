@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { CompleteStages, completes, standingIn, stores } from "../../../protocols/mpc/writeAhead.ts";
+import { CompleteStages, completes, standingIn, stores } from "#protocols/mpc/writeAhead.ts";
 
 const hash = new Uint8Array(32);
 const stored = (stage: number) => stores({ stage, session: hash, common: hash, state: hash }, hash).record;

@@ -1,9 +1,9 @@
 /** The offer exchange on the simulated network: catching up, replays, strangers, floods and hostile lists. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { PAUSE_MS, REFRESH_MS } from "../../../protocols/offers/exchange.ts";
-import { decodeOfferMessage, type OfferMessage } from "../../../protocols/offers/messages.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { PAUSE_MS, REFRESH_MS } from "#protocols/offers/exchange.ts";
+import { decodeOfferMessage, type OfferMessage } from "#protocols/offers/messages.ts";
 import {
 	decodeOffers,
 	encodeOffers,
@@ -12,9 +12,9 @@ import {
 	MAX_POSITIONAL_FEATURES,
 	MAX_TEXT_LENGTH,
 	MAX_VALUES,
-} from "../../../protocols/offers/offerList.ts";
-import { registeredSchemaShape } from "../../../src/data/schema.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/offers/offerList.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { OfferSimulation, offersWith, offersWithText, PEERS } from "./offerSimulation.ts";
 
 const [A, B, C] = PEERS as [string, string, string];

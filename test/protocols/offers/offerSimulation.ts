@@ -1,11 +1,11 @@
 /** Members that exchange offers on the simulated network. */
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { type PeerId, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import { OfferExchange, type OffersChanged } from "../../../protocols/offers/exchange.ts";
-import { decodeOfferMessage, type OfferMessage } from "../../../protocols/offers/messages.ts";
-import { encodeOffers, type OfferList } from "../../../protocols/offers/offerList.ts";
-import { registeredSchemaShape } from "../../../src/data/schema.ts";
-import { MachineSimulation, type SimulationOptions } from "../../../testnet/simulate/machines.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { type PeerId, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { OfferExchange, type OffersChanged } from "#protocols/offers/exchange.ts";
+import { decodeOfferMessage, type OfferMessage } from "#protocols/offers/messages.ts";
+import { encodeOffers, type OfferList } from "#protocols/offers/offerList.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
+import { MachineSimulation, type SimulationOptions } from "#testnet/simulate/machines.ts";
 
 export const PEERS = [1, 2, 3].map((byte) => signingKeyFromSeed(new Uint8Array(32).fill(byte)).peer);
 

@@ -1,17 +1,17 @@
 /** Organizations that learn which of their own keys at least some of all have. */
 import { expect, it } from "vitest";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { isBearable, setsWithKeys } from "../../../crypto/psi/thresholdShares.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { isBearable, setsWithKeys } from "#crypto/psi/thresholdShares.ts";
 import {
 	decodeManyMessage,
 	encodeManyMessage,
 	type ManyMessage,
 	type ManyOptions,
 	standingIn,
-} from "../../../protocols/psi/many/index.ts";
-import type { MessageOf } from "../../../protocols/psi/many/messages.ts";
-import { sealedKeys } from "../../../protocols/psi/many/setKeys.ts";
+} from "#protocols/psi/many/index.ts";
+import type { MessageOf } from "#protocols/psi/many/messages.ts";
+import { sealedKeys } from "#protocols/psi/many/setKeys.ts";
 import { Comparison, keys } from "./manySimulation.ts";
 
 /** Key 10 i + j is with i organizations, from the j-th one on. */

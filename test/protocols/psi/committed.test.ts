@@ -1,14 +1,14 @@
 /** Set intersection under ristretto255, with its real points and proofs: who cheats is found out and named. */
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { leafHash, merkleTree } from "../../../crypto/primitives/merkle.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { ELEMENT_BYTES, IDENTITY } from "../../../crypto/primitives/ristretto255.ts";
-import { commonTags, tagsOf } from "../../../crypto/psi/commonTags.ts";
-import { hashKey } from "../../../crypto/psi/keyHash.ts";
-import type { Fault } from "../../../protocols/contract.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { leafHash, merkleTree } from "#crypto/primitives/merkle.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { ELEMENT_BYTES, IDENTITY } from "#crypto/primitives/ristretto255.ts";
+import { commonTags, tagsOf } from "#crypto/psi/commonTags.ts";
+import { hashKey } from "#crypto/psi/keyHash.ts";
+import type { Fault } from "#protocols/contract.ts";
 import {
 	decodePsiMessage,
 	encodePsiMessage,
@@ -16,8 +16,8 @@ import {
 	type PsiTask,
 	type PsiTaskResult,
 	SetIntersection,
-} from "../../../protocols/psi/index.ts";
-import { psiWorkerTasks } from "../../../src/techniques/psi/workerTasks.ts";
+} from "#protocols/psi/index.ts";
+import { psiWorkerTasks } from "#src/techniques/psi/workerTasks.ts";
 import { PointsParty } from "../../adversary/targets/psi/pointsParty.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { PairSimulation, parties } from "./pairSimulation.ts";

@@ -1,10 +1,10 @@
 /** Two organizations in the simulator. Adding stands in for the curve's multiplication, which test/crypto has: both commute. */
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { commonTags, TAG_BYTES, tagsOf } from "../../../crypto/psi/commonTags.ts";
-import { POINT_BYTES } from "../../../crypto/psi/x25519Points.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { commonTags, TAG_BYTES, tagsOf } from "#crypto/psi/commonTags.ts";
+import { POINT_BYTES } from "#crypto/psi/x25519Points.ts";
 import {
 	CHUNK_KEYS,
 	decodePsiMessage,
@@ -15,7 +15,7 @@ import {
 	type PsiTaskResult,
 	SetIntersection,
 	standingIn,
-} from "../../../protocols/psi/index.ts";
+} from "#protocols/psi/index.ts";
 import { outsider, PairSimulation, PLAN, parties } from "./pairSimulation.ts";
 
 const [first, second] = parties;

@@ -1,16 +1,16 @@
 /** Two to a hundred organizations that learn what all of them have. */
 import { expect, it } from "vitest";
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { generateAgreementKey } from "../../../crypto/primitives/keyAgreement.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { generateAgreementKey } from "#crypto/primitives/keyAgreement.ts";
 import {
 	decodeManyMessage,
 	type ManyMessage,
 	type ManyOptions,
 	standingIn,
-} from "../../../protocols/psi/many/index.ts";
-import { cardOf, sharedSecrets } from "../../../protocols/psi/many/session.ts";
+} from "#protocols/psi/many/index.ts";
+import { cardOf, sharedSecrets } from "#protocols/psi/many/session.ts";
 import { COMMON, Comparison, keys, PLAN } from "./manySimulation.ts";
 
 function expectCommon(lists: readonly (number[] | undefined)[], count: number): void {

@@ -1,11 +1,11 @@
 /** Two to a hundred organizations that compare their keys in the simulator, with everything that they compute. */
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { tagsFor } from "../../../crypto/psi/commonList.ts";
-import { commonTags } from "../../../crypto/psi/commonTags.ts";
-import { namesOf } from "../../../crypto/psi/keyedValues.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields, sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { tagsFor } from "#crypto/psi/commonList.ts";
+import { commonTags } from "#crypto/psi/commonTags.ts";
+import { namesOf } from "#crypto/psi/keyedValues.ts";
 import {
 	decodeManyMessage,
 	encodeManyMessage,
@@ -16,8 +16,8 @@ import {
 	type ManyTaskResult,
 	multiPartyPsi,
 	runKeyWork,
-} from "../../../protocols/psi/many/index.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/psi/many/index.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { type OwnedTask, ownedMachine } from "../ownedMachine.ts";
 

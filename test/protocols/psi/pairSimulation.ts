@@ -1,16 +1,16 @@
 /** Two organizations that compare keys, in the simulator. What their tasks do is the test's. */
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { Effects, Machine } from "../../../protocols/contract.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { Effects, Machine } from "#protocols/contract.ts";
 import {
 	decodePsiMessage,
 	encodePsiMessage,
 	type PsiMessage,
 	type PsiOptions,
 	type PsiOutput,
-} from "../../../protocols/psi/index.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/psi/index.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 
 const [first, second, stranger] = keysForTests(3).map(({ peer }) => peer) as [PeerId, PeerId, PeerId];

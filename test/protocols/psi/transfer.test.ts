@@ -8,8 +8,8 @@ import {
 	TransferIntersection,
 	type TransferResult,
 	type TransferTask,
-} from "../../../protocols/psi/index.ts";
-import { encodeWriteAhead } from "../../../protocols/psi/writeAhead.ts";
+} from "#protocols/psi/index.ts";
+import { encodeWriteAhead } from "#protocols/psi/writeAhead.ts";
 import { outsider, PairSimulation, PLAN, parties } from "./pairSimulation.ts";
 import { TransferParty } from "./transferParty.ts";
 

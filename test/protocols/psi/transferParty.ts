@@ -2,11 +2,11 @@
  * One party's work in an exchange by oblivious transfer. Matching and claims are the real ones. A public function stands
  * in for the bins' functions, which test/crypto covers.
  */
-import { binCount, CHOICES, HASH_WORDS } from "../../../crypto/psi/transfer/bins.ts";
-import { type ClaimSide, claimedKeys, commonKeys } from "../../../crypto/psi/transfer/matching.ts";
-import { VALUE_WORDS } from "../../../crypto/psi/transfer/rowHash.ts";
-import type { TransferResult, TransferTask } from "../../../protocols/psi/index.ts";
-import { TRANSFER_LISTS, type TransferList } from "../../../src/techniques/psi/transfer/lists.ts";
+import { binCount, CHOICES, HASH_WORDS } from "#crypto/psi/transfer/bins.ts";
+import { type ClaimSide, claimedKeys, commonKeys } from "#crypto/psi/transfer/matching.ts";
+import { VALUE_WORDS } from "#crypto/psi/transfer/rowHash.ts";
+import type { TransferResult, TransferTask } from "#protocols/psi/index.ts";
+import { TRANSFER_LISTS, type TransferList } from "#src/techniques/psi/transfer/lists.ts";
 
 export class TransferParty {
 	/** The intersection as it is on the disk, in ascending order. */

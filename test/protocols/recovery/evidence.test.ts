@@ -1,14 +1,9 @@
 import { expect, it } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { MAX_SPEC_BYTES, signResponse } from "../../../protocols/agreement/messages.ts";
-import { encodeWriteAhead } from "../../../protocols/agreement/writeAhead.ts";
-import { EvidenceReader, pageOf, verifiedJobs } from "../../../protocols/recovery/evidence.ts";
-import {
-	decodeAnswer,
-	type Evidence,
-	MAX_PAGE_JOBS,
-	type Page,
-} from "../../../protocols/recovery/messages.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { MAX_SPEC_BYTES, signResponse } from "#protocols/agreement/messages.ts";
+import { encodeWriteAhead } from "#protocols/agreement/writeAhead.ts";
+import { EvidenceReader, pageOf, verifiedJobs } from "#protocols/recovery/evidence.ts";
+import { decodeAnswer, type Evidence, MAX_PAGE_JOBS, type Page } from "#protocols/recovery/messages.ts";
 import { AgreementSimulation } from "../agreement/agreementSimulation.ts";
 import { keyFor } from "../federation/simulation.ts";
 import { federationId, signedJob } from "./signedJobs.ts";

@@ -1,7 +1,7 @@
 /** Jobs as the members of a federation hold them. */
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { jobIdOf, signProposal, signResponse } from "../../../protocols/agreement/messages.ts";
-import type { Evidence } from "../../../protocols/recovery/messages.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { jobIdOf, signProposal, signResponse } from "#protocols/agreement/messages.ts";
+import type { Evidence } from "#protocols/recovery/messages.ts";
 
 export const federationId = "cd".repeat(32);
 let serial = 0;

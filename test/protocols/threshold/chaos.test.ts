@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { publicKey } from "../../../crypto/threshold/keyset.ts";
+import { publicKey } from "#crypto/threshold/keyset.ts";
 import { sampleSize } from "../../sampleSize.ts";
 import { KeySimulation } from "./keySimulation.ts";
 

@@ -1,6 +1,6 @@
 /** A quorum below the threshold cannot get the key by changing the charter. */
 import { expect, test } from "vitest";
-import { publicKey } from "../../../crypto/threshold/keyset.ts";
+import { publicKey } from "#crypto/threshold/keyset.ts";
 import { type KeySimulation, withKey } from "./keySimulation.ts";
 
 /** The key needs all three members, and the first two approve everything. */

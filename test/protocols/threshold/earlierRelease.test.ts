@@ -1,7 +1,7 @@
 /** `earlierRelease.json` has the records of three simulated members, as the code of protocol version 2 wrote them. */
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { publicKey } from "../../../crypto/threshold/keyset.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { publicKey } from "#crypto/threshold/keyset.ts";
 import stored from "./earlierRelease.json" with { type: "json" };
 import { KeySimulation } from "./keySimulation.ts";
 

@@ -1,17 +1,17 @@
 import { describe, expect, test } from "vitest";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { deal } from "../../../crypto/threshold/dealing.ts";
-import { publicKey, type SecretValues } from "../../../crypto/threshold/keyset.ts";
-import { type Dealing, dealingHash, signDealing } from "../../../protocols/threshold/dealing.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { deal } from "#crypto/threshold/dealing.ts";
+import { publicKey, type SecretValues } from "#crypto/threshold/keyset.ts";
+import { type Dealing, dealingHash, signDealing } from "#protocols/threshold/dealing.ts";
 import {
 	type CertifiedEpoch,
 	type EpochRecord,
 	type KnownEpoch,
 	packCommitments,
 	recordHash,
-} from "../../../protocols/threshold/epoch.ts";
-import type { CurrentKey } from "../../../protocols/threshold/index.ts";
-import { type KeyPlan, planFor } from "../../../protocols/threshold/plan.ts";
+} from "#protocols/threshold/epoch.ts";
+import type { CurrentKey } from "#protocols/threshold/index.ts";
+import { type KeyPlan, planFor } from "#protocols/threshold/plan.ts";
 import { cheatAsLeader, leaders, shifted, signedByAll } from "./forgery.ts";
 import { KeySimulation, resultOf, withKey } from "./keySimulation.ts";
 

@@ -1,15 +1,15 @@
 /** Forged epochs, and a leader that proposes one. */
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
 import {
 	addScalars,
 	multiplyScalars,
 	ORDER,
 	type Scalar,
 	scalarOf,
-} from "../../../crypto/primitives/ristretto255.ts";
-import { areCommitments } from "../../../crypto/threshold/dealing.ts";
-import { forEachPurpose, GROUPS } from "../../../crypto/threshold/keyset.ts";
-import { certificateOf, type Statement, signStatement } from "../../../protocols/decision/statements.ts";
+} from "#crypto/primitives/ristretto255.ts";
+import { areCommitments } from "#crypto/threshold/dealing.ts";
+import { forEachPurpose, GROUPS } from "#crypto/threshold/keyset.ts";
+import { certificateOf, type Statement, signStatement } from "#protocols/decision/statements.ts";
 import {
 	type CertifiedEpoch,
 	type EpochRecord,
@@ -17,8 +17,8 @@ import {
 	packCommitments,
 	recordHash,
 	unpackCommitments,
-} from "../../../protocols/threshold/epoch.ts";
-import { confirmationsFor, leadersOf } from "../../../protocols/threshold/plan.ts";
+} from "#protocols/threshold/epoch.ts";
+import { confirmationsFor, leadersOf } from "#protocols/threshold/plan.ts";
 import type { KeySimulation } from "./keySimulation.ts";
 
 /** The members' indices in the order in which they lead an epoch of the present charter. */

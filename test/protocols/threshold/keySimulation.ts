@@ -1,12 +1,12 @@
 /** Members that keep a threshold key, in the simulator. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { combineValues } from "../../../crypto/threshold/dealing.ts";
-import { GROUPS, PURPOSES, publicKey } from "../../../crypto/threshold/keyset.ts";
-import { weightsAt } from "../../../crypto/threshold/polynomial.ts";
-import { type Change, signChangeRequest } from "../../../protocols/federation/charter/changeRequest.ts";
-import { CharterChain, issueTicket, rulesSchema } from "../../../protocols/federation/index.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { combineValues } from "#crypto/threshold/dealing.ts";
+import { GROUPS, PURPOSES, publicKey } from "#crypto/threshold/keyset.ts";
+import { weightsAt } from "#crypto/threshold/polynomial.ts";
+import { type Change, signChangeRequest } from "#protocols/federation/charter/changeRequest.ts";
+import { CharterChain, issueTicket, rulesSchema } from "#protocols/federation/index.ts";
 import {
 	type CurrentKey,
 	decodeKeyMessage,
@@ -18,8 +18,8 @@ import {
 	type KeyTaskResult,
 	runKeyTask,
 	ThresholdKeys,
-} from "../../../protocols/threshold/index.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/threshold/index.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { decided } from "../federation/links.ts";
 import { declarationOf, seededRandomForTests } from "../federation/simulation.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { decodeKeyWriteAhead } from "../../../protocols/threshold/index.ts";
+import { decodeKeyWriteAhead } from "#protocols/threshold/index.ts";
 import { leaders } from "./forgery.ts";
 import { type KeySimulation, withKey } from "./keySimulation.ts";
 

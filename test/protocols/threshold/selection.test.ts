@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { chooseDealers } from "../../../protocols/threshold/selection.ts";
+import { chooseDealers } from "#protocols/threshold/selection.ts";
 
 const members = Array.from({ length: 10 }, (_, i) => `m${i}`);
 const heldBy = (has: (holder: number, dealer: number) => boolean) =>

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { areValuesOf, combineValues, deal } from "../../../crypto/threshold/dealing.ts";
-import { GROUPS, type KeyShare, publicKey } from "../../../crypto/threshold/keyset.ts";
-import { weightsAt } from "../../../crypto/threshold/polynomial.ts";
-import { signDealing } from "../../../protocols/threshold/dealing.ts";
-import type { KeyMessage } from "../../../protocols/threshold/index.ts";
-import { type KeyPlan, planFor } from "../../../protocols/threshold/plan.ts";
-import { APPROVAL_MS } from "../../../protocols/threshold/repairPermits.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { areValuesOf, combineValues, deal } from "#crypto/threshold/dealing.ts";
+import { GROUPS, type KeyShare, publicKey } from "#crypto/threshold/keyset.ts";
+import { weightsAt } from "#crypto/threshold/polynomial.ts";
+import { signDealing } from "#protocols/threshold/dealing.ts";
+import type { KeyMessage } from "#protocols/threshold/index.ts";
+import { type KeyPlan, planFor } from "#protocols/threshold/plan.ts";
+import { APPROVAL_MS } from "#protocols/threshold/repairPermits.ts";
 import { leaders } from "./forgery.ts";
 import { type KeySimulation, withKey } from "./keySimulation.ts";
 

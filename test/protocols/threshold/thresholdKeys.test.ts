@@ -1,18 +1,18 @@
 import { describe, expect, test } from "vitest";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../crypto/primitives/random.ts";
-import { addScalars, scalarOf } from "../../../crypto/primitives/ristretto255.ts";
-import { deal } from "../../../crypto/threshold/dealing.ts";
-import { publicKey, type SecretValues } from "../../../crypto/threshold/keyset.ts";
-import { dealingHash, signDealing, signValues } from "../../../protocols/threshold/dealing.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { addScalars, scalarOf } from "#crypto/primitives/ristretto255.ts";
+import { deal } from "#crypto/threshold/dealing.ts";
+import { publicKey, type SecretValues } from "#crypto/threshold/keyset.ts";
+import { dealingHash, signDealing, signValues } from "#protocols/threshold/dealing.ts";
 import {
 	decodeKeyMessage,
 	decodeKeyWriteAhead,
 	encodeKeyMessage,
 	type KeyMessage,
-} from "../../../protocols/threshold/index.ts";
-import { convictionOf, decodeProof } from "../../../protocols/threshold/proofs.ts";
-import { seededRandomForTests as seededRandom } from "../../../testnet/simulate/seededRandom.ts";
+} from "#protocols/threshold/index.ts";
+import { convictionOf, decodeProof } from "#protocols/threshold/proofs.ts";
+import { seededRandomForTests as seededRandom } from "#testnet/simulate/seededRandom.ts";
 import { KeySimulation, withKey } from "./keySimulation.ts";
 
 type DealingMessage = Extract<KeyMessage, { kind: "dealing" }>;

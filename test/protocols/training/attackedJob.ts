@@ -1,7 +1,7 @@
 /** A simulated job in which a test can watch, change and forge the messages of one fast round. */
-import { decodeFastMessage, type FastMessage } from "../../../protocols/aggregation/fast/messages.ts";
-import { canonical } from "../../../protocols/aggregation/wire/statements.ts";
-import type { TrainingJobOptions, TrainingMessage } from "../../../protocols/training/index.ts";
+import { decodeFastMessage, type FastMessage } from "#protocols/aggregation/fast/messages.ts";
+import { canonical } from "#protocols/aggregation/wire/statements.ts";
+import type { TrainingJobOptions, TrainingMessage } from "#protocols/training/index.ts";
 import { owned } from "../ownedMachine.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { rankMembers } from "../../../protocols/election/index.ts";
-import type { RoundResult, TrainingTask } from "../../../protocols/training/index.ts";
+import { rankMembers } from "#protocols/election/index.ts";
+import type { RoundResult, TrainingTask } from "#protocols/training/index.ts";
 import { drawnBeacon, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const KEY = new Uint8Array(32).fill(6);

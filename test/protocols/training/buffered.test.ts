@@ -1,7 +1,7 @@
 /** Buffered rounds: sites of very different speed, none of which waits for another. */
 
 import { describe, expect, test } from "vitest";
-import type { RoundResult, TrainingTask } from "../../../protocols/training/index.ts";
+import type { RoundResult, TrainingTask } from "#protocols/training/index.ts";
 import { exactContribution } from "../../src/privacy/kernel/unpaid.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 

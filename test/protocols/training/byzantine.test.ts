@@ -1,27 +1,27 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
-import { cohortTree, metaLeaf } from "../../../protocols/aggregation/cohort/cohort.ts";
-import { cohortGraph } from "../../../protocols/aggregation/cohort/cohortGraph.ts";
-import { type AggregationMessage, type SumValue, valueHash } from "../../../protocols/aggregation/index.ts";
-import { proposalHash } from "../../../protocols/aggregation/proposal.ts";
-import type { ProposalHeader, RosterHeader } from "../../../protocols/aggregation/wire/messages.ts";
-import { signStatement } from "../../../protocols/aggregation/wire/statements.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { cohortTree, metaLeaf } from "#protocols/aggregation/cohort/cohort.ts";
+import { cohortGraph } from "#protocols/aggregation/cohort/cohortGraph.ts";
+import { type AggregationMessage, type SumValue, valueHash } from "#protocols/aggregation/index.ts";
+import { proposalHash } from "#protocols/aggregation/proposal.ts";
+import type { ProposalHeader, RosterHeader } from "#protocols/aggregation/wire/messages.ts";
+import { signStatement } from "#protocols/aggregation/wire/statements.ts";
 import {
 	certificateOf,
 	type SignedStatement,
 	signStatement as signDecision,
-} from "../../../protocols/decision/statements.ts";
-import { encodeMembers } from "../../../protocols/memberSet.ts";
-import { stepSlot } from "../../../protocols/training/certified.ts";
+} from "#protocols/decision/statements.ts";
+import { encodeMembers } from "#protocols/memberSet.ts";
+import { stepSlot } from "#protocols/training/certified.ts";
 import {
 	decodeTrainingMessage,
 	type RoundResult,
 	resultHash,
 	type TrainingMessage,
-} from "../../../protocols/training/index.ts";
+} from "#protocols/training/index.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 

@@ -1,9 +1,9 @@
 /** Whole jobs whose rounds are summed over a tree of cohorts: 12 participants in three cohorts of four. */
 import { describe, expect, test } from "vitest";
-import { assignCohorts } from "../../../protocols/aggregation/hierarchy/index.ts";
-import { decodeTreeMessage } from "../../../protocols/aggregation/hierarchy/messages.ts";
-import { graphSeedOf } from "../../../protocols/aggregation/index.ts";
-import type { TrainingMessage } from "../../../protocols/training/index.ts";
+import { assignCohorts } from "#protocols/aggregation/hierarchy/index.ts";
+import { decodeTreeMessage } from "#protocols/aggregation/hierarchy/messages.ts";
+import { graphSeedOf } from "#protocols/aggregation/index.ts";
+import type { TrainingMessage } from "#protocols/training/index.ts";
 import { contributionOf, inMemory, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const TREE = { cohortSize: 4, toleratedDropout: 0.25 };

@@ -1,8 +1,8 @@
 /** A partner that falsely names a void result must not get a second vector for the next round. */
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { restore, voidResult } from "../../../protocols/training/checkpoint.ts";
-import { hashOfState, resultHash } from "../../../protocols/training/index.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { restore, voidResult } from "#protocols/training/checkpoint.ts";
+import { hashOfState, resultHash } from "#protocols/training/index.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 /** Returns the models that the victim trained on for round 1, and the vectors that it released in that round. */

@@ -1,6 +1,6 @@
 /** Finds statements that a member should never have signed together. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { Statement } from "../../../protocols/decision/index.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { Statement } from "#protocols/decision/index.ts";
 
 export type Said = Statement & { readonly slot: number | string };
 

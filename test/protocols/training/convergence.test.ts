@@ -1,10 +1,10 @@
 /** Logistic regression over sites of which the slowest takes ten times as long as the fastest. */
 
 import { expect, test } from "vitest";
-import type { TrainingTask, TrainingTaskResult } from "../../../protocols/training/index.ts";
-import { fromRing, toRing } from "../../../src/privacy/fixedPoint.ts";
-import { stalenessWeight } from "../../../src/techniques/training/release/bufferedRounds.ts";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import type { TrainingTask, TrainingTaskResult } from "#protocols/training/index.ts";
+import { fromRing, toRing } from "#src/privacy/fixedPoint.ts";
+import { stalenessWeight } from "#src/techniques/training/release/bufferedRounds.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { exactContribution } from "../../src/privacy/kernel/unpaid.ts";
 import { inMemory, JobSimulation } from "./jobSimulation.ts";
 

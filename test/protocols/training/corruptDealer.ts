@@ -1,9 +1,9 @@
 /** A member that deals its self seed dishonestly in fast sessions, in ways that pass the leader's checks. */
-import { equalBytes } from "../../../crypto/encoding/cbor.ts";
-import { dealShares, SEALED_SHARE_BYTES } from "../../../crypto/sharing/verifiableSharing.ts";
-import type { Dealing } from "../../../protocols/aggregation/fast/messages.ts";
-import { seedCommitment, sharingContext } from "../../../protocols/aggregation/wire/sessionId.ts";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { dealShares, SEALED_SHARE_BYTES } from "#crypto/sharing/verifiableSharing.ts";
+import type { Dealing } from "#protocols/aggregation/fast/messages.ts";
+import { seedCommitment, sharingContext } from "#protocols/aggregation/wire/sessionId.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
 import { resign } from "../aggregation/corruption.ts";
 import type { JobSimulation } from "./jobSimulation.ts";
 

@@ -1,9 +1,9 @@
 /** Deadlines that wait for participants while they work, and the limits of that. */
 import { describe, expect, test } from "vitest";
-import { SharedLinks } from "../../../bench/aggregation/sharedLinks.ts";
-import { DEFAULT_TIMING } from "../../../protocols/aggregation/index.ts";
-import type { TrainingJobOptions, TrainingMessage } from "../../../protocols/training/index.ts";
-import { Patience } from "../../../protocols/training/patience.ts";
+import { SharedLinks } from "#bench/aggregation/sharedLinks.ts";
+import { DEFAULT_TIMING } from "#protocols/aggregation/index.ts";
+import type { TrainingJobOptions, TrainingMessage } from "#protocols/training/index.ts";
+import { Patience } from "#protocols/training/patience.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const MINUTE_MS = 60_000;

@@ -1,11 +1,11 @@
 /** A job's recipient and a participant's answers to it, on the certificates of a simulated job. */
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { encodeMembers } from "../../../protocols/memberSet.ts";
-import type { CertifiedResult } from "../../../protocols/training/certified.ts";
-import type { JobEffects } from "../../../protocols/training/contract.ts";
-import { ResultReceiver, resultHash, type TrainingMessage } from "../../../protocols/training/index.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { encodeMembers } from "#protocols/memberSet.ts";
+import type { CertifiedResult } from "#protocols/training/certified.ts";
+import type { JobEffects } from "#protocols/training/contract.ts";
+import { ResultReceiver, resultHash, type TrainingMessage } from "#protocols/training/index.ts";
 import { inMemory, JobSimulation } from "./jobSimulation.ts";
 
 const RECIPIENT = "recipient";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { sampleSize } from "../../sampleSize.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { isTransient } from "../../../node/jobs/runs/failures.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isTransient } from "#node/jobs/runs/failures.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 /** A non-coordinator's messages, one for each phase of an aggregation. */

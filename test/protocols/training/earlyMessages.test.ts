@@ -1,6 +1,6 @@
 /** The buffer for the next round's messages. */
 import { expect, test } from "vitest";
-import { EarlyMessages } from "../../../protocols/training/rounds/earlyMessages.ts";
+import { EarlyMessages } from "#protocols/training/rounds/earlyMessages.ts";
 
 function keptOf(count: number, bodyBytes: number, blobBytes: number): number {
 	const early = new EarlyMessages();

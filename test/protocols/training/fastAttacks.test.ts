@@ -1,10 +1,10 @@
 /** Fast rounds with a corrupt member: what it can learn, change, or cost the others. */
 import { describe, expect, test } from "vitest";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import type { FastContext } from "../../../protocols/aggregation/fast/context.ts";
-import { signProposal } from "../../../protocols/aggregation/fast/proposal.ts";
-import { rankMembers } from "../../../protocols/election/index.ts";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { FastContext } from "#protocols/aggregation/fast/context.ts";
+import { signProposal } from "#protocols/aggregation/fast/proposal.ts";
+import { rankMembers } from "#protocols/election/index.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
 import { AttackedJob } from "./attackedJob.ts";
 import { CorruptDealer } from "./corruptDealer.ts";
 import { SCATTERED, VALIDATED } from "./fastOptions.ts";

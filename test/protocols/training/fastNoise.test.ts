@@ -1,16 +1,16 @@
 /** Which of a member's two vectors enters which session, and how much noise the opened sums have. */
 import { describe, expect, test } from "vitest";
-import type { FastSet } from "../../../crypto/aggregation/fastSums.ts";
-import { fastSetOf } from "../../../protocols/aggregation/fast/rules.ts";
-import type { TrainingJobOptions, TrainingTask } from "../../../protocols/training/index.ts";
-import type { OpenedSum, RoundOutput } from "../../../src/jobs/sumRounds.ts";
-import { createTrainer } from "../../../src/learning/trainer.ts";
-import { fromRing } from "../../../src/privacy/fixedPoint.ts";
-import { seal } from "../../../src/privacy/kernel/sealing.ts";
-import { withTightNoise } from "../../../src/techniques/training/job/privacyChoice.ts";
-import { LocalTrainer } from "../../../src/techniques/training/local/contribution.ts";
-import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../src/techniques/training/release/globalState.ts";
+import type { FastSet } from "#crypto/aggregation/fastSums.ts";
+import { fastSetOf } from "#protocols/aggregation/fast/rules.ts";
+import type { TrainingJobOptions, TrainingTask } from "#protocols/training/index.ts";
+import type { OpenedSum, RoundOutput } from "#src/jobs/sumRounds.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { fromRing } from "#src/privacy/fixedPoint.ts";
+import { seal } from "#src/privacy/kernel/sealing.ts";
+import { withTightNoise } from "#src/techniques/training/job/privacyChoice.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
 import { digitsJob, emptySite, WHO } from "../../src/techniques/training/federation.ts";
 import { SCATTERED, VALIDATED } from "./fastOptions.ts";
 import { inMemory, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";

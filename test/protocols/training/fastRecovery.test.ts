@@ -1,6 +1,6 @@
 /** Jobs with fast rounds recover from crashes and delays as well as jobs without them. */
 import { describe, expect, test } from "vitest";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
 import { SCATTERED, VALIDATED } from "./fastOptions.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 

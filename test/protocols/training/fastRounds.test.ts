@@ -1,8 +1,8 @@
 /** Rounds with a fast session: their cost, when they run, and how they fall back to a full one. */
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { ROUNDS_PER_KEY } from "../../../protocols/aggregation/fast/pairKeys.ts";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { ROUNDS_PER_KEY } from "#protocols/aggregation/fast/pairKeys.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
 import { SCATTERED, VALIDATED } from "./fastOptions.ts";
 import { drawnBeacon, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 

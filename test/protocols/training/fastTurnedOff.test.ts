@@ -1,6 +1,6 @@
 /** A member that has turned fast rounds off speaks them with nobody, as node/jobs/runs/training/trainingMachine.ts has it. */
 import { expect, test } from "vitest";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
 import type { JobSimulationOptions } from "./jobSimulation.ts";
 import { WatchedJob } from "./watchedJob.ts";
 

@@ -1,7 +1,7 @@
 /** Jobs that finish early, and whose every sum holds all participants. */
 import { describe, expect, test } from "vitest";
-import { CertifiedRounds } from "../../../protocols/training/index.ts";
-import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
+import { CertifiedRounds } from "#protocols/training/index.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 /** The messages that carry a share of a decided sum, or the sum. */

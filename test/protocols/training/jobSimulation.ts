@@ -1,22 +1,18 @@
 /** Training jobs in the simulator: a fake learner, connectivity, restarts from the journal, and what must always hold. */
 
 import { expect } from "vitest";
-import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
-import { hashFields, sha256 } from "../../../crypto/primitives/hash.ts";
-import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields, sha256 } from "#crypto/primitives/hash.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
 import {
 	decodeFastMessage,
 	type FastMessage,
 	type FastMessageOf,
-} from "../../../protocols/aggregation/fast/messages.ts";
-import { cohortTrees } from "../../../protocols/aggregation/hierarchy/index.ts";
-import {
-	type AggregationMessage,
-	decodeMessage,
-	encodeMessage,
-} from "../../../protocols/aggregation/index.ts";
-import type { Machine, PeerId } from "../../../protocols/contract.ts";
+} from "#protocols/aggregation/fast/messages.ts";
+import { cohortTrees } from "#protocols/aggregation/hierarchy/index.ts";
+import { type AggregationMessage, decodeMessage, encodeMessage } from "#protocols/aggregation/index.ts";
+import type { Machine, PeerId } from "#protocols/contract.ts";
 import {
 	blobsNeeded,
 	decodeTrainingMessage,
@@ -31,10 +27,10 @@ import {
 	type TrainingOutput,
 	type TrainingTask,
 	type TrainingTaskResult,
-} from "../../../protocols/training/index.ts";
-import { hashOfState, type JobState } from "../../../protocols/training/jobState.ts";
-import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/training/index.ts";
+import { hashOfState, type JobState } from "#protocols/training/jobState.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { exactContribution, opened } from "../../src/privacy/kernel/unpaid.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { runSharedTask } from "../aggregation/sharedWork.ts";

@@ -1,6 +1,6 @@
 /** Members that join a job that has begun: from which round on, and that no round is ever two generations' own. */
 import { describe, expect, test } from "vitest";
-import { type SelectionChoice, selectionSchema } from "../../../src/jobs/keys/selectionChoice.ts";
+import { type SelectionChoice, selectionSchema } from "#src/jobs/keys/selectionChoice.ts";
 import { sampleSize } from "../../sampleSize.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 

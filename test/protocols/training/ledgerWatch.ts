@@ -1,5 +1,5 @@
 /** A watch on what a member's privacy ledger depends on. These rules hold even if more than f members cheat. */
-import type { TrainingTask } from "../../../protocols/training/index.ts";
+import type { TrainingTask } from "#protocols/training/index.ts";
 import type { JobSimulation } from "./jobSimulation.ts";
 
 /** The messages that help to unmask a sum. */

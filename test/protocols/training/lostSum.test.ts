@@ -1,7 +1,7 @@
 /** A sum that was decided on and that nobody opens: the job goes on, and never tells a difference of two sums without noise. */
 import { expect, test } from "vitest";
-import { TrainingJob } from "../../../protocols/training/index.ts";
-import { encodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
+import { TrainingJob } from "#protocols/training/index.ts";
+import { encodeWriteAhead } from "#protocols/training/writeAhead.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 /** What carries a part of a decided sum, or the sum. */

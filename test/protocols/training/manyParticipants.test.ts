@@ -1,10 +1,10 @@
 /** Recovery in a large job puts a bounded load on each participant. */
 import { expect, test } from "vitest";
-import { quorumOfAll } from "../../../protocols/decision/index.ts";
-import { EffectCollector } from "../../../protocols/effects.ts";
-import type { Checkpoint } from "../../../protocols/training/checkpoint.ts";
-import type { Collector } from "../../../protocols/training/contract.ts";
-import { CatchUp } from "../../../protocols/training/recovery/catchUp.ts";
+import { quorumOfAll } from "#protocols/decision/index.ts";
+import { EffectCollector } from "#protocols/effects.ts";
+import type { Checkpoint } from "#protocols/training/checkpoint.ts";
+import type { Collector } from "#protocols/training/contract.ts";
+import { CatchUp } from "#protocols/training/recovery/catchUp.ts";
 
 test("200 reported positions draw 32 states between two polls", () => {
 	const others = Array.from({ length: 200 }, (_, place) => `peer-${100 + place}`);

@@ -1,8 +1,8 @@
 /** Rounds in a ring that is too narrow for the projections of input validation. */
 import { describe, expect, test } from "vitest";
-import { centredResidue } from "../../../crypto/masking/signProjection.ts";
-import { runAggregationTask } from "../../../protocols/aggregation/index.ts";
-import type { TrainingTask, TrainingTaskResult } from "../../../protocols/training/index.ts";
+import { centredResidue } from "#crypto/masking/signProjection.ts";
+import { runAggregationTask } from "#protocols/aggregation/index.ts";
+import type { TrainingTask, TrainingTaskResult } from "#protocols/training/index.ts";
 import { exactContribution } from "../../src/privacy/kernel/unpaid.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 

@@ -1,8 +1,8 @@
 /** A watch on the noise of fast rounds. The simulated learner has none, so a real plan sizes it for each session. */
-import type { TrainingTask } from "../../../protocols/training/index.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
-import { splitShareOf, type TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
+import type { TrainingTask } from "#protocols/training/index.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { splitShareOf, type TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 import type { JobSimulation } from "./jobSimulation.ts";
 

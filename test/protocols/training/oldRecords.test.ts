@@ -1,10 +1,10 @@
 /** A round's result as commit 03bc768 journaled it, with a one-phase certificate. */
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { quorumOfAll } from "../../../protocols/decision/index.ts";
-import { isCertifiedResult } from "../../../protocols/training/certified.ts";
-import { type RoundResult, resultHash } from "../../../protocols/training/result.ts";
-import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { quorumOfAll } from "#protocols/decision/index.ts";
+import { isCertifiedResult } from "#protocols/training/certified.ts";
+import { type RoundResult, resultHash } from "#protocols/training/result.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
 import { certificateBy } from "../decision/castBallots.ts";
 

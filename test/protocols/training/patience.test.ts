@@ -1,6 +1,6 @@
 /** Rounds that take long: many sessions in vain, long phases with a member that is slow or silent. */
 import { describe, expect, test } from "vitest";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 /** As a node runs a job with long phases (node/jobs/admission/selection.ts). */

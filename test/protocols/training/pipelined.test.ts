@@ -1,7 +1,7 @@
 /** Fast sessions in which each member sums several slices, with and without input validation. */
 import { describe, expect, test } from "vitest";
-import { decodeFastMessage } from "../../../protocols/aggregation/fast/messages.ts";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import { decodeFastMessage } from "#protocols/aggregation/fast/messages.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 /** Three members sum five slices each. The last is shorter. */

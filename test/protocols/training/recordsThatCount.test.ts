@@ -1,14 +1,14 @@
 /** A job that is taken up from what a summary keeps of its journal is bound by the same, and knows the same, as from all. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { type Restored, restore } from "../../../protocols/training/checkpoint.ts";
+import { type Restored, restore } from "#protocols/training/checkpoint.ts";
 import {
 	blobsNeeded,
 	CertifiedRounds,
 	recordsThatCount,
 	type TrainingJobOptions,
-} from "../../../protocols/training/index.ts";
-import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
+} from "#protocols/training/index.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 type Records = readonly Uint8Array[];

@@ -3,7 +3,7 @@
  * lost, a watch on the masks and secrets of fast rounds, and jobs with a fixed set of participants.
  */
 import { expect, test } from "vitest";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { sampleSize } from "../../sampleSize.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 import { WatchedJob } from "./watchedJob.ts";

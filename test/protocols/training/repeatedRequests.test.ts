@@ -1,8 +1,8 @@
 /** A member that repeats a short request gets a bounded number of long replies, and takes none from the others. */
 import { expect, test } from "vitest";
-import { encodeMessage } from "../../../protocols/aggregation/index.ts";
-import { REPLY_COPIES, REPLY_PERIOD_MS } from "../../../protocols/replyQuota.ts";
-import { resultHash, type TrainingMessage } from "../../../protocols/training/index.ts";
+import { encodeMessage } from "#protocols/aggregation/index.ts";
+import { REPLY_COPIES, REPLY_PERIOD_MS } from "#protocols/replyQuota.ts";
+import { resultHash, type TrainingMessage } from "#protocols/training/index.ts";
 import { AttackedJob } from "./attackedJob.ts";
 
 /** Round 1 is decided and unmasked, and stays open because round 2 gets no message. */

@@ -1,8 +1,8 @@
 /** Participants whose builds compute different results from one sum find out, and nothing else raises that alarm. */
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { type ResultSplit, resultHash, type TrainingMessage } from "../../../protocols/training/index.ts";
-import { COMPARED_ROUNDS, GATHER_MS } from "../../../protocols/training/resultComparison.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { type ResultSplit, resultHash, type TrainingMessage } from "#protocols/training/index.ts";
+import { COMPARED_ROUNDS, GATHER_MS } from "#protocols/training/resultComparison.ts";
 import { inMemory, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const ALL = [0, 1, 2, 3];

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { TrainingTask, TrainingTaskResult } from "../../../protocols/training/index.ts";
+import type { TrainingTask, TrainingTaskResult } from "#protocols/training/index.ts";
 import { exactContribution } from "../../src/privacy/kernel/unpaid.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 

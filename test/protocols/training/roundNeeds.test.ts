@@ -1,8 +1,8 @@
 /** The function that says whom a round needs, against what the protocol does. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { minSafeSurvivors } from "../../../crypto/aggregation/limits.ts";
-import { countNeeded, findShortfall, lacksKeyHolders } from "../../../protocols/aggregation/index.ts";
+import { minSafeSurvivors } from "#crypto/aggregation/limits.ts";
+import { countNeeded, findShortfall, lacksKeyHolders } from "#protocols/aggregation/index.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const scenarios = fc

@@ -1,8 +1,8 @@
 /** Jobs whose inputs are screened: an offender is out for good, a bad sum is not applied, a crash loses nothing. */
 import { expect, test } from "vitest";
-import type { ValidationRules } from "../../../protocols/aggregation/configuration/validationRules.ts";
-import type { ValidationStatement } from "../../../protocols/aggregation/wire/messages.ts";
-import { signStatement } from "../../../protocols/aggregation/wire/statements.ts";
+import type { ValidationRules } from "#protocols/aggregation/configuration/validationRules.ts";
+import type { ValidationStatement } from "#protocols/aggregation/wire/messages.ts";
+import { signStatement } from "#protocols/aggregation/wire/statements.ts";
 import { drawnBeacon, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const LENGTH = 20;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { canBeSecured, cohortOfSelected } from "../../../protocols/training/selectedCohort.ts";
-import { selectionSchema } from "../../../src/jobs/keys/selectionChoice.ts";
-import type { SelectionRule } from "../../../src/techniques/training/selection/select.ts";
+import { canBeSecured, cohortOfSelected } from "#protocols/training/selectedCohort.ts";
+import { selectionSchema } from "#src/jobs/keys/selectionChoice.ts";
+import type { SelectionRule } from "#src/techniques/training/selection/select.ts";
 
 const members = Array.from({ length: 400 }, (_, i) => `member-${String(i).padStart(4, "0")}`);
 

@@ -1,10 +1,10 @@
 /** Jobs whose rounds ask a selection of the participants: verifiable by all, without anybody's favourites. */
 
 import { describe, expect, test } from "vitest";
-import type { RoundResult, TrainingJobOptions } from "../../../protocols/training/index.ts";
-import { type SelectionChoice, selectionSchema } from "../../../src/jobs/keys/selectionChoice.ts";
-import { emptyHistory, historyAfter } from "../../../src/techniques/training/selection/history.ts";
-import { selectParticipants } from "../../../src/techniques/training/selection/select.ts";
+import type { RoundResult, TrainingJobOptions } from "#protocols/training/index.ts";
+import { type SelectionChoice, selectionSchema } from "#src/jobs/keys/selectionChoice.ts";
+import { emptyHistory, historyAfter } from "#src/techniques/training/selection/history.ts";
+import { selectParticipants } from "#src/techniques/training/selection/select.ts";
 import { exactContribution } from "../../src/privacy/kernel/unpaid.ts";
 import { contributionOf, JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 

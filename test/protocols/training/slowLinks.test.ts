@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { DEFAULT_TIMING } from "../../../protocols/aggregation/sum/sumDecision.ts";
+import { DEFAULT_TIMING } from "#protocols/aggregation/sum/sumDecision.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 /** Builds a job that needs every member, with a phase timeout of 5 s. */

@@ -1,9 +1,9 @@
 /** Federations of two to four, with one participant that cheats. */
 
 import { describe, expect, test } from "vitest";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { type RoundResult, resultHash } from "../../../protocols/training/index.ts";
-import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { type RoundResult, resultHash } from "#protocols/training/index.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const ROUNDS = 6;

@@ -1,16 +1,16 @@
 /** Jobs over a tree of cohorts of four, in which one member shares a wrong self seed whenever it is asked. */
 import { expect, test, vi } from "vitest";
-import { assignCohorts } from "../../../protocols/aggregation/hierarchy/index.ts";
-import { decodeTreeMessage } from "../../../protocols/aggregation/hierarchy/messages.ts";
-import { graphSeedOf } from "../../../protocols/aggregation/index.ts";
-import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
+import { assignCohorts } from "#protocols/aggregation/hierarchy/index.ts";
+import { decodeTreeMessage } from "#protocols/aggregation/hierarchy/messages.ts";
+import { graphSeedOf } from "#protocols/aggregation/index.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
 import { drawnBeacon, JobSimulation } from "./jobSimulation.ts";
 
 /** A dealer is recognized by its random generator. */
 const cheaters = vi.hoisted(() => new WeakSet<object>());
 
-vi.mock("../../../crypto/sharing/verifiableSharing.ts", async (original) => {
-	const real = await original<typeof import("../../../crypto/sharing/verifiableSharing.ts")>();
+vi.mock("#crypto/sharing/verifiableSharing.ts", async (original) => {
+	const real = await original<typeof import("#crypto/sharing/verifiableSharing.ts")>();
 	return {
 		...real,
 		dealShares: (request: Parameters<typeof real.dealShares>[0]) => {

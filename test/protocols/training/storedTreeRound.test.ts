@@ -4,11 +4,11 @@
  */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { CertifiedRounds } from "../../../protocols/training/certifiedRounds.ts";
-import { TrainingJob } from "../../../protocols/training/index.ts";
-import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { CertifiedRounds } from "#protocols/training/certifiedRounds.ts";
+import { TrainingJob } from "#protocols/training/index.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 const stored: { journal: string[]; state: string } = JSON.parse(

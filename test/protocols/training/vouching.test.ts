@@ -1,7 +1,7 @@
 /** Which uncertified result a node fetches while participants change what they report. One of them may be corrupt. */
 import { expect, test } from "vitest";
-import type { Checkpoint } from "../../../protocols/training/checkpoint.ts";
-import { Vouching } from "../../../protocols/training/recovery/vouching.ts";
+import type { Checkpoint } from "#protocols/training/checkpoint.ts";
+import { Vouching } from "#protocols/training/recovery/vouching.ts";
 
 const headOf = (round: number, result: number, outcome = "released") =>
 	({ round, previous: Uint8Array.of(result), last: { outcome } }) as Checkpoint;

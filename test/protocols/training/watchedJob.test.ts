@@ -1,7 +1,7 @@
 /** The watch must find each fault that is planted in an otherwise honest job. */
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import type { TrainingMessage } from "../../../protocols/training/index.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { TrainingMessage } from "#protocols/training/index.ts";
 import { WatchedJob } from "./watchedJob.ts";
 
 const SETTINGS = { members: 3, minimumSurvivors: 3, rounds: 2 };

@@ -1,16 +1,16 @@
 /** A simulated job with fast rounds, and a watch on the masks and secrets of its honest members. */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
 import {
 	decodeFastMessage,
 	type FastMessageOf,
 	type FastProposal,
-} from "../../../protocols/aggregation/fast/messages.ts";
-import { decodeMessage, type SumValue, valueHash } from "../../../protocols/aggregation/index.ts";
-import { seedCommitment } from "../../../protocols/aggregation/wire/sessionId.ts";
-import type { PeerId } from "../../../protocols/contract.ts";
-import type { TrainingMessage, TrainingTask } from "../../../protocols/training/index.ts";
-import { decodeWriteAhead } from "../../../protocols/training/writeAhead.ts";
-import type { Envelope } from "../../../testnet/simulate/machines.ts";
+} from "#protocols/aggregation/fast/messages.ts";
+import { decodeMessage, type SumValue, valueHash } from "#protocols/aggregation/index.ts";
+import { seedCommitment } from "#protocols/aggregation/wire/sessionId.ts";
+import type { PeerId } from "#protocols/contract.ts";
+import type { TrainingMessage, TrainingTask } from "#protocols/training/index.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 /** The messages of a full session that reveal a seed or a share. */

@@ -1,6 +1,6 @@
 /** Whole jobs modulo 2^64, on every path that a round can take. */
 import { expect, test } from "vitest";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { wideTotal } from "../../src/techniques/wideSumsForTests.ts";
 import { SCATTERED } from "./fastOptions.ts";
 import { JobSimulation } from "./jobSimulation.ts";

@@ -1,5 +1,5 @@
 import { onTestFinished } from "vitest";
-import { SENTENCES } from "../../../src/techniques/study/findings/shared.ts";
+import { SENTENCES } from "#src/techniques/study/findings/shared.ts";
 
 export const REWORDED = "This sentence was reworded.";
 

@@ -4,9 +4,9 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { z } from "zod";
-import { decodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
-import type { Technique } from "../../../src/jobs/technique.ts";
+import { decodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { Technique } from "#src/jobs/technique.ts";
 
 /** The file and variable of each schema that reads what peers send. */
 export const SCHEMAS = {

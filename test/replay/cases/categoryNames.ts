@@ -3,7 +3,7 @@
  * starts, because its statement lets any record change every later message.
  */
 import { join } from "node:path";
-import { DEFAULT_SMALLEST_CELL } from "../../../src/jobs/traits.ts";
+import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
 import type { Pair } from "../harness/neighbours.ts";
 import { type Node, TABLE_FILE, until } from "../harness/nodes.ts";
 import type { Run } from "../harness/run.ts";

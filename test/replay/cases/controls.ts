@@ -1,14 +1,14 @@
 /** Faults planted in the product for the length of a case. The audit must find each, or it proves nothing. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import { Datasets } from "../../../node/data/datasets.ts";
-import { PlannedRounds } from "../../../node/data/streaming/plannedRounds.ts";
-import { Contributor } from "../../../protocols/aggregation/participant/contributor.ts";
-import { gather } from "../../../src/data/dataset.ts";
-import { recordsOf } from "../../../src/jobs/kernel/records.ts";
-import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
-import { LocalTrainer } from "../../../src/techniques/training/local/contribution.ts";
-import { Rehearsal } from "../../../src/techniques/training/local/rehearsal.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import { PlannedRounds } from "#node/data/streaming/plannedRounds.ts";
+import { Contributor } from "#protocols/aggregation/participant/contributor.ts";
+import { gather } from "#src/data/dataset.ts";
+import { recordsOf } from "#src/jobs/kernel/records.ts";
+import { mpcWorkerTasks } from "#src/techniques/mpc/workerTasks.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import { Rehearsal } from "#src/techniques/training/local/rehearsal.ts";
 import { casesOf } from "../generated/cases.ts";
 import { writtenJob } from "../generated/jobs.ts";
 import { RECORD_CAP } from "../harness/neighbours.ts";

@@ -1,7 +1,7 @@
 /** One case for every file in configs/jobs: the shipped job, shortened to a few rounds over small tables. */
 import { readdirSync, readFileSync } from "node:fs";
 import { parse } from "yaml";
-import { catalog } from "../../../src/data/catalog.ts";
+import { catalog } from "#src/data/catalog.ts";
 import { type Case, type CaseOptions, type JobFile, jobCase, merged } from "./case.ts";
 import { COMMON_ROWS, patients, shipped, type Tables } from "./tables.ts";
 

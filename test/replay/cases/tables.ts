@@ -1,9 +1,9 @@
 /** The tables that the audit's nodes register. Each is a little larger than the datasets that are cut from it. */
 import { fileURLToPath } from "node:url";
-import { loadCatalogDataset } from "../../../node/data/catalogRecords.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
+import { loadCatalogDataset } from "#node/data/catalogRecords.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 
 export type Row = readonly string[];
 

@@ -2,10 +2,10 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
-import { AlthingError } from "../../../crypto/error.ts";
-import { createOutput } from "../../../node/cli/common/output.ts";
-import { createSession } from "../../../node/cli/common/session.ts";
-import { buildProgram } from "../../../node/cli/main.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { createSession } from "#node/cli/common/session.ts";
+import { buildProgram } from "#node/cli/main.ts";
 import { TABLE_FILE } from "../harness/nodes.ts";
 import type { Run } from "../harness/run.ts";
 import { nodeContext } from "../process/nodeContext.ts";

@@ -1,5 +1,5 @@
 /** The analysis `model_performance`, for each task and each source of predictions, with and without noise. */
-import type { ParamsOf } from "../../../node/rpc/methods/index.ts";
+import type { ParamsOf } from "#node/rpc/methods/index.ts";
 import { type Case, type CaseOptions, caseOf, type JobFile, jobCase, merged } from "./case.ts";
 import { exactCase } from "./exactStudies.ts";
 import { job, personCase, TWO_SITES, twice } from "./persons/common.ts";

@@ -1,11 +1,11 @@
 /** Draws the differentially private jobs that the audit can run from the job generator (test/generated). */
 import { hash } from "node:crypto";
 import * as fc from "fast-check";
-import { AlthingError } from "../../../crypto/error.ts";
-import * as catalog from "../../../src/catalog/allTechniques.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { Technique } from "../../../src/jobs/technique.ts";
-import type { JobTraits } from "../../../src/jobs/traits.ts";
+import { AlthingError } from "#crypto/error.ts";
+import * as catalog from "#src/catalog/allTechniques.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { Technique } from "#src/jobs/technique.ts";
+import type { JobTraits } from "#src/jobs/traits.ts";
 import { admit } from "../../generated/generator/admission.ts";
 import { anyDice, type Dice } from "../../generated/generator/dice.ts";
 import { expectedDatasets, type GeneratedJob, jobsOf } from "../../generated/generator/jobs.ts";

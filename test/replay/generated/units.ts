@@ -1,5 +1,5 @@
 /** The tables of a generated job, and the one record or person that their neighbors add. */
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import type { Dice } from "../../generated/generator/dice.ts";
 import {
 	COLUMNS,

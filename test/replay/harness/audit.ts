@@ -1,7 +1,7 @@
 /** The replay audit of one case: record on a dataset, replay on each neighbour, compare. */
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "../../../crypto/error.ts";
-import { ALL_TECHNIQUES, disclosureOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { ALL_TECHNIQUES, disclosureOf, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
 import type { Case } from "../cases/case.ts";
 import type { Table, Tables } from "../cases/tables.ts";
 import { compareCharges, undercharges } from "./charges.ts";

@@ -2,7 +2,7 @@
  * Compares a node's charges with what its jobs release. Gaussian mechanisms compose as in privacyLoss.ts.
  */
 import { z } from "zod";
-import type { PrivacyEvent } from "../../../src/privacy/accounting/events.ts";
+import type { PrivacyEvent } from "#src/privacy/accounting/events.ts";
 import type { Distances } from "./distances.ts";
 import type { Tape } from "./tape.ts";
 

@@ -1,6 +1,6 @@
 /** Compares the mechanisms of a recorded run and its replay. */
 import { isDeepStrictEqual } from "node:util";
-import type { Mechanism } from "../../../src/privacy/mechanisms/recording.ts";
+import type { Mechanism } from "#src/privacy/mechanisms/recording.ts";
 import { INTERSECTION_SIZE } from "./hiddenMechanisms.ts";
 import type { Tape } from "./tape.ts";
 

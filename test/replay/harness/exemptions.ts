@@ -1,5 +1,5 @@
 /** The only facts that may differ between a run and its replay. Each exemption has a name and a reason. */
-import { type Disclosure, exactItems } from "../../../src/jobs/disclosure.ts";
+import { type Disclosure, exactItems } from "#src/jobs/disclosure.ts";
 import type { Pair } from "./neighbours.ts";
 
 /** Times, and what follows from the scheduling of messages. No disclosure statement claims to hide them. */

@@ -3,15 +3,15 @@
  * declare the equivalent mechanism to the recorder.
  */
 
-import { runMechanism } from "../../../src/privacy/mechanisms/recording.ts";
-import type { Circuit, Register } from "../../../src/techniques/mpc/circuit.ts";
-import { circuitsOf } from "../../../src/techniques/mpc/plan.ts";
-import { NOISE } from "../../../src/techniques/mpc/stageCircuit.ts";
-import { mpcWorkerTasks } from "../../../src/techniques/mpc/workerTasks.ts";
-import type { CountNoise } from "../../../src/techniques/psi/countNoise.ts";
-import { IndexSet } from "../../../src/techniques/psi/lists/indexSet.ts";
-import { stepsOf } from "../../../src/techniques/psi/specification.ts";
-import { psiWorkerTasks } from "../../../src/techniques/psi/workerTasks.ts";
+import { runMechanism } from "#src/privacy/mechanisms/recording.ts";
+import type { Circuit, Register } from "#src/techniques/mpc/circuit.ts";
+import { circuitsOf } from "#src/techniques/mpc/plan.ts";
+import { NOISE } from "#src/techniques/mpc/stageCircuit.ts";
+import { mpcWorkerTasks } from "#src/techniques/mpc/workerTasks.ts";
+import type { CountNoise } from "#src/techniques/psi/countNoise.ts";
+import { IndexSet } from "#src/techniques/psi/lists/indexSet.ts";
+import { stepsOf } from "#src/techniques/psi/specification.ts";
+import { psiWorkerTasks } from "#src/techniques/psi/workerTasks.ts";
 
 /** The one mechanism whose input depends on another node's records. */
 export const INTERSECTION_SIZE = "intersection size";

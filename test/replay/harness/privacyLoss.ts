@@ -5,8 +5,8 @@
  * Without sampling, Gaussian mechanisms whose inputs move by d_i under noise sigma_i are together mu-GDP with
  * mu^2 = sum of (d_i / sigma_i)^2 (Dong, Roth, Su 2022, "Gaussian Differential Privacy").
  */
-import type { PrivacyGuarantee } from "../../../src/jobs/traits.ts";
-import { calibrateNoiseMultiplier } from "../../../src/privacy/accounting/calibration.ts";
+import type { PrivacyGuarantee } from "#src/jobs/traits.ts";
+import { calibrateNoiseMultiplier } from "#src/privacy/accounting/calibration.ts";
 import type { Distances } from "./distances.ts";
 import type { Tape } from "./tape.ts";
 

@@ -1,14 +1,14 @@
 /** One run of a case on one dataset: its mechanisms, and everything else that leaves the nodes. */
 
-import { AlthingError } from "../../../crypto/error.ts";
-import type { JobDetail } from "../../../node/api/jobs/jobs.ts";
-import { modelFormats } from "../../../node/api/jobs/modelFormats.ts";
-import type { RpcClient } from "../../../node/rpc/client.ts";
-import type { MethodName, ParamsOf, ResultOf } from "../../../node/rpc/methods/index.ts";
-import { parseAnyJob } from "../../../src/catalog/specification.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import { setRecorder } from "../../../src/privacy/mechanisms/recording.ts";
-import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
+import { modelFormats } from "#node/api/jobs/modelFormats.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
+import type { MethodName, ParamsOf, ResultOf } from "#node/rpc/methods/index.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { setRecorder } from "#src/privacy/mechanisms/recording.ts";
+import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
 import type { Case } from "../cases/case.ts";
 import { firstUnits, type Table } from "../cases/tables.ts";
 import { nodeContext } from "../process/nodeContext.ts";

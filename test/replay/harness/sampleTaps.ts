@@ -1,6 +1,6 @@
 /** Tells a tape what the recorder does not see: each node's test set, and the batches that a pass has drawn. */
-import { Datasets } from "../../../node/data/datasets.ts";
-import { PlannedRounds } from "../../../node/data/streaming/plannedRounds.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import { PlannedRounds } from "#node/data/streaming/plannedRounds.ts";
 import { streamed } from "../process/taps.ts";
 import type { Tape } from "./tape.ts";
 

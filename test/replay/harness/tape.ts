@@ -1,11 +1,6 @@
 /** Records the mechanisms of one run, and in a replay returns the outputs of an earlier one. */
 import { hash } from "node:crypto";
-import type {
-	Mechanism,
-	NumberArray,
-	Recorder,
-	SampledRecords,
-} from "../../../src/privacy/mechanisms/recording.ts";
+import type { Mechanism, NumberArray, Recorder, SampledRecords } from "#src/privacy/mechanisms/recording.ts";
 import { rehearsalContext } from "../process/nodeContext.ts";
 
 export interface Call {

@@ -3,13 +3,13 @@
  * needs sums the first inputs to arrive, so they are made to arrive in an order that depends on the round alone.
  */
 import { hash } from "node:crypto";
-import { Coordinator as RealCoordinator } from "../../../protocols/aggregation/coordinator/coordinator.ts";
-import type { Participant } from "../../../protocols/aggregation/participant/participant.ts";
-import type { Context } from "../../../protocols/aggregation/runtime/context.ts";
-import type { Outbox } from "../../../protocols/aggregation/runtime/outbox.ts";
-import { claimsOf } from "../../../protocols/aggregation/runtime/publicParts.ts";
-import type { AggregationMessage, MessageOf } from "../../../protocols/aggregation/wire/messages.ts";
-import type { PeerId } from "../../../protocols/contract.ts";
+import { Coordinator as RealCoordinator } from "#protocols/aggregation/coordinator/coordinator.ts";
+import type { Participant } from "#protocols/aggregation/participant/participant.ts";
+import type { Context } from "#protocols/aggregation/runtime/context.ts";
+import type { Outbox } from "#protocols/aggregation/runtime/outbox.ts";
+import { claimsOf } from "#protocols/aggregation/runtime/publicParts.ts";
+import type { AggregationMessage, MessageOf } from "#protocols/aggregation/wire/messages.ts";
+import type { PeerId } from "#protocols/contract.ts";
 
 /** Delays the inputs until every invited participant has answered, so a late one still runs its mechanisms. */
 export class Coordinator extends RealCoordinator {

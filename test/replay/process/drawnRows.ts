@@ -3,10 +3,10 @@
  * person's number of rows alone, so that an added person changes nobody else's.
  */
 import { hash } from "node:crypto";
-import * as real from "../../../src/data/persons/drawRows.ts";
-import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
+import * as real from "#src/data/persons/drawRows.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
 
-export * from "../../../src/data/persons/drawRows.ts";
+export * from "#src/data/persons/drawRows.ts";
 
 class FixedWords extends RandomWords {
 	override belowNumber(bound: number): number {

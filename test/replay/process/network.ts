@@ -1,12 +1,12 @@
 /** Takes the place of node/network/libp2p/index.ts: the simulated network, with every packet reported to the audit. */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { rememberHash, sha256 } from "../../../crypto/primitives/hash.ts";
-import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
-import type { NetworkOptions } from "../../../node/network/libp2p/options.ts";
-import type { Network, Packet } from "../../../node/network/port.ts";
-import { SPOKEN } from "../../../protocols/version.ts";
-import { SimulatedWorld, type SimulationClock } from "../../../testnet/simulate/network.ts";
+import { decodeCanonical } from "#crypto/encoding/cbor.ts";
+import { rememberHash, sha256 } from "#crypto/primitives/hash.ts";
+import { signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import type { NetworkOptions } from "#node/network/libp2p/options.ts";
+import type { Network, Packet } from "#node/network/port.ts";
+import { SPOKEN } from "#protocols/version.ts";
+import { SimulatedWorld, type SimulationClock } from "#testnet/simulate/network.ts";
 import { observed } from "./taps.ts";
 
 const clock: SimulationClock = {

@@ -3,7 +3,7 @@
  * All others keep the product's coins, so the audit also checks that those depend on the person alone.
  */
 
-import type { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
+import type { RandomWords } from "#src/privacy/samplers/randomWords.ts";
 import { GeometricSkips as ObservedSkips } from "./streamedDraws.ts";
 import { sampling } from "./taps.ts";
 

@@ -1,6 +1,6 @@
 /** Prepares a process for the audit. It is loaded with `--import`, before any of the product's modules. */
 import { registerHooks, syncBuiltinESMExports } from "node:module";
-import { RateLimiter } from "../../../node/rpc/rateLimit.ts";
+import { RateLimiter } from "#node/rpc/rateLimit.ts";
 import { makeDeterministic } from "./randomness.ts";
 import { runWorkersInline } from "./threads.ts";
 

@@ -3,15 +3,15 @@
  * each batch was really drawn.
  */
 import { hash } from "node:crypto";
-import { GeometricSkips as RealSkips } from "../../../src/data/batches/geometricSkips.ts";
-import { PlannedBatches as RealBatches, type Rows } from "../../../src/data/batches/plannedBatches.ts";
-import { RecordShaper } from "../../../src/data/columns.ts";
-import * as split from "../../../src/data/split/split.ts";
-import type { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
+import { GeometricSkips as RealSkips } from "#src/data/batches/geometricSkips.ts";
+import { PlannedBatches as RealBatches, type Rows } from "#src/data/batches/plannedBatches.ts";
+import { RecordShaper } from "#src/data/columns.ts";
+import * as split from "#src/data/split/split.ts";
+import type { RandomWords } from "#src/privacy/samplers/randomWords.ts";
 import { nodeContext } from "./nodeContext.ts";
 import { streamed } from "./taps.ts";
 
-export * from "../../../src/data/split/split.ts";
+export * from "#src/data/split/split.ts";
 
 /** A pass makes its coins, and then its batches without waiting. */
 let newestCoins: GeometricSkips | undefined;

@@ -1,5 +1,5 @@
 /** Where the replaced modules report what leaves a node, or is decrypted by one. A run sets the listeners. */
-import type { Packet } from "../../../node/network/port.ts";
+import type { Packet } from "#node/network/port.ts";
 
 export const observed = {
 	packet: (_channel: string, _kind: string, _packet: Packet): void => {},

@@ -4,17 +4,17 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { AlthingError } from "../../../crypto/error.ts";
-import { openStore } from "../../../node/store/index.ts";
-import { Approvals } from "../../../node/trainers/approvals.ts";
-import type { Attached } from "../../../node/trainers/attachment.ts";
-import { Attachments, withoutBuffers } from "../../../node/trainers/attachments.ts";
-import { requireSame } from "../../../node/trainers/requirements.ts";
-import { TRAINER_SOCKET, TrainerServer } from "../../../node/trainers/trainerServer.ts";
-import type { Batch } from "../../../src/learning/batch.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
-import { AttachedTrainer } from "../../../src/techniques/training/local/attachedTrainer.ts";
-import { planTraining } from "../../../src/techniques/training/plan/plan.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { openStore } from "#node/store/index.ts";
+import { Approvals } from "#node/trainers/approvals.ts";
+import type { Attached } from "#node/trainers/attachment.ts";
+import { Attachments, withoutBuffers } from "#node/trainers/attachments.ts";
+import { requireSame } from "#node/trainers/requirements.ts";
+import { TRAINER_SOCKET, TrainerServer } from "#node/trainers/trainerServer.ts";
+import type { Batch } from "#src/learning/batch.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { AttachedTrainer } from "#src/techniques/training/local/attachedTrainer.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 
 const NAME = "replay";
 /** Short enough that most gradients are clipped. */

@@ -1,7 +1,7 @@
 /** The result table of a tally, which the CLI and the dashboard both render. */
 
-import type { JobOutcome, Presentation } from "../../../src/jobs/results/presentation.ts";
-import { roundedExact } from "../../../src/statistics/presentation/digits.ts";
+import type { JobOutcome, Presentation } from "#src/jobs/results/presentation.ts";
+import { roundedExact } from "#src/statistics/presentation/digits.ts";
 
 export function presentTally(_job: unknown, { answer }: JobOutcome): Presentation {
 	if (answer === undefined) return {};

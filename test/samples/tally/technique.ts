@@ -3,19 +3,14 @@
  * aggregation and without noise. To start your own, copy this folder to src/techniques.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { aggregated } from "../../../src/jobs/commonDisclosures.ts";
-import {
-	assumedCorrupt,
-	jobName,
-	minimumSurvivors,
-	phaseTimeoutMs,
-} from "../../../src/jobs/keys/commonKeys.ts";
-import { waitingKeys } from "../../../src/jobs/keys/waitingKeys.ts";
-import { type SumPlan, sumBytes } from "../../../src/jobs/sumRounds.ts";
-import type { Technique } from "../../../src/jobs/technique.ts";
-import { PLAIN_ROUNDS } from "../../../src/jobs/traits.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { aggregated } from "#src/jobs/commonDisclosures.ts";
+import { assumedCorrupt, jobName, minimumSurvivors, phaseTimeoutMs } from "#src/jobs/keys/commonKeys.ts";
+import { waitingKeys } from "#src/jobs/keys/waitingKeys.ts";
+import { type SumPlan, sumBytes } from "#src/jobs/sumRounds.ts";
+import type { Technique } from "#src/jobs/technique.ts";
+import { PLAIN_ROUNDS } from "#src/jobs/traits.ts";
 import { presentTally } from "./presentation.ts";
 
 const schema = z.strictObject({

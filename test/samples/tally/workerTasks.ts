@@ -1,8 +1,8 @@
 /** The two steps of a tally's round, which run on a worker thread. */
 
-import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
-import { sumOverUnits } from "../../../src/jobs/kernel/sumOverUnits.ts";
-import type { SumTasks } from "../../../src/jobs/sumRounds.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { sumOverUnits } from "#src/jobs/kernel/sumOverUnits.ts";
+import type { SumTasks } from "#src/jobs/sumRounds.ts";
 
 /** One step of the integers is one record. With `sigmaLocal`, the kernel would also add a share of noise. */
 const SUM = { length: 2, bound: 2 ** 16, scale: 2 ** 16, coordinateBound: 2 ** 30, modulusBits: 32 } as const;

@@ -1,5 +1,5 @@
 /** Scenarios that pass every check, and altered answers that must make one fail. */
-import type { ResultOf } from "../../../node/rpc/methods/index.ts";
+import type { ResultOf } from "#node/rpc/methods/index.ts";
 import type { Site } from "../runtime/index.ts";
 import type { Run } from "../scenarios/history.ts";
 import type { Scenario, Step } from "../scenarios/scenario.ts";

@@ -1,6 +1,6 @@
 /** Privacy: the true cost of what left each node is within its ledger's figure and its limit, for each source file. */
 import { basename } from "node:path";
-import type { Budget } from "../../../node/api/data/budget.ts";
+import type { Budget } from "#node/api/data/budget.ts";
 import type { Site } from "../runtime/index.ts";
 import type { Check, Violation } from "../scenarios/history.ts";
 import { computeEpsilon } from "./accountant.ts";

@@ -1,5 +1,5 @@
 /** Bugs that the product has had. Each is planted by reverting the core of its fix. See README.md. */
-import type { Edit } from "../../../scripts/mistakes/edits.ts";
+import type { Edit } from "#scripts/mistakes/edits.ts";
 import type { Scenario, Step, StepKind } from "../scenarios/scenario.ts";
 
 export interface PlantedBug {

@@ -1,7 +1,7 @@
 /** Prepares a process for simulations. It is loaded with `--import`, before any of the product's modules. */
 import { enableCompileCache, registerHooks, syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
-import { plantEdits } from "../../../scripts/mistakes/edits.ts";
+import { plantEdits } from "#scripts/mistakes/edits.ts";
 import { BUGS } from "../planted/bugs.ts";
 import { PLANT_VARIABLE } from "./command.ts";
 import { simulateAsyncFiles } from "./disk/asyncFiles.ts";

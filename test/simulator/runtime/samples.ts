@@ -1,7 +1,7 @@
 /** Tiny tables and short jobs, and how to wait for a job. */
-import { addDataset } from "../../../node/rpc/addDataset.ts";
-import type { ResultOf } from "../../../node/rpc/methods/index.ts";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+import { addDataset } from "#node/rpc/addDataset.ts";
+import type { ResultOf } from "#node/rpc/methods/index.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import type { Simulation } from "./simulation.ts";
 import type { Site } from "./site.ts";
 

@@ -1,5 +1,5 @@
 /** Takes the place of node/lifecycle/selfTests.ts, whose tests would otherwise run at every start and observation. */
-import { failingSelfTests as runSelfTests } from "../../../node/lifecycle/selfTests.ts";
+import { failingSelfTests as runSelfTests } from "#node/lifecycle/selfTests.ts";
 
 const failing = runSelfTests();
 

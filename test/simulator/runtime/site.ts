@@ -1,12 +1,12 @@
 /** One organization: its machine, its node, and the person who operates it. */
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
-import { ADMIN_TOKEN_FILE, CONFIG_FILE, SOCKET_NAME } from "../../../node/api/paths.ts";
-import { type DaemonOptions, startDaemon } from "../../../node/daemon/daemon.ts";
-import { createKeystore } from "../../../node/keystore/keystore.ts";
-import { exitCodeOf } from "../../../node/lifecycle/exitCodes.ts";
-import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
+import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "#crypto/primitives/passphraseEncryption.ts";
+import { ADMIN_TOKEN_FILE, CONFIG_FILE, SOCKET_NAME } from "#node/api/paths.ts";
+import { type DaemonOptions, startDaemon } from "#node/daemon/daemon.ts";
+import { createKeystore } from "#node/keystore/keystore.ts";
+import { exitCodeOf } from "#node/lifecycle/exitCodes.ts";
+import { createRpcClient, type RpcClient } from "#node/rpc/client.ts";
 import { Disk, realFs, type UnsyncedFate } from "./disk/disk.ts";
 import type { Internet, NetworkHost } from "./network/internet.ts";
 import { type Exit, SimulatedProcess, type System, type ThreadTask } from "./system/process.ts";
@@ -197,7 +197,7 @@ export class Site implements NetworkHost {
 	 * the commands that start a node.
 	 */
 	async cli(...args: string[]): Promise<CommandResult> {
-		const { main } = await import("../../../node/cli/main.ts");
+		const { main } = await import("#node/cli/main.ts");
 		const command = new SimulatedProcess(this);
 		const output = { stdout: "", stderr: "" };
 		command.onOutput = (stream, text) => {

@@ -1,6 +1,6 @@
 /** What people do, through the admin RPC and the commands. */
 import { join } from "node:path";
-import { codeOf } from "../../../crypto/error.ts";
+import { codeOf } from "#crypto/error.ts";
 import type { Site } from "../runtime/index.ts";
 import { DATASET } from "../runtime/samples.ts";
 import type { BackupRecord, MembershipChange } from "./history.ts";

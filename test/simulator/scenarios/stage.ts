@@ -1,5 +1,5 @@
 /** What the people of a scenario share, and their small habits. */
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { DEFAULT_CONFIG, type Site } from "../runtime/index.ts";
 import type { Faults } from "./faults.ts";
 import type { Run } from "./history.ts";

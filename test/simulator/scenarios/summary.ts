@@ -1,7 +1,7 @@
 /** Sums up the reports of many scenarios, including what none of them reached. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { JOB_CAUSES } from "../../../node/api/jobs/jobCause.ts";
+import { JOB_CAUSES } from "#node/api/jobs/jobCause.ts";
 import { STEP_KINDS } from "./kinds.ts";
 import { nameLogEvent } from "./observe.ts";
 import { listFailureNames, type Report } from "./report.ts";

@@ -2,10 +2,10 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import type { Trust } from "../../../src/audit/bundle/trust.ts";
-import { verifyExport } from "../../../src/audit/bundle/verify.ts";
-import { parsePolicy } from "../../../src/audit/notes/policy.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Trust } from "#src/audit/bundle/trust.ts";
+import { verifyExport } from "#src/audit/bundle/verify.ts";
+import { parsePolicy } from "#src/audit/notes/policy.ts";
 
 export const hasPython =
 	spawnSync("python3", ["-c", "import sys; sys.exit(sys.version_info < (3, 11))"]).status === 0;

@@ -1,8 +1,8 @@
 /** Logs in memory, and members with keys, for the tests of proofs and witnesses. */
-import { merkleRoot } from "../../../crypto/primitives/merkle.ts";
-import { deriveAuditKeys } from "../../../protocols/audit/witnessing/keys.ts";
-import type { ProofTask } from "../../../protocols/audit/witnessing/state.ts";
-import { consistencyProof } from "../../../src/audit/tree/proofs.ts";
+import { merkleRoot } from "#crypto/primitives/merkle.ts";
+import { deriveAuditKeys } from "#protocols/audit/witnessing/keys.ts";
+import type { ProofTask } from "#protocols/audit/witnessing/state.ts";
+import { consistencyProof } from "#src/audit/tree/proofs.ts";
 
 export const seedOf = (member: number) => new Uint8Array(32).fill(member + 1);
 export const keysOf = (member: number) => deriveAuditKeys(seedOf(member));

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { leafHash, merkleTree, nodeHash } from "../../../crypto/primitives/merkle.ts";
-import { verifyConsistency } from "../../../src/audit/tree/consistency.ts";
-import { Frontier } from "../../../src/audit/tree/frontier.ts";
-import { consistencyProof, frontierAt, inclusionProof } from "../../../src/audit/tree/proofs.ts";
+import { leafHash, merkleTree, nodeHash } from "#crypto/primitives/merkle.ts";
+import { verifyConsistency } from "#src/audit/tree/consistency.ts";
+import { Frontier } from "#src/audit/tree/frontier.ts";
+import { consistencyProof, frontierAt, inclusionProof } from "#src/audit/tree/proofs.ts";
 import { madeLog } from "./madeLogs.ts";
 
 type Vector = Record<"size1" | "size2", number> &

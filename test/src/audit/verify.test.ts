@@ -1,27 +1,21 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import {
-	logKeyOf,
-	noteOf,
-	signHead,
-	textOf,
-	witnessKeyOf,
-} from "../../../protocols/audit/witnessing/keys.ts";
-import { writeBundleHeader } from "../../../src/audit/bundle/bundleHeader.ts";
-import { formatEntryProof } from "../../../src/audit/bundle/entryProof.ts";
-import { formatPolicy } from "../../../src/audit/notes/policy.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { logKeyOf, noteOf, signHead, textOf, witnessKeyOf } from "#protocols/audit/witnessing/keys.ts";
+import { writeBundleHeader } from "#src/audit/bundle/bundleHeader.ts";
+import { formatEntryProof } from "#src/audit/bundle/entryProof.ts";
+import { formatPolicy } from "#src/audit/notes/policy.ts";
 import {
 	cosign,
 	cosignedSeconds,
 	formatVerifierKey,
 	parseNote,
 	verifierKey,
-} from "../../../src/audit/notes/signedNote.ts";
-import { toBase64 } from "../../../src/audit/notes/syntax.ts";
-import { inclusionProof } from "../../../src/audit/tree/proofs.ts";
-import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
+} from "#src/audit/notes/signedNote.ts";
+import { toBase64 } from "#src/audit/notes/syntax.ts";
+import { inclusionProof } from "#src/audit/tree/proofs.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { type Case, hasPython, verdicts } from "./bothVerifiers.ts";
 import { keysOf, logOf, type MadeLog, madeLog } from "./madeLogs.ts";
 

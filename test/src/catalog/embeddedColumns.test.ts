@@ -1,10 +1,10 @@
 /** What each technique makes of a dataset with a text column. */
 import { expect, it } from "vitest";
-import { readableWithout } from "../../../protocols/offers/offerList.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { capabilitiesOf } from "../../../src/catalog/techniques.ts";
-import { datasetSchemaShape, prepare } from "../../../src/data/schema.ts";
-import { placeInRecord } from "../../../src/techniques/study/rounds/studyTable.ts";
+import { readableWithout } from "#protocols/offers/offerList.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import { datasetSchemaShape, prepare } from "#src/data/schema.ts";
+import { placeInRecord } from "#src/techniques/study/rounds/studyTable.ts";
 import { exactBehaviors } from "../techniques/study/harness.ts";
 
 const schemaOf = (columns: object) =>

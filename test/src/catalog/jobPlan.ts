@@ -3,10 +3,10 @@
  * nobody can be told another. Its hash is part of every session id.
  */
 
-import { techniqueOf } from "../../../src/catalog/techniques.ts";
-import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
+import { techniqueOf } from "#src/catalog/techniques.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 
 /** @throws AlthingError when the job cannot be run with these participants */
 export function planJob(spec: Specification, who: Participation): JobPlan {

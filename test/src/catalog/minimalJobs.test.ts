@@ -1,20 +1,20 @@
 /** A job that states only a dataset, a kind of model and an epsilon, for every built-in kind. */
 import { describe, expect, it } from "vitest";
-import { declaresSize } from "../../../node/jobs/admission/declaredSize.ts";
-import { withChosenPrivacy } from "../../../src/catalog/openPrivacy.ts";
-import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
+import { declaresSize } from "#node/jobs/admission/declaredSize.ts";
+import { withChosenPrivacy } from "#src/catalog/openPrivacy.ts";
+import { parseOpenJob } from "#src/catalog/protocolChoice.ts";
 import {
 	checkAnyJob,
 	checkSignedJob,
 	resolveSpecification,
 	specificationHash,
-} from "../../../src/catalog/specification.ts";
-import { asProposed, disclosureOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
-import { DECLARED_SIZE } from "../../../src/jobs/commonDisclosures.ts";
-import { TREE_KINDS } from "../../../src/learning/treeKinds.ts";
-import { modelChoiceSchema, modelFor } from "../../../src/techniques/training/job/modelChoice.ts";
-import type { TreePlan } from "../../../src/techniques/trees/rounds/treePlan.ts";
+} from "#src/catalog/specification.ts";
+import { asProposed, disclosureOf, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { DECLARED_SIZE } from "#src/jobs/commonDisclosures.ts";
+import { TREE_KINDS } from "#src/learning/treeKinds.ts";
+import { modelChoiceSchema, modelFor } from "#src/techniques/training/job/modelChoice.ts";
+import type { TreePlan } from "#src/techniques/trees/rounds/treePlan.ts";
 
 const KINDS = [...modelChoiceSchema.options.map(({ shape }) => shape.kind.value), ...TREE_KINDS];
 /** The kinds whose model the user supplies, and the key that they cannot do without. */

@@ -5,8 +5,8 @@ import {
 	parseOpenJob,
 	protocolOf,
 	quickestProtocol,
-} from "../../../src/catalog/protocolChoice.ts";
-import { measured, secondsOf } from "../../../src/jobs/effort.ts";
+} from "#src/catalog/protocolChoice.ts";
+import { measured, secondsOf } from "#src/jobs/effort.ts";
 
 const link = { roundTripMs: 40, megabitsPerSecond: 100 };
 const circumstances = (participants: number, corruption = 0) => ({

@@ -1,10 +1,10 @@
 /** Runs a table of mistakes in a job, and the changes that their messages ask for. */
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { checkAnyJob, checkSignedJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { asProposed, traitsOf } from "../../../src/catalog/techniques.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
-import type { Participation } from "../../../src/jobs/participation.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { checkAnyJob, checkSignedJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed, traitsOf } from "#src/catalog/techniques.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import type { Participation } from "#src/jobs/participation.ts";
 import { planJob } from "./jobPlan.ts";
 
 /**

@@ -4,8 +4,8 @@ import {
 	parseAnyJob,
 	resolveSpecification,
 	specificationHash,
-} from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
+} from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
 
 const privacy = { epsilon: 1, delta: 1e-6 };
 const query = { kind: "count", privacy };

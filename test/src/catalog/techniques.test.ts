@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { training } from "../../../src/catalog/allTechniques.ts";
-import { ALL_TECHNIQUES } from "../../../src/catalog/techniques.ts";
-import { TREE_KINDS } from "../../../src/learning/treeKinds.ts";
+import { training } from "#src/catalog/allTechniques.ts";
+import { ALL_TECHNIQUES } from "#src/catalog/techniques.ts";
+import { TREE_KINDS } from "#src/learning/treeKinds.ts";
 
 // node/jobs/tasks/trainingWorker.ts gives all other jobs of that name to `training`, without loading the list.
 it("only trees and boosted splines take models over from the training of networks", () => {

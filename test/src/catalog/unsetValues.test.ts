@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { noteUnsetValues } from "../../../src/catalog/unsetValues.ts";
+import { noteUnsetValues } from "#src/catalog/unsetValues.ts";
 
 it("reads a job file that names no technique and lacks most sections", () => {
 	expect(noteUnsetValues("data: { set: visits }")).toEqual([]);

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { balancePlots } from "../../../src/charts/balancePlot.ts";
-import { forestPlots } from "../../../src/charts/forestPlot.ts";
-import { dateTicks, numberTicks, type Tick } from "../../../src/charts/scales.ts";
-import { survivalPlots } from "../../../src/charts/survivalPlot.ts";
-import { element, text, textWidthPx, wrapText } from "../../../src/charts/svg.ts";
-import { dayOf } from "../../../src/data/features/featureColumns.ts";
+import { balancePlots } from "#src/charts/balancePlot.ts";
+import { forestPlots } from "#src/charts/forestPlot.ts";
+import { dateTicks, numberTicks, type Tick } from "#src/charts/scales.ts";
+import { survivalPlots } from "#src/charts/survivalPlot.ts";
+import { element, text, textWidthPx, wrapText } from "#src/charts/svg.ts";
+import { dayOf } from "#src/data/features/featureColumns.ts";
 
 const labels = (ticks: Tick[]) => ticks.map(({ label }) => label).join(" ");
 

@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { type ForestRow, forestPlots } from "../../../src/charts/forestPlot.ts";
-import { survivalPlots } from "../../../src/charts/survivalPlot.ts";
-import { svgDocument, text } from "../../../src/charts/svg.ts";
-import { type SvgNode, svgTree } from "../../../src/charts/svgTree.ts";
+import { type ForestRow, forestPlots } from "#src/charts/forestPlot.ts";
+import { survivalPlots } from "#src/charts/survivalPlot.ts";
+import { svgDocument, text } from "#src/charts/svg.ts";
+import { type SvgNode, svgTree } from "#src/charts/svgTree.ts";
 
 function nodesOf(svg: string, name: string): SvgNode[] {
 	return svgTree(svg).children.filter(

@@ -1,6 +1,6 @@
 /** The log of an organization that has done everything that the catalogs ask for. */
-import { nodeConfigSchema } from "../../../node/config/schema.ts";
-import { LAWS } from "../../../src/audit/declarations/laws.ts";
+import { nodeConfigSchema } from "#node/config/schema.ts";
+import { LAWS } from "#src/audit/declarations/laws.ts";
 import {
 	decodeEntry,
 	type Entry,
@@ -8,9 +8,9 @@ import {
 	encodeEntry,
 	type FactsOf,
 	type NewEntry,
-} from "../../../src/audit/entry.ts";
-import { prepareAttestation } from "../../../src/compliance/attestations.ts";
-import { CONTROLS } from "../../../src/compliance/catalogs/catalog.ts";
+} from "#src/audit/entry.ts";
+import { prepareAttestation } from "#src/compliance/attestations.ts";
+import { CONTROLS } from "#src/compliance/catalogs/catalog.ts";
 
 export const HASH = "ab".repeat(32);
 const START_MS = Date.parse("2026-03-01T00:00:00Z");

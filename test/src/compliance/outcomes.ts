@@ -1,5 +1,5 @@
 /** For each check, logs on which it fails, lacks evidence or passes. */
-import type { CheckId } from "../../../src/compliance/checks/allChecks.ts";
+import type { CheckId } from "#src/compliance/checks/allChecks.ts";
 import {
 	changed,
 	configuration,

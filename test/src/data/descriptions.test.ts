@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { decodeOffers, encodeOffers, readableWithout } from "../../../protocols/offers/offerList.ts";
-import { asDescription, MAX_DESCRIPTION_LENGTH } from "../../../src/data/features/descriptions.ts";
-import { registeredSchemaShape } from "../../../src/data/schema.ts";
-import { described } from "../../../src/jobs/keys/describedRecords.ts";
+import { decodeOffers, encodeOffers, readableWithout } from "#protocols/offers/offerList.ts";
+import { asDescription, MAX_DESCRIPTION_LENGTH } from "#src/data/features/descriptions.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
+import { described } from "#src/jobs/keys/describedRecords.ts";
 
 function schemaWith(about: object) {
 	return registeredSchemaShape.parse({

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { requireCompleteSources } from "../../../node/data/schemaHistory.ts";
-import { indexSources, stampFileSchema, stampRefinedSchema } from "../../../src/data/fieldSources.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
-import { summarizeSources } from "../../../src/data/sourceText.ts";
+import { requireCompleteSources } from "#node/data/schemaHistory.ts";
+import { indexSources, stampFileSchema, stampRefinedSchema } from "#src/data/fieldSources.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { summarizeSources } from "#src/data/sourceText.ts";
 
 const number = { kind: "number", bounds: [0, 128], missing: 1 };
 const schema = datasetSchemaShape.parse({

@@ -1,15 +1,15 @@
 /** How the formats of columns are decided, and when a file is refused instead. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ANY_DATE, ANY_NUMBER, codeOf } from "../../../src/data/features/cellCodes.ts";
-import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
-import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
-import type { Convention } from "../../../src/data/formats/formatChoice.ts";
-import { DateEvidence, NumberEvidence } from "../../../src/data/formats/formatEvidence.ts";
-import { standInFor } from "../../../src/data/formats/standIns.ts";
-import { formatsIn, overriding, sharedSchema } from "../../../src/data/formats/statedFormats.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { ANY_DATE, ANY_NUMBER, codeOf } from "#src/data/features/cellCodes.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { decideFormats } from "#src/data/formats/decideFormats.ts";
+import type { Convention } from "#src/data/formats/formatChoice.ts";
+import { DateEvidence, NumberEvidence } from "#src/data/formats/formatEvidence.ts";
+import { standInFor } from "#src/data/formats/standIns.ts";
+import { formatsIn, overriding, sharedSchema } from "#src/data/formats/statedFormats.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 
 const NUMBER = ANY_NUMBER;
 const LENIENT: FeatureColumn = {

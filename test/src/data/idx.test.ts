@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { openIdx } from "../../../node/data/sources/idxSource.ts";
-import { collectRecords } from "../../../src/data/collect.ts";
-import { readIdx } from "../../../src/data/idx.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
+import { openIdx } from "#node/data/sources/idxSource.ts";
+import { collectRecords } from "#src/data/collect.ts";
+import { readIdx } from "#src/data/idx.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 
 let folder: string;
 beforeAll(() => {

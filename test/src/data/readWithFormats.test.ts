@@ -1,10 +1,10 @@
 /** Reading cells in the pass that decides their formats gives the results of two passes. */
 import { expect, it } from "vitest";
-import type { SourceTexts } from "../../../src/data/columns.ts";
-import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
-import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
-import { readWithFormats } from "../../../src/data/formats/readWithFormats.ts";
-import { replaceByStandIn, standInFor } from "../../../src/data/formats/standIns.ts";
+import type { SourceTexts } from "#src/data/columns.ts";
+import type { ColumnFormat } from "#src/data/features/columnFormat.ts";
+import { decideFormats } from "#src/data/formats/decideFormats.ts";
+import { readWithFormats } from "#src/data/formats/readWithFormats.ts";
+import { replaceByStandIn, standInFor } from "#src/data/formats/standIns.ts";
 
 type Table = Record<string, string[]>;
 const CHUNK_ROWS = 2;

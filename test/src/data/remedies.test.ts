@@ -3,12 +3,12 @@
  * @module-tag slow
  */
 import { describe, expect, it } from "vitest";
-import { schemaFrom } from "../../../node/data/declarations.ts";
-import { effectiveSchema, MAX_POSITIONAL_COLUMNS } from "../../../src/data/derivation/effectiveSchema.ts";
-import { checkExpression } from "../../../src/data/expressions/check.ts";
-import type { ColumnType } from "../../../src/data/expressions/expression.ts";
-import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
-import { registeredSchemaShape } from "../../../src/data/schema.ts";
+import { schemaFrom } from "#node/data/declarations.ts";
+import { effectiveSchema, MAX_POSITIONAL_COLUMNS } from "#src/data/derivation/effectiveSchema.ts";
+import { checkExpression } from "#src/data/expressions/check.ts";
+import type { ColumnType } from "#src/data/expressions/expression.ts";
+import { derivationKeys } from "#src/data/features/derivationKeys.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
 import { provoke } from "./refusals.ts";
 
 const AGE = { kind: "number", bounds: [0, 100] };

@@ -1,7 +1,7 @@
 /** Repeated records are told from rows that are equal by chance. */
 import { expect, it } from "vitest";
-import { FileSamples, repetitionsAmong } from "../../../src/data/survey/repeatedRecords.ts";
-import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
+import { FileSamples, repetitionsAmong } from "#src/data/survey/repeatedRecords.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 
 const random = seededRandomForTests(51);
 const drawn = (rows: number, values: number, skew = 1) =>

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { loadCatalogDataset } from "../../../node/data/catalogRecords.ts";
-import { catalog } from "../../../src/data/catalog.ts";
-import type { Dataset } from "../../../src/data/dataset.ts";
-import { inputCount } from "../../../src/data/features/featureEncoder.ts";
-import { type DatasetSchema, datasetSchemaShape, prepare } from "../../../src/data/schema.ts";
+import { loadCatalogDataset } from "#node/data/catalogRecords.ts";
+import { catalog } from "#src/data/catalog.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { inputCount } from "#src/data/features/featureEncoder.ts";
+import { type DatasetSchema, datasetSchemaShape, prepare } from "#src/data/schema.ts";
 
 const dataFolder = join(import.meta.dirname, "../../../data");
 

@@ -1,7 +1,7 @@
 /** Where two schemas differ. */
 import { expect, it } from "vitest";
-import { registeredSchemaShape } from "../../../src/data/schema.ts";
-import { isSameValue, schemaDifferences } from "../../../src/data/schemaDifferences.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
+import { isSameValue, schemaDifferences } from "#src/data/schemaDifferences.ts";
 
 const age = { kind: "number", bounds: [0, 120] };
 const sex = { kind: "category", values: ["F", "M"] };

@@ -1,6 +1,6 @@
 /** Uniform words from a seed, for tests of what privacy does not rest on, and of laws. */
-import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
-import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
 
 export function seededWords(seed: number): RandomWords {
 	const random = seededRandomForTests(seed);

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { SheetTotals } from "../../../src/data/sheetTotals.ts";
+import { SheetTotals } from "#src/data/sheetTotals.ts";
 
 const TABLE = { ref: "A1:C9", displayName: "Costs" };
 

@@ -1,21 +1,21 @@
 /** The fast structures of a pass, each against a plain one. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { SipHash } from "../../../crypto/primitives/sipHash.ts";
-import { viewOf } from "../../../src/data/features/cellBytes.ts";
-import { CellDictionary } from "../../../src/data/features/cellDictionary.ts";
-import { dateParts, dayWithin } from "../../../src/data/features/dateTexts.ts";
-import { normalText } from "../../../src/data/features/text.ts";
-import { DateEvidence, NumberEvidence } from "../../../src/data/formats/formatEvidence.ts";
-import { SmallestHashes } from "../../../src/data/hashing/smallestHashes.ts";
-import { noHashes, textHashes } from "../../../src/data/hashing/textHash.ts";
-import { WordsHash } from "../../../src/data/hashing/wordsHash.ts";
-import { matchesNobody } from "../../../src/data/keys/fields.ts";
-import { OccurrenceCounter } from "../../../src/data/occurrenceCounter.ts";
-import { personHashes, personHashesOfBytes } from "../../../src/data/persons/personIds.ts";
-import { hashesOfKeys, hashKeyBytes } from "../../../src/data/survey/repeatedKeys.ts";
-import { RepeatScreen } from "../../../src/data/survey/repeatScreen.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { SipHash } from "#crypto/primitives/sipHash.ts";
+import { viewOf } from "#src/data/features/cellBytes.ts";
+import { CellDictionary } from "#src/data/features/cellDictionary.ts";
+import { dateParts, dayWithin } from "#src/data/features/dateTexts.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { DateEvidence, NumberEvidence } from "#src/data/formats/formatEvidence.ts";
+import { SmallestHashes } from "#src/data/hashing/smallestHashes.ts";
+import { noHashes, textHashes } from "#src/data/hashing/textHash.ts";
+import { WordsHash } from "#src/data/hashing/wordsHash.ts";
+import { matchesNobody } from "#src/data/keys/fields.ts";
+import { OccurrenceCounter } from "#src/data/occurrenceCounter.ts";
+import { personHashes, personHashesOfBytes } from "#src/data/persons/personIds.ts";
+import { hashesOfKeys, hashKeyBytes } from "#src/data/survey/repeatedKeys.ts";
+import { RepeatScreen } from "#src/data/survey/repeatScreen.ts";
 
 it("hashes words as SipHash does", async () => {
 	const keys = fc.uint8Array({ minLength: 32, maxLength: 32 });

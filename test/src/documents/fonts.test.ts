@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { expect, it } from "vitest";
-import { readFonts } from "../../../node/workers/pdfFonts.ts";
-import { paragraph } from "../../../src/documents/blocks.ts";
-import { fontWarning, pdfOf } from "../../../src/documents/pdf.ts";
-import { Glyphs } from "../../../src/documents/textRuns.ts";
+import { readFonts } from "#node/workers/pdfFonts.ts";
+import { paragraph } from "#src/documents/blocks.ts";
+import { fontWarning, pdfOf } from "#src/documents/pdf.ts";
+import { Glyphs } from "#src/documents/textRuns.ts";
 
 const FONTS = await readFonts();
 /** It has the Fraktur letters, which the report's own fonts lack. */

@@ -1,8 +1,8 @@
 import { expect, it, vi } from "vitest";
-import { readFonts } from "../../../node/workers/pdfFonts.ts";
-import { fittedTables } from "../../../src/documents/columnWidths.ts";
-import { pdfOf } from "../../../src/documents/pdf.ts";
-import { Typesetter } from "../../../src/documents/typesetter.ts";
+import { readFonts } from "#node/workers/pdfFonts.ts";
+import { fittedTables } from "#src/documents/columnWidths.ts";
+import { pdfOf } from "#src/documents/pdf.ts";
+import { Typesetter } from "#src/documents/typesetter.ts";
 
 function tableOneOf(groups: readonly string[]) {
 	const rows = [

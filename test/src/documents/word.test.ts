@@ -3,15 +3,15 @@ import { PNG } from "pngjs";
 import { SaxesParser } from "saxes";
 import { describe, expect, it } from "vitest";
 import { fromBufferPromise } from "yauzl";
-import { mockReport } from "../../../node/cli/jobs/mockReport.ts";
-import { readFonts } from "../../../node/workers/pdfFonts.ts";
-import { dashed } from "../../../src/charts/figure.ts";
-import { element, rectangle, svgDocument, text } from "../../../src/charts/svg.ts";
-import { svgTree } from "../../../src/charts/svgTree.ts";
-import { type Block, paragraph } from "../../../src/documents/blocks.ts";
-import { Glyphs } from "../../../src/documents/textRuns.ts";
-import { docxOf } from "../../../src/documents/word/docx.ts";
-import { pngOf } from "../../../src/documents/word/pngFigure.ts";
+import { mockReport } from "#node/cli/jobs/mockReport.ts";
+import { readFonts } from "#node/workers/pdfFonts.ts";
+import { dashed } from "#src/charts/figure.ts";
+import { element, rectangle, svgDocument, text } from "#src/charts/svg.ts";
+import { svgTree } from "#src/charts/svgTree.ts";
+import { type Block, paragraph } from "#src/documents/blocks.ts";
+import { Glyphs } from "#src/documents/textRuns.ts";
+import { docxOf } from "#src/documents/word/docx.ts";
+import { pngOf } from "#src/documents/word/pngFigure.ts";
 
 const FONTS = await readFonts();
 

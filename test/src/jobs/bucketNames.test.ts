@@ -4,7 +4,7 @@ import {
 	bucketNamesOf,
 	withBucketNames,
 	withBucketsNote,
-} from "../../../src/jobs/results/bucketNames.ts";
+} from "#src/jobs/results/bucketNames.ts";
 import { schemaOf } from "../../node/data/files/tables.ts";
 
 const hashed = (...values: string[]) => ({ kind: "category", values, hashed: true });

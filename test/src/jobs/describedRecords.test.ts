@@ -1,16 +1,16 @@
 /** Jobs that select a cohort and derive columns: resolution, signing, admission and disclosure. */
 import { expect, it } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
 import {
 	checkSignedJob,
 	parseAnyJob,
 	resolveSpecification,
 	specificationHash,
-} from "../../../src/catalog/specification.ts";
-import { disclosureOf } from "../../../src/catalog/techniques.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { schemaMismatch } from "../../../src/jobs/keys/describedRecords.ts";
+} from "#src/catalog/specification.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { schemaMismatch } from "#src/jobs/keys/describedRecords.ts";
 import { ADMISSIONS, COHORT } from "../data/derivation/admissions.ts";
 
 const DATA = `

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { shippedJobs } from "../../../scripts/disclosureTables.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { disclosureOf } from "../../../src/catalog/techniques.ts";
-import { disclose, mayDisclose } from "../../../src/jobs/disclose.ts";
-import { type Disclosure, exactItems, type OwnItem } from "../../../src/jobs/disclosure.ts";
+import { shippedJobs } from "#scripts/disclosureTables.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
+import { disclose, mayDisclose } from "#src/jobs/disclose.ts";
+import { type Disclosure, exactItems, type OwnItem } from "#src/jobs/disclosure.ts";
 
 const ROLES = ["admin", "data_scientist", "privacy_officer", "auditor"] as const;
 const NONE = { mechanism: "none" };

@@ -1,23 +1,17 @@
 import { describe, expect, it } from "vitest";
-import { AlthingError } from "../../../crypto/error.ts";
-import { shippedJobs } from "../../../scripts/disclosureTables.ts";
-import { SAFEGUARDS } from "../../../src/audit/safeguards.ts";
-import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
-import { statedDisclosureSchema } from "../../../src/audit/statedDisclosureSchema.ts";
-import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import {
-	ALL_TECHNIQUES,
-	disclosureOf,
-	presentJob,
-	techniqueOf,
-	traitsOf,
-} from "../../../src/catalog/techniques.ts";
-import { hidesInputsIn, safeguardsIn } from "../../../src/compliance/evidence/safeguards.ts";
-import { ASSUMPTIONS, exactItems } from "../../../src/jobs/disclosure.ts";
-import type { Specification } from "../../../src/jobs/specification.ts";
-import { protectionsOf } from "../../../src/jobs/traits.ts";
-import { EXACT_TEXT as EXACT_TEXT_ON_PAGES } from "../../../web/format.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { shippedJobs } from "#scripts/disclosureTables.ts";
+import { SAFEGUARDS } from "#src/audit/safeguards.ts";
+import { EXACT_TEXT } from "#src/audit/statedDisclosure.ts";
+import { statedDisclosureSchema } from "#src/audit/statedDisclosureSchema.ts";
+import { stateDisclosure } from "#src/catalog/disclosureText.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { ALL_TECHNIQUES, disclosureOf, presentJob, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { hidesInputsIn, safeguardsIn } from "#src/compliance/evidence/safeguards.ts";
+import { ASSUMPTIONS, exactItems } from "#src/jobs/disclosure.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { protectionsOf } from "#src/jobs/traits.ts";
+import { EXACT_TEXT as EXACT_TEXT_ON_PAGES } from "#web/format.ts";
 
 const SHIPPED = shippedJobs();
 const NONE = { mechanism: "none" };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { JobCache } from "../../../src/jobs/jobCache.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
 
 const planned = (jobId: string, planHash = "first") => ({ jobId, planHash });
 

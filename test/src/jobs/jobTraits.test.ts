@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
-import { verticalJobSchema } from "../../../src/techniques/vertical/verticalSpec.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { verticalJobSchema } from "#src/techniques/vertical/verticalSpec.ts";
 import { digitsJob } from "../techniques/training/federation.ts";
 
 const open = { privacy: { mechanism: "none" } };

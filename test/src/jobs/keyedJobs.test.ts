@@ -1,16 +1,16 @@
 /** Persons, cohorts and derived columns in jobs that compare keys, as far as schemas and public sizes decide. */
 
 import { describe, expect, it } from "vitest";
-import { requireCharter } from "../../../node/jobs/admission/charterFloor.ts";
-import type { JobPolicy } from "../../../node/jobs/admission/judgement.ts";
-import { refusalByMemory } from "../../../node/jobs/admission/resourceLimits.ts";
-import { stateDisclosure } from "../../../src/catalog/disclosureText.ts";
-import { ownSchema, unfitFor } from "../../../src/catalog/ownSchema.ts";
-import { checkAnyJob } from "../../../src/catalog/specification.ts";
-import { derivationOf, disclosureOf } from "../../../src/catalog/techniques.ts";
-import { MAX_DERIVATION_LENGTH } from "../../../src/data/features/derivationKeys.ts";
-import { registeredSchemaShape } from "../../../src/data/schema.ts";
-import { listedRecords } from "../../../src/jobs/keyedPersons.ts";
+import { requireCharter } from "#node/jobs/admission/charterFloor.ts";
+import type { JobPolicy } from "#node/jobs/admission/judgement.ts";
+import { refusalByMemory } from "#node/jobs/admission/resourceLimits.ts";
+import { stateDisclosure } from "#src/catalog/disclosureText.ts";
+import { ownSchema, unfitFor } from "#src/catalog/ownSchema.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { derivationOf, disclosureOf } from "#src/catalog/techniques.ts";
+import { MAX_DERIVATION_LENGTH } from "#src/data/features/derivationKeys.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
+import { listedRecords } from "#src/jobs/keyedPersons.ts";
 import { charter, keys } from "../../node/jobs/judging.ts";
 import { planJob } from "../catalog/jobPlan.ts";
 

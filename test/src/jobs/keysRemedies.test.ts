@@ -1,6 +1,6 @@
 /** Mistakes in the keys for individual organizations, and the changes that their messages ask for. */
 import { describe } from "vitest";
-import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { signingKeyFromSeed } from "#crypto/primitives/identity.ts";
 import { buildParticipation, followRemedies } from "../catalog/remedyCases.ts";
 
 const [FIRST, SECOND, THIRD, FOURTH] = [1, 2, 3, 4].map(

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
-import { knownShares, type Participation } from "../../../src/jobs/participation.ts";
-import { epsilonBounds } from "../../../src/privacy/accounting/accountant.ts";
-import { roundEvent } from "../../../src/privacy/accounting/calibration.ts";
-import { selfComposed } from "../../../src/privacy/accounting/events.ts";
-import { effectiveNoiseMultiplier, sigmaFor } from "../../../src/privacy/integerNoise.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { knownShares, type Participation } from "#src/jobs/participation.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import { roundEvent } from "#src/privacy/accounting/calibration.ts";
+import { selfComposed } from "#src/privacy/accounting/events.ts";
+import { effectiveNoiseMultiplier, sigmaFor } from "#src/privacy/integerNoise.ts";
 import { planJob } from "../catalog/jobPlan.ts";
 import { digitsJob } from "../techniques/training/federation.ts";
 

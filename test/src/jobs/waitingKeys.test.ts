@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { checkAnyJob } from "../../../src/catalog/specification.ts";
-import { capabilitiesOf } from "../../../src/catalog/techniques.ts";
-import { withPeerIds } from "../../../src/jobs/keys/memberKeys.ts";
-import { expiryMsOf } from "../../../src/jobs/keys/waitingKeys.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import { withPeerIds } from "#src/jobs/keys/memberKeys.ts";
+import { expiryMsOf } from "#src/jobs/keys/waitingKeys.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 
 const { peer } = keysForTests(1)[0]!;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { nextClippingNorm } from "../../../src/learning/adaptiveClipping.ts";
+import { nextClippingNorm } from "#src/learning/adaptiveClipping.ts";
 
 const settings = { targetQuantile: 0.5, rate: 0.2, initialNorm: 4 };
 

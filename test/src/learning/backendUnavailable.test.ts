@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
-import { linearRegression } from "../../../src/learning/model.ts";
-import { createTrainer, describeBackends } from "../../../src/learning/trainer.ts";
+import { linearRegression } from "#src/learning/model.ts";
+import { createTrainer, describeBackends } from "#src/learning/trainer.ts";
 
 vi.mock("onnxruntime-node", () => {
 	throw new Error("no binary for this platform");

@@ -1,19 +1,14 @@
 import { describe, expect, test } from "vitest";
-import { convolutionalNetwork } from "../../../src/learning/architectures.ts";
+import { convolutionalNetwork } from "#src/learning/architectures.ts";
 import {
 	type Clipping,
 	clippingGroups,
 	clippingTargets,
 	contributionBound,
 	equalLayerNorms,
-} from "../../../src/learning/clipping.ts";
-import {
-	multilayerPerceptron,
-	parameterCount,
-	parameterLayout,
-	parseModel,
-} from "../../../src/learning/model.ts";
-import { type BackendName, createTrainer } from "../../../src/learning/trainer.ts";
+} from "#src/learning/clipping.ts";
+import { multilayerPerceptron, parameterCount, parameterLayout, parseModel } from "#src/learning/model.ts";
+import { type BackendName, createTrainer } from "#src/learning/trainer.ts";
 import { LAYER_MODELS, recordsFor } from "./layerModels.ts";
 import { randomBatch, randomParameters, seededRandomForTests } from "./reference.ts";
 

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Clipping, equalLayerNorms } from "../../../src/learning/clipping.ts";
-import { ghostIsCheaper } from "../../../src/learning/gradientCost.ts";
-import { layerSchema } from "../../../src/learning/layers.ts";
-import { parameterCount, parameterLayout } from "../../../src/learning/model.ts";
-import { type BackendName, type Batch, createTrainer, type Trainer } from "../../../src/learning/trainer.ts";
+import { type Clipping, equalLayerNorms } from "#src/learning/clipping.ts";
+import { ghostIsCheaper } from "#src/learning/gradientCost.ts";
+import { layerSchema } from "#src/learning/layers.ts";
+import { parameterCount, parameterLayout } from "#src/learning/model.ts";
+import { type BackendName, type Batch, createTrainer, type Trainer } from "#src/learning/trainer.ts";
 import { LAYER_MODELS, recordsFor, testedKinds } from "./layerModels.ts";
 import { numericalGradient, referenceLogits } from "./layerReference.ts";
 import { randomParameters, relativeDistance, rowOf } from "./reference.ts";

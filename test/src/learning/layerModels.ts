@@ -1,9 +1,9 @@
 /** A tiny model around each kind of layer, for tests; every rule's branches are among them. */
 
 import type { z } from "zod";
-import type { LayerKind } from "../../../src/learning/layers.ts";
-import { type Model, type modelSchema, parseModel } from "../../../src/learning/model.ts";
-import type { Batch } from "../../../src/learning/trainer.ts";
+import type { LayerKind } from "#src/learning/layers.ts";
+import { type Model, type modelSchema, parseModel } from "#src/learning/model.ts";
+import type { Batch } from "#src/learning/trainer.ts";
 import { randomBatch } from "./reference.ts";
 
 type Description = z.input<typeof modelSchema>;

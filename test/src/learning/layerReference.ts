@@ -3,9 +3,9 @@
  * precision by plain loops over indices, images [height, width, channels], and gradients by central
  * differences. Shares no code with the engine but the shapes of parameters.
  */
-import type { Layer } from "../../../src/learning/layers.ts";
-import { type Model, parameterLayout } from "../../../src/learning/model.ts";
-import type { Batch } from "../../../src/learning/trainer.ts";
+import type { Layer } from "#src/learning/layers.ts";
+import { type Model, parameterLayout } from "#src/learning/model.ts";
+import type { Batch } from "#src/learning/trainer.ts";
 
 interface Value {
 	readonly shape: readonly number[];

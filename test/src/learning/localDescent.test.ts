@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { accumulatedSteps, Descent, type DescentRule } from "../../../src/learning/localDescent.ts";
+import { accumulatedSteps, Descent, type DescentRule } from "#src/learning/localDescent.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 /** Steps with the same gradient again and again. */

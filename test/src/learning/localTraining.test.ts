@@ -1,16 +1,16 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { takeRows } from "../../../src/learning/batch.ts";
+import { takeRows } from "#src/learning/batch.ts";
 import {
 	difference,
 	lazyDescent,
 	type PrivateLocalTrainingPlan,
 	trainLocally,
 	trainLocallyInPrivate,
-} from "../../../src/learning/localTraining.ts";
-import { initialParameters, multilayerPerceptron, parameterCount } from "../../../src/learning/model.ts";
-import { applyGradient, initialOptimizerState } from "../../../src/learning/optimizer.ts";
-import { type Batch, createTrainer, type Trainer } from "../../../src/learning/trainer.ts";
-import { whole } from "../../../src/privacy/values.ts";
+} from "#src/learning/localTraining.ts";
+import { initialParameters, multilayerPerceptron, parameterCount } from "#src/learning/model.ts";
+import { applyGradient, initialOptimizerState } from "#src/learning/optimizer.ts";
+import { type Batch, createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import { whole } from "#src/privacy/values.ts";
 import {
 	randomBatch,
 	randomParameters,

@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { MODEL_LIMITS } from "../../../src/learning/layers.ts";
-import { float32ToBytes } from "../../../src/learning/littleEndian.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { MODEL_LIMITS } from "#src/learning/layers.ts";
+import { float32ToBytes } from "#src/learning/littleEndian.ts";
 import {
 	initialParameters,
 	linearRegression,
@@ -18,7 +18,7 @@ import {
 	parameterViews,
 	parseModel,
 	softmaxRegression,
-} from "../../../src/learning/model.ts";
+} from "#src/learning/model.ts";
 
 const perceptron = multilayerPerceptron(4, [3, 2], 5, "tanh");
 const seed = new Uint8Array(32).fill(7);

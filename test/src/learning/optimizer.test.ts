@@ -1,14 +1,14 @@
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { float32ToBytes } from "../../../src/learning/littleEndian.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { float32ToBytes } from "#src/learning/littleEndian.ts";
 import {
 	applyGradient,
 	decodeOptimizerState,
 	encodeOptimizerState,
 	initialOptimizerState,
 	type OptimizerSettings,
-} from "../../../src/learning/optimizer.ts";
+} from "#src/learning/optimizer.ts";
 import { randomParameters } from "./reference.ts";
 
 const gradientDescent: OptimizerSettings = { learningRate: 0.1, momentum: 0 };

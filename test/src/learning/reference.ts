@@ -2,8 +2,8 @@
  * An independent reference for the engine's tests: plain double-precision loops that materialize
  * every example's gradient, and numerical differentiation of the loss. Shares no code with the engine.
  */
-import type { Model } from "../../../src/learning/model.ts";
-import type { Batch } from "../../../src/learning/trainer.ts";
+import type { Model } from "#src/learning/model.ts";
+import type { Batch } from "#src/learning/trainer.ts";
 
 /** mulberry32; for tests only. */
 export function seededRandomForTests(seed: number): () => number {

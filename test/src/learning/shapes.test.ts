@@ -2,14 +2,10 @@ import { readFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parse as parseYaml } from "yaml";
-import {
-	compactTanhNetwork,
-	convolutionalNetwork,
-	recurrentNetwork,
-} from "../../../src/learning/architectures.ts";
-import { type Layer, layerSchema } from "../../../src/learning/layers.ts";
-import { parameterCount, parameterLayout, parseModel } from "../../../src/learning/model.ts";
-import { dropoutSizes, shapesOf, windowsOf } from "../../../src/learning/shapes.ts";
+import { compactTanhNetwork, convolutionalNetwork, recurrentNetwork } from "#src/learning/architectures.ts";
+import { type Layer, layerSchema } from "#src/learning/layers.ts";
+import { parameterCount, parameterLayout, parseModel } from "#src/learning/model.ts";
+import { dropoutSizes, shapesOf, windowsOf } from "#src/learning/shapes.ts";
 
 const DENSE = { kind: "dense", units: 3 } as const;
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
-import { type Model, multilayerPerceptron, parameterCount } from "../../../src/learning/model.ts";
-import { createTrainer } from "../../../src/learning/trainer.ts";
-import { chooseBackend } from "../../../src/techniques/training/job/backendChoice.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { type Model, multilayerPerceptron, parameterCount } from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { chooseBackend } from "#src/techniques/training/job/backendChoice.ts";
 
 const random = seededRandomForTests(1);
 const draw = (length: number, density = 1) =>

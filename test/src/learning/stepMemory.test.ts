@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { trainLocally } from "../../../src/learning/localTraining.ts";
-import { multilayerPerceptron, parameterCount } from "../../../src/learning/model.ts";
-import { createTrainer, type Trainer } from "../../../src/learning/trainer.ts";
-import { discard } from "../../../src/privacy/values.ts";
+import { trainLocally } from "#src/learning/localTraining.ts";
+import { multilayerPerceptron, parameterCount } from "#src/learning/model.ts";
+import { createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import { discard } from "#src/privacy/values.ts";
 import { randomBatch, randomParameters } from "./reference.ts";
 
 const model = multilayerPerceptron(100, [40], 3, "relu");

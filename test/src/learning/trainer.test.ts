@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { Clipping } from "../../../src/learning/clipping.ts";
+import type { Clipping } from "#src/learning/clipping.ts";
 import {
 	linearRegression,
 	logisticRegression,
@@ -7,14 +7,14 @@ import {
 	multilayerPerceptron,
 	parameterCount,
 	softmaxRegression,
-} from "../../../src/learning/model.ts";
+} from "#src/learning/model.ts";
 import {
 	type BackendName,
 	type Batch,
 	createTrainer,
 	describeBackends,
 	type Trainer,
-} from "../../../src/learning/trainer.ts";
+} from "#src/learning/trainer.ts";
 import {
 	exampleGradient,
 	numericalGradientSum,

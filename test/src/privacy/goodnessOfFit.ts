@@ -1,6 +1,6 @@
 /** Statistical tests of samples against an exact law on the integers; the suite fails on their p-values, the benchmark prints them. */
-import type { SymmetricLaw } from "../../../scripts/vectors/accounting/moments.ts";
-import { upperGamma } from "../../../src/statistics/gamma.ts";
+import type { SymmetricLaw } from "#scripts/vectors/accounting/moments.ts";
+import { upperGamma } from "#src/statistics/gamma.ts";
 
 /** Chance that a correct sampler fails one test: p-values below it are failures. */
 export const FALSE_ALARM_RATE = 1e-6;

@@ -5,7 +5,7 @@ import {
 	latticeSlack,
 	ROUNDING_SIGMA,
 	sigmaFor,
-} from "../../../src/privacy/integerNoise.ts";
+} from "#src/privacy/integerNoise.ts";
 
 /** Lower tail of the standard normal law by its integral: accurate to 1e-12, all this file needs. */
 function normalCdf(x: number): number {

@@ -1,4 +1,4 @@
-import type { FillWords } from "../../../src/privacy/samplers/randomWords.ts";
+import type { FillWords } from "#src/privacy/samplers/randomWords.ts";
 
 /** A reproducible source of words (SFC32), so that statistical tests give one answer for ever. */
 export function seededWordsForTests(seed: number): FillWords {

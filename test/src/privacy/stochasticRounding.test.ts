@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { roundedReach, roundStochastically } from "../../../src/privacy/stochasticRounding.ts";
+import { roundedReach, roundStochastically } from "#src/privacy/stochasticRounding.ts";
 import { difference, normOf } from "../learning/compression/vectorsForTests.ts";
 import { seededWordsForTests } from "../privacy/seededWordsForTests.ts";
 

@@ -1,8 +1,8 @@
 /** Lazy vectors, and the steps that read them by block, give the same bits as plain loops. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { applyGradient } from "../../../src/learning/optimizer.ts";
-import { decode, decodedValues, fromRing } from "../../../src/privacy/fixedPoint.ts";
+import { applyGradient } from "#src/learning/optimizer.ts";
+import { decode, decodedValues, fromRing } from "#src/privacy/fixedPoint.ts";
 import {
 	concatenated,
 	divided,
@@ -12,7 +12,7 @@ import {
 	valuesOf,
 	whole,
 	withLast,
-} from "../../../src/privacy/values.ts";
+} from "#src/privacy/values.ts";
 
 const RUNS = { numRuns: 20 };
 const number = fc.double({ min: -1e6, max: 1e6, noNaN: true });

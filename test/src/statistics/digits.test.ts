@@ -7,7 +7,7 @@ import {
 	roundedInterval,
 	roundedSpread,
 	roundedValue,
-} from "../../../src/statistics/presentation/digits.ts";
+} from "#src/statistics/presentation/digits.ts";
 
 it("shows as many digits as an interval needs", () => {
 	expect(intervalText([49.999_683, 50.000_312])).toBe("49.99968 to 50.00032");

@@ -1,12 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import {
-	chiSquaredTail,
-	fTail,
-	studentQuantile,
-	studentTail,
-} from "../../../src/statistics/distributions.ts";
-import { logGamma } from "../../../src/statistics/gamma.ts";
+import { chiSquaredTail, fTail, studentQuantile, studentTail } from "#src/statistics/distributions.ts";
+import { logGamma } from "#src/statistics/gamma.ts";
 
 const scipy: Record<string, [number, number, number, ...number[]][]> = JSON.parse(
 	readFileSync(new URL("../../vectors/distributions/scipy.json", import.meta.url), "utf8"),

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { exp, log, log1p, log2, log10, pow } from "../../../src/statistics/elementary.ts";
+import { exp, log, log1p, log2, log10, pow } from "#src/statistics/elementary.ts";
 
 const EDGES = [0, -0, 1, -1, 5e-324, 709.78, 709.79, -745, -746, Number.MAX_VALUE, Infinity, -Infinity, NaN];
 const numbers = fc.oneof(

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { addTerm, emptyLayers, roundedSums } from "../../../src/statistics/exactSummation.ts";
+import { addTerm, emptyLayers, roundedSums } from "#src/statistics/exactSummation.ts";
 
 function sumOf(terms: readonly number[]): number {
 	const layers = emptyLayers(1);

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { mapEigenvalues, symmetricEigen } from "../../../src/statistics/eigen.ts";
+import { mapEigenvalues, symmetricEigen } from "#src/statistics/eigen.ts";
 import {
 	addOuterProduct,
 	cholesky,
@@ -13,7 +13,7 @@ import {
 	sandwich,
 	transpose,
 	unpackUpper,
-} from "../../../src/statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 
 const of = (...entries: number[]) => Float64Array.from(entries);
 

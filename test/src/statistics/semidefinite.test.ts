@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { mapEigenvalues, symmetricEigen } from "../../../src/statistics/eigen.ts";
-import { identity, packUpper } from "../../../src/statistics/matrices.ts";
-import { expandFactors, followCentralPath } from "../../../src/statistics/semidefinite.ts";
+import { mapEigenvalues, symmetricEigen } from "#src/statistics/eigen.ts";
+import { identity, packUpper } from "#src/statistics/matrices.ts";
+import { expandFactors, followCentralPath } from "#src/statistics/semidefinite.ts";
 
 const diagonal = (...entries: number[]) =>
 	identity(entries.length).map((one, at) => one * entries[at % entries.length]!);

@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import type { CellSum } from "../../../src/privacy/kernel/sumCells.ts";
+import type { CellSum } from "#src/privacy/kernel/sumCells.ts";
 
 export const sitesOf = (participants: number) => ({
 	participants,

@@ -2,12 +2,12 @@ import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
-import { AlthingError } from "../../../crypto/error.ts";
-import { parseConfig } from "../../../node/config/loadConfig.ts";
-import { parseOpenJob } from "../../../src/catalog/protocolChoice.ts";
-import { derivationKeys } from "../../../src/data/features/derivationKeys.ts";
-import { datasetSchemaShape } from "../../../src/data/schema.ts";
-import { checkValue, MAX_ISSUES } from "../../../src/yaml/issues.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { parseConfig } from "#node/config/loadConfig.ts";
+import { parseOpenJob } from "#src/catalog/protocolChoice.ts";
+import { derivationKeys } from "#src/data/features/derivationKeys.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { checkValue, MAX_ISSUES } from "#src/yaml/issues.ts";
 
 const JOBS = new URL("../../../configs/jobs/", import.meta.url);
 const STOCK = /Invalid|Too (big|small)|Unrecognized|must have a valid value|undefined|\[object/;

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { builtProgram } from "../../../scripts/builtPackage.ts";
-import { seededRandomForTests } from "../../../src/data/testnetPartition.ts";
-import type { Comparison } from "../../../testnet/rehearsal/comparison.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import type { Comparison } from "#testnet/rehearsal/comparison.ts";
 import { Fleet } from "../../daemon/fleet.ts";
 
 const PROGRAM = builtProgram("althing.mjs");

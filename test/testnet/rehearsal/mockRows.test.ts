@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { markedCsv } from "../../../node/cli/jobs/mockReport.ts";
-import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
-import { registeredSchemaShape } from "../../../src/data/schema.ts";
-import { mockRows } from "../../../testnet/rehearsal/mockRows.ts";
+import { markedCsv } from "#node/cli/jobs/mockReport.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
+import { mockRows } from "#testnet/rehearsal/mockRows.ts";
 
 const DATE = { kind: "date", bounds: ["2010-01-01", "2020-12-31"] };
 const SCHEMA = registeredSchemaShape.parse({

@@ -2,11 +2,11 @@ import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { registeredSchemaShape } from "../../../src/data/schema.ts";
-import { parseOptions } from "../../../testnet/options.ts";
-import { readSites, withTestSet } from "../../../testnet/rehearsal/sites.ts";
-import { readTable, rowCount, writeTable } from "../../../testnet/rehearsal/table.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
+import { parseOptions } from "#testnet/options.ts";
+import { readSites, withTestSet } from "#testnet/rehearsal/sites.ts";
+import { readTable, rowCount, writeTable } from "#testnet/rehearsal/table.ts";
 
 let folder: string;
 let messy: string;

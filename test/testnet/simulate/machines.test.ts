@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { Effects, Machine } from "../../../protocols/contract.ts";
-import { MachineSimulation } from "../../../testnet/simulate/machines.ts";
+import type { Effects, Machine } from "#protocols/contract.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 
 type Ping = { n: number };
 type PingEffects = Effects<Ping, number, string>;

@@ -3,8 +3,8 @@
  * signs for the corrupt members, and restarts honest ones, even between a write and a send. After the global
  * stabilization time, the honest members must decide.
  */
-import { sha256 } from "../../../crypto/primitives/hash.ts";
-import { type PeerId, type SigningKey, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { type PeerId, type SigningKey, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
 import {
 	type Certificate,
 	Decision,
@@ -21,9 +21,9 @@ import {
 	type Slot,
 	type Statement,
 	signStatement,
-} from "../../../protocols/decision/index.ts";
-import type { Rules } from "../../../protocols/decision/rules.ts";
-import { certificateOf, contradicts } from "../../../protocols/decision/statements.ts";
+} from "#protocols/decision/index.ts";
+import type { Rules } from "#protocols/decision/rules.ts";
+import { certificateOf, contradicts } from "#protocols/decision/statements.ts";
 import { EventQueue } from "../eventQueue.ts";
 import { seededRandomForTests } from "../seededRandom.ts";
 

@@ -6,9 +6,9 @@
  * may be proposed or carried in any iteration. As in statementSets.ts, corrupt members have signed everything.
  * The model assumes that the fast sum opens only with the seed of every honest member of the session.
  */
-import { canRunFast, mayRevealSeed, shareThreshold } from "../../../protocols/aggregation/fast/rules.ts";
-import { type Electorate, quorum } from "../../../protocols/decision/index.ts";
-import { isFree, type Own, RULES, type Rules } from "../../../protocols/decision/rules.ts";
+import { canRunFast, mayRevealSeed, shareThreshold } from "#protocols/aggregation/fast/rules.ts";
+import { type Electorate, quorum } from "#protocols/decision/index.ts";
+import { isFree, type Own, RULES, type Rules } from "#protocols/decision/rules.ts";
 import {
 	combinations,
 	describe,

@@ -2,7 +2,7 @@
  * Simulates consensus when members are online only in pairs, an hour at a time, so that no quorum ever meets
  * and statements must be relayed.
  */
-import { Pace } from "../../../protocols/decision/index.ts";
+import { Pace } from "#protocols/decision/index.ts";
 import { seededRandomForTests } from "../seededRandom.ts";
 import { Contest, type ContestMember } from "./contest.ts";
 

@@ -6,8 +6,8 @@
  * reordering, duplication and crashes. Corrupt members lead first: they equivocate between two values and
  * sign whatever completes a certificate.
  */
-import { toHex } from "../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import {
 	Decision,
 	type DecisionMessage,
@@ -19,9 +19,9 @@ import {
 	restoredState,
 	type Statement,
 	signStatement,
-} from "../../../protocols/decision/index.ts";
-import type { Rules } from "../../../protocols/decision/rules.ts";
-import { certificateOf } from "../../../protocols/decision/statements.ts";
+} from "#protocols/decision/index.ts";
+import type { Rules } from "#protocols/decision/rules.ts";
+import { certificateOf } from "#protocols/decision/statements.ts";
 import { SLOT, simulatedKeys, valueNamed } from "./contest.ts";
 
 export interface OrderSetting {

@@ -8,8 +8,8 @@ import {
 	type Kept,
 	keyOf,
 	type Statement,
-} from "../../../protocols/decision/index.ts";
-import type { Own } from "../../../protocols/decision/rules.ts";
+} from "#protocols/decision/index.ts";
+import type { Own } from "#protocols/decision/rules.ts";
 import { seededRandomForTests } from "../seededRandom.ts";
 import { type Calm, Contest, valueNamed } from "./contest.ts";
 import { journalOf, statementsOf } from "./messageOrders.ts";

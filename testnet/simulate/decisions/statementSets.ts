@@ -6,13 +6,7 @@
  * any leader, because a corrupt one proposes whatever the certificates allow. Corrupt members have signed
  * everything.
  */
-import {
-	NOTHING_SIGNED,
-	type Own,
-	type Proven,
-	RULES,
-	type Rules,
-} from "../../../protocols/decision/rules.ts";
+import { NOTHING_SIGNED, type Own, type Proven, RULES, type Rules } from "#protocols/decision/rules.ts";
 
 const VALUES = ["a", "b"] as const;
 type Value = (typeof VALUES)[number];

@@ -1,5 +1,5 @@
 /** The Approvals page: all standing approvals. `#/approvals/ID` shows one, and `#/approvals/new` grants one. */
-import { shareText } from "../../../src/audit/approvalBook.ts";
+import { shareText } from "#src/audit/approvalBook.ts";
 import {
 	type Column,
 	Confirm,

@@ -1,7 +1,7 @@
 /** The form that grants a standing approval. With a job, it starts from the terms that cover that job. */
 import { useState } from "preact/hooks";
-import { shareText } from "../../../src/audit/approvalBook.ts";
-import { distinctName } from "../../../src/audit/memberNames.ts";
+import { shareText } from "#src/audit/approvalBook.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
 import { Failure, Field, Loaded, Notice, Page, Section } from "../../components/index.ts";
 import { formatWords } from "../../format.ts";
 import { href, navigate } from "../../route.ts";

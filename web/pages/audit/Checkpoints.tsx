@@ -1,5 +1,5 @@
 /** The checkpoints of this node's log, and the other members' logs that it witnesses. */
-import type { Entry } from "../../../src/audit/entry.ts";
+import type { Entry } from "#src/audit/entry.ts";
 import { Download, Loaded, Section, Status, Table } from "../../components/index.ts";
 import { formatCount, formatTime } from "../../format.ts";
 import { href } from "../../route.ts";

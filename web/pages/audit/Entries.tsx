@@ -2,7 +2,7 @@
  * The audit log's entries, newest first. The node filters and paginates them, so the log can be any length.
  */
 import { useLayoutEffect, useRef } from "preact/hooks";
-import type { Entry } from "../../../src/audit/entry.ts";
+import type { Entry } from "#src/audit/entry.ts";
 import { type Column, Field, Loaded, Table } from "../../components/index.ts";
 import { formatTime } from "../../format.ts";
 import { href, navigate, type Route } from "../../route.ts";

@@ -1,8 +1,8 @@
 /** One-line summaries of audit entries. */
 
-import { shareText } from "../../../src/audit/approvalBook.ts";
-import type { Entry, EntryType, FactsOf } from "../../../src/audit/entry.ts";
-import { unitText } from "../../../src/privacy/budget/unitText.ts";
+import { shareText } from "#src/audit/approvalBook.ts";
+import type { Entry, EntryType, FactsOf } from "#src/audit/entry.ts";
+import { unitText } from "#src/privacy/budget/unitText.ts";
 import { counted, EXACT_TEXT, formatBytes, formatNumber, formatWords } from "../../format.ts";
 
 /** Returns the organization name of a peer id. */

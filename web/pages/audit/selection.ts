@@ -1,5 +1,5 @@
 /** Converts the page's query string to an audit log filter. */
-import type { EntryType } from "../../../src/audit/entry.ts";
+import type { EntryType } from "#src/audit/entry.ts";
 import type { ParamsOf } from "../../rpc/types.ts";
 
 export const PAGE_ENTRIES = 25;

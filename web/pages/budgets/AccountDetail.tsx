@@ -1,7 +1,7 @@
 /** One budget account: its balance, spending, rules and change history. */
 
 import type { ComponentChildren } from "preact";
-import { unitNotes, unitText } from "../../../src/privacy/budget/unitText.ts";
+import { unitNotes, unitText } from "#src/privacy/budget/unitText.ts";
 import {
 	Chart,
 	Confirm,

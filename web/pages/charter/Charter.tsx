@@ -1,8 +1,8 @@
 /** The Charter page: the members, the rules in plain words, and a newcomer's confirmation. */
 import { useState } from "preact/hooks";
-import { termsOf } from "../../../node/federation/rules/terms.ts";
-import type { Rules } from "../../../protocols/federation/charter/rules.ts";
-import { distinctName } from "../../../src/audit/memberNames.ts";
+import { termsOf } from "#node/federation/rules/terms.ts";
+import type { Rules } from "#protocols/federation/charter/rules.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
 import { Confirm, Facts, Field, Loaded, Notice, Page, Section } from "../../components/index.ts";
 import { href } from "../../route.ts";
 import { call } from "../../rpc/call.ts";

@@ -1,7 +1,7 @@
 /** The Compare page. The job ids are in the address, so a comparison can be shared as a link. */
 
 import type { ComponentChildren } from "preact";
-import { smoothed } from "../../../src/techniques/training/evaluation/smoothing.ts";
+import { smoothed } from "#src/techniques/training/evaluation/smoothing.ts";
 import { Loaded, Page, Section, Table } from "../../components/index.ts";
 import { formatDuration } from "../../format.ts";
 import { href, navigate, type Route } from "../../route.ts";

@@ -1,6 +1,6 @@
 /** One control: its legal requirement, the node's findings with their evidence, and attestations. */
 
-import { actorText } from "../../../src/compliance/actorText.ts";
+import { actorText } from "#src/compliance/actorText.ts";
 import { Confirm, Facts, Field, Section, Sentence, Status, type Tone } from "../../components/index.ts";
 import { formatDate, formatWords } from "../../format.ts";
 import { may } from "../../rpc/session.ts";

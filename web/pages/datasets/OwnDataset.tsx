@@ -1,5 +1,5 @@
 /** What this organization knows about one of its own datasets: its file, its warnings, its budget and its schema's sources. */
-import { summarizeSources } from "../../../src/data/sourceText.ts";
+import { summarizeSources } from "#src/data/sourceText.ts";
 import { Confirm, Facts, Loaded, Section, Table, Time, Warnings } from "../../components/index.ts";
 import { formatCount, formatNumber } from "../../format.ts";
 import { href, navigate } from "../../route.ts";

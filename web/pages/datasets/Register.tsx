@@ -1,6 +1,6 @@
 /** The page that registers a file as a dataset, with a new schema or with an existing one. */
 import { useState } from "preact/hooks";
-import { distinctName } from "../../../src/audit/memberNames.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
 import { Empty, Field, Page, Section } from "../../components/index.ts";
 import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";

@@ -1,6 +1,6 @@
 /** The last step of registering a file: its name, its purpose, and the call of `data.add`. */
 import { useState } from "preact/hooks";
-import { addDataset } from "../../../node/rpc/addDataset.ts";
+import { addDataset } from "#node/rpc/addDataset.ts";
 import { Notice, Section } from "../../components/index.ts";
 import { href, navigate } from "../../route.ts";
 import { call } from "../../rpc/call.ts";

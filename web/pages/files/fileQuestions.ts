@@ -1,7 +1,7 @@
 /** The questions that every form about a file asks. A hint names the flag by which the node's messages call a setting. */
-import { LEGAL_BASES } from "../../../src/audit/declarations/legalGrounds.ts";
-import type { Statement } from "../../../src/audit/declarations/statement.ts";
-import { statedText } from "../../../src/compliance/registers/wording.ts";
+import { LEGAL_BASES } from "#src/audit/declarations/legalGrounds.ts";
+import type { Statement } from "#src/audit/declarations/statement.ts";
+import { statedText } from "#src/compliance/registers/wording.ts";
 import { formatWords } from "../../format.ts";
 import type { ParamsOf } from "../../rpc/types.ts";
 import { Form, optionsOf, type Typed } from "../forms/fields.ts";

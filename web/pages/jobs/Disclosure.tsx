@@ -1,8 +1,8 @@
 /** A job's disclosure statement: what it reveals, to whom, and under which protection. */
 
-import type { DisclosureCorrection } from "../../../src/audit/disclosureCorrection.ts";
-import type { StatedDisclosure } from "../../../src/audit/statedDisclosure.ts";
-import { type StatedUnit, unitText } from "../../../src/privacy/budget/unitText.ts";
+import type { DisclosureCorrection } from "#src/audit/disclosureCorrection.ts";
+import type { StatedDisclosure } from "#src/audit/statedDisclosure.ts";
+import { type StatedUnit, unitText } from "#src/privacy/budget/unitText.ts";
 import { Notice, Section, Status } from "../../components/index.ts";
 import { EXACT_TEXT, formatNumber } from "../../format.ts";
 

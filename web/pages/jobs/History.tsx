@@ -1,9 +1,9 @@
 /** A job's completed rounds: charts, the round table and the result. */
 
 import { useMemo } from "preact/hooks";
-import { withBucketNames } from "../../../src/jobs/results/bucketNames.ts";
-import type { Cell, ResultView } from "../../../src/jobs/results/presentation.ts";
-import { smoothingNote } from "../../../src/techniques/training/evaluation/smoothing.ts";
+import { withBucketNames } from "#src/jobs/results/bucketNames.ts";
+import type { Cell, ResultView } from "#src/jobs/results/presentation.ts";
+import { smoothingNote } from "#src/techniques/training/evaluation/smoothing.ts";
 import { Chart, type Column, Download, Notice, Section, Table } from "../../components/index.ts";
 import { formatBytes, formatDuration } from "../../format.ts";
 import { answerCellText, answerTables } from "./answerTables.ts";

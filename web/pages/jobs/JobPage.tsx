@@ -1,9 +1,9 @@
 /** The page of one job. */
 
 import { useMemo } from "preact/hooks";
-import { distinctName } from "../../../src/audit/memberNames.ts";
-import { labelOfJob } from "../../../src/techniques/training/evaluation/qualityText.ts";
-import { smoothed } from "../../../src/techniques/training/evaluation/smoothing.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
+import { labelOfJob } from "#src/techniques/training/evaluation/qualityText.ts";
+import { smoothed } from "#src/techniques/training/evaluation/smoothing.ts";
 import {
 	Confirm,
 	Facts,

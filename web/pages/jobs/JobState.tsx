@@ -1,5 +1,5 @@
 /** Displays a job's technique, state and progress. */
-import { describeProgress } from "../../../src/jobs/progress.ts";
+import { describeProgress } from "#src/jobs/progress.ts";
 import { Meter, Status, type Tone } from "../../components/index.ts";
 import { formatCount, formatState, formatWords } from "../../format.ts";
 import type { Job } from "./rounds.ts";

@@ -1,5 +1,5 @@
 /** The Jobs page. `#/jobs/ID` shows one job. */
-import { awaitedText } from "../../../src/jobs/awaitedText.ts";
+import { awaitedText } from "#src/jobs/awaitedText.ts";
 import { type Column, Loaded, Page, Table, Tabs, Time } from "../../components/index.ts";
 import { counted, formatWords } from "../../format.ts";
 import { href, type Route } from "../../route.ts";

@@ -1,5 +1,5 @@
 /** A job's live status: who is in the current round, and whom the job is waiting for and why. */
-import { distinctName } from "../../../src/audit/memberNames.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
 import { Loaded, Notice, Section, Sentence, Status, Table } from "../../components/index.ts";
 import { formatDuration, formatState, formatWords } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";

@@ -1,8 +1,8 @@
 /** A job's report: its sections with their figures, its methods, and the downloads. */
 
 import type { ComponentChildren } from "preact";
-import { withBucketNames } from "../../../src/jobs/results/bucketNames.ts";
-import type { ResultSection } from "../../../src/jobs/results/presentation.ts";
+import { withBucketNames } from "#src/jobs/results/bucketNames.ts";
+import type { ResultSection } from "#src/jobs/results/presentation.ts";
 import { Figure, Folded } from "../../components/Figure.tsx";
 import { Failure, Notice, Section, Status } from "../../components/index.ts";
 import { Printed, ReportDownloads } from "../../components/Printed.tsx";

@@ -6,7 +6,7 @@ import {
 	cellText,
 	type ResultTable,
 	type ResultView,
-} from "../../../src/jobs/results/presentation.ts";
+} from "#src/jobs/results/presentation.ts";
 
 const digits = new Intl.NumberFormat("en", { maximumSignificantDigits: 17 });
 

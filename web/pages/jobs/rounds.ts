@@ -1,5 +1,5 @@
 /** Extracts chart series and headline metrics from a job's rounds. Displayed rounds count from 1. */
-import type { Interval } from "../../../src/statistics/presentation/digits.ts";
+import type { Interval } from "#src/statistics/presentation/digits.ts";
 import {
 	accuracyText,
 	errorText,
@@ -10,7 +10,7 @@ import {
 	lacksInterval,
 	lossText,
 	NO_INTERVAL,
-} from "../../../src/techniques/training/evaluation/metricText.ts";
+} from "#src/techniques/training/evaluation/metricText.ts";
 import { formatBytes, formatNumber, formatPercent, MISSING } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 

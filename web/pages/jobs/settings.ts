@@ -1,5 +1,5 @@
 /** Flattens a job's specification into a list of settings. */
-import { capitalized, type Presentation } from "../../../src/jobs/results/presentation.ts";
+import { capitalized, type Presentation } from "#src/jobs/results/presentation.ts";
 
 type Spec = Readonly<Record<string, unknown>>;
 

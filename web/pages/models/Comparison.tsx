@@ -1,6 +1,6 @@
 /** "Is it better than mine?": a model beside another, on the same rows. */
-import { convertToPrinted } from "../../../src/jobs/results/performance/tables.ts";
-import { sideBySideTable } from "../../../src/techniques/evaluation/comparisonTable.ts";
+import { convertToPrinted } from "#src/jobs/results/performance/tables.ts";
+import { sideBySideTable } from "#src/techniques/evaluation/comparisonTable.ts";
 import { Notice, Section, type Tone } from "../../components/index.ts";
 import { Printed } from "../../components/Printed.tsx";
 import type { Evaluation } from "./evaluation.ts";

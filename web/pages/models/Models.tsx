@@ -1,6 +1,6 @@
 /** The Models page: the latest model of each training job, and the fits of studies. `#/models/ID` shows one. */
-import { formatEpsilon } from "../../../src/learning/formats/modelCost.ts";
-import { informative, modelCaveat } from "../../../src/techniques/training/evaluation/metricText.ts";
+import { formatEpsilon } from "#src/learning/formats/modelCost.ts";
+import { informative, modelCaveat } from "#src/techniques/training/evaluation/metricText.ts";
 import { Loaded, Page, Status, Table, Time } from "../../components/index.ts";
 import { formatCount, formatNumber } from "../../format.ts";
 import { href, type Route } from "../../route.ts";

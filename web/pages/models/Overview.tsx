@@ -4,8 +4,8 @@ import {
 	informative,
 	intervalLabel,
 	modelCaveat,
-} from "../../../src/techniques/training/evaluation/metricText.ts";
-import { labelIn } from "../../../src/techniques/training/evaluation/qualityText.ts";
+} from "#src/techniques/training/evaluation/metricText.ts";
+import { labelIn } from "#src/techniques/training/evaluation/qualityText.ts";
 import { Figure, Folded } from "../../components/Figure.tsx";
 import { Failure, Section, Stat } from "../../components/index.ts";
 import { formatCount } from "../../format.ts";

@@ -1,11 +1,11 @@
 /** The final evaluation of a model: each measure beside its baseline, with warnings. */
-import type { ShownMetrics } from "../../../src/techniques/training/evaluation/metricText.ts";
+import type { ShownMetrics } from "#src/techniques/training/evaluation/metricText.ts";
 import {
 	intervalNote,
 	qualityRows,
 	type ShownLabel,
 	verdictsOn,
-} from "../../../src/techniques/training/evaluation/qualityText.ts";
+} from "#src/techniques/training/evaluation/qualityText.ts";
 import { Notice, Section, Table } from "../../components/index.ts";
 
 /** Shows nothing for an evaluation without full metrics. */

@@ -1,8 +1,8 @@
 /** The result of an evaluation on this node: its warnings, tables and figures, and its report. */
 import { useMemo } from "preact/hooks";
-import { drawPerformance } from "../../../src/jobs/results/performance/figures.ts";
-import { describeWeights, explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
-import { printPerformance } from "../../../src/jobs/results/performance/tables.ts";
+import { drawPerformance } from "#src/jobs/results/performance/figures.ts";
+import { describeWeights, explainPerformance } from "#src/jobs/results/performance/notes.ts";
+import { printPerformance } from "#src/jobs/results/performance/tables.ts";
 import { Figure, Folded } from "../../components/Figure.tsx";
 import { Section } from "../../components/index.ts";
 import { Printed, ReportDownloads } from "../../components/Printed.tsx";

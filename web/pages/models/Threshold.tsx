@@ -1,7 +1,7 @@
 /** Chooses a threshold. It shows figures only for thresholds at which they were measured. */
 import { useState } from "preact/hooks";
-import { describeWeights } from "../../../src/jobs/results/performance/notes.ts";
-import { formatEstimate } from "../../../src/jobs/results/performance/shown.ts";
+import { describeWeights } from "#src/jobs/results/performance/notes.ts";
+import { formatEstimate } from "#src/jobs/results/performance/shown.ts";
 import { Field, Notice, Section, Stat } from "../../components/index.ts";
 import { formatNumber } from "../../format.ts";
 import { useAction } from "../../rpc/hooks.ts";

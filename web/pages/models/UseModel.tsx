@@ -1,7 +1,7 @@
 /** The tabs that evaluate a model and apply it. Both stay mounted, so that a switch keeps their forms and results. */
 import { useState } from "preact/hooks";
-import type { SplineAnswer } from "../../../src/techniques/boostedSplines/validation/answer.ts";
-import { labelIn } from "../../../src/techniques/training/evaluation/qualityText.ts";
+import type { SplineAnswer } from "#src/techniques/boostedSplines/validation/answer.ts";
+import { labelIn } from "#src/techniques/training/evaluation/qualityText.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { Evaluate } from "./Evaluate.tsx";

@@ -1,6 +1,6 @@
 /** Makes an evaluation on this node, on any kind of records. */
-import type { JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
-import { TESTED_FIT_NOTE } from "../../../src/techniques/evaluation/comparisonTable.ts";
+import type { JobReportFormat } from "#src/jobs/results/reportFormats.ts";
+import { TESTED_FIT_NOTE } from "#src/techniques/evaluation/comparisonTable.ts";
 import { call } from "../../rpc/call.ts";
 import type { ParamsOf, ResultOf } from "../../rpc/types.ts";
 

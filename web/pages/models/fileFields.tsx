@@ -1,5 +1,5 @@
 /** The fields that the forms for an evaluation and for predictions share, and the node's messages about them. */
-import { MAX_UPLOAD_MIB } from "../../../node/api/jobs/uploadLimits.ts";
+import { MAX_UPLOAD_MIB } from "#node/api/jobs/uploadLimits.ts";
 import { Field, Notice, Sentence } from "../../components/index.ts";
 import type { RpcError } from "../../rpc/error.ts";
 import { session } from "../../rpc/session.ts";

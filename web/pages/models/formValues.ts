@@ -1,5 +1,5 @@
 /** Turns the fields of the model page's forms into parameters. They take the same text as the flags of `althing model`. */
-import { describeLargeUpload, MAX_UPLOAD_BYTES } from "../../../node/api/jobs/uploadLimits.ts";
+import { describeLargeUpload, MAX_UPLOAD_BYTES } from "#node/api/jobs/uploadLimits.ts";
 import type { ParamsOf } from "../../rpc/types.ts";
 
 type Request = ParamsOf<"upload.validate">;

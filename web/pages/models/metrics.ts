@@ -9,7 +9,7 @@ import {
 	informative,
 	lossText,
 	TOO_NOISY,
-} from "../../../src/techniques/training/evaluation/metricText.ts";
+} from "#src/techniques/training/evaluation/metricText.ts";
 import { formatNumber, formatPercent, MISSING } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 

@@ -1,5 +1,5 @@
 /** What a model predicts, and which columns a file needs for it. */
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 
 export type Model = ResultOf<"model.show">;

@@ -1,13 +1,8 @@
 /** The form's questions about one analysis of a study. Each place offers only the columns that fit it. */
-import type { StudyColumn } from "../../../src/techniques/study/contract/table.ts";
-import {
-	formsGroups,
-	groupingOf,
-	hasTwoValues,
-	SITE,
-} from "../../../src/techniques/study/formula/columns.ts";
-import { quotedName } from "../../../src/techniques/study/formula/syntax.ts";
-import { MAX_CAUSES } from "../../../src/techniques/study/survival/cumulativeIncidence.ts";
+import type { StudyColumn } from "#src/techniques/study/contract/table.ts";
+import { formsGroups, groupingOf, hasTwoValues, SITE } from "#src/techniques/study/formula/columns.ts";
+import { quotedName } from "#src/techniques/study/formula/syntax.ts";
+import { MAX_CAUSES } from "#src/techniques/study/survival/cumulativeIncidence.ts";
 import { optionsOf } from "../forms/fields.ts";
 import { type Analysis, at, type Fits, fitting, inFormula, orNone, write } from "./analysisFields.ts";
 import { columnOptions, oneColumnOf } from "./columns.ts";

@@ -1,5 +1,5 @@
 /** What the questions about an analysis share: their keys in the job file, and the columns that they offer. */
-import type { StudyColumn } from "../../../src/techniques/study/contract/table.ts";
+import type { StudyColumn } from "#src/techniques/study/contract/table.ts";
 import type { Form, Options, Question } from "../forms/fields.ts";
 
 export interface Analysis {

@@ -1,7 +1,7 @@
 /** The columns of a dataset's public schema, as the form offers them. */
-import { MAX_POSITIONAL_COLUMNS } from "../../../src/data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { StudyColumn } from "../../../src/techniques/study/contract/table.ts";
+import { MAX_POSITIONAL_COLUMNS } from "#src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { StudyColumn } from "#src/techniques/study/contract/table.ts";
 import type { Options } from "../forms/fields.ts";
 
 export interface Dataset {

@@ -1,6 +1,6 @@
 /** The form's questions about the options that only the analyses of an exact study have. */
-import { formsGroups, groupingOf } from "../../../src/techniques/study/formula/columns.ts";
-import { quotedName } from "../../../src/techniques/study/formula/syntax.ts";
+import { formsGroups, groupingOf } from "#src/techniques/study/formula/columns.ts";
+import { quotedName } from "#src/techniques/study/formula/syntax.ts";
 import { type Analysis, at, type Fits, fitting, orNone, write } from "./analysisFields.ts";
 import { columnOptions } from "./columns.ts";
 

@@ -1,5 +1,5 @@
 /** The form's questions about a query. */
-import { roundedExact } from "../../../src/statistics/presentation/digits.ts";
+import { roundedExact } from "#src/statistics/presentation/digits.ts";
 import { formatWords } from "../../format.ts";
 import { type Form, optionsOf } from "../forms/fields.ts";
 import { columnsOf, type Dataset, isPlain } from "./columns.ts";

@@ -1,5 +1,5 @@
 /** The form's questions about whom a job waits for, and for how long. */
-import { distinctName } from "../../../src/audit/memberNames.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
 import { type Form, optionsOf } from "../forms/fields.ts";
 import { type Member, tooOldFor } from "./surroundings.ts";
 

@@ -1,5 +1,5 @@
 /** What the job form knows besides its input. */
-import type { Capability } from "../../../protocols/version.ts";
+import type { Capability } from "#protocols/version.ts";
 import type { Options } from "../forms/fields.ts";
 import type { Dataset } from "./columns.ts";
 

@@ -1,5 +1,5 @@
 /** The form's questions about what a model predicts, and from which columns. */
-import { MAX_POSITIONAL_COLUMNS } from "../../../src/data/derivation/effectiveSchema.ts";
+import { MAX_POSITIONAL_COLUMNS } from "#src/data/derivation/effectiveSchema.ts";
 import type { Form } from "../forms/fields.ts";
 import { type Column, columnOptions, columnsOf, type Dataset, isLabel, oneColumnOf } from "./columns.ts";
 

@@ -1,5 +1,5 @@
 /** Loads what the job form needs to know from the node. */
-import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { call } from "../../rpc/call.ts";
 import { type Query, useLatest, useLive } from "../../rpc/hooks.ts";
 import type { Dataset } from "./columns.ts";

@@ -1,6 +1,6 @@
 /** The Peers page: connections to the other members, and whether enough of them are reachable. */
-import { countReachableWithRecords } from "../../../node/federation/reachable.ts";
-import { failureText, groupFailures, listLinkNotes } from "../../../node/network/diagnosis/failureText.ts";
+import { countReachableWithRecords } from "#node/federation/reachable.ts";
+import { failureText, groupFailures, listLinkNotes } from "#node/network/diagnosis/failureText.ts";
 import {
 	type Column,
 	Empty,

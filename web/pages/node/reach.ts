@@ -1,5 +1,5 @@
 /** Whether enough members are reachable for decisions and for rounds. */
-import { countReachableWithRecords } from "../../../node/federation/reachable.ts";
+import { countReachableWithRecords } from "#node/federation/reachable.ts";
 import { counted } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 

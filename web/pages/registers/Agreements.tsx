@@ -1,5 +1,5 @@
-import { inForceAt } from "../../../src/compliance/registers/agreements.ts";
-import { dayOf } from "../../../src/compliance/registers/deadlines.ts";
+import { inForceAt } from "#src/compliance/registers/agreements.ts";
+import { dayOf } from "#src/compliance/registers/deadlines.ts";
 import { Confirm, Field, Loaded, Section, Status, Table } from "../../components/index.ts";
 import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";

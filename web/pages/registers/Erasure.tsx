@@ -1,6 +1,6 @@
 /** Erasure. `#/registers/erasure/DATASET` shows what it reaches, and `?request=REFERENCE` names the request it fulfills. */
 import { useState } from "preact/hooks";
-import { descentText, listText } from "../../../src/compliance/registers/wording.ts";
+import { descentText, listText } from "#src/compliance/registers/wording.ts";
 import { Confirm, Facts, Field, Loaded, Notice, Section, Table } from "../../components/index.ts";
 import { counted, formatWords } from "../../format.ts";
 import { href, type Route } from "../../route.ts";

@@ -1,6 +1,6 @@
 /** The organization's legal profile, which heads every compliance report. */
-import { LEGAL_ROLES } from "../../../src/audit/declarations/laws.ts";
-import type { FactsOf } from "../../../src/audit/entry.ts";
+import { LEGAL_ROLES } from "#src/audit/declarations/laws.ts";
+import type { FactsOf } from "#src/audit/entry.ts";
 import { Confirm, Facts, Field, Loaded, Section } from "../../components/index.ts";
 import { formatWords } from "../../format.ts";
 import { may } from "../../rpc/session.ts";

@@ -1,12 +1,8 @@
 /** Each dataset's record of processing, and the form that completes it. */
 import { useState } from "preact/hooks";
-import {
-	HIPAA_PERMISSIONS,
-	LEGAL_BASES,
-	SPECIAL_CONDITIONS,
-} from "../../../src/audit/declarations/legalGrounds.ts";
-import type { Statement } from "../../../src/audit/declarations/statement.ts";
-import { STATEMENT_KEYS, statedText } from "../../../src/compliance/registers/wording.ts";
+import { HIPAA_PERMISSIONS, LEGAL_BASES, SPECIAL_CONDITIONS } from "#src/audit/declarations/legalGrounds.ts";
+import type { Statement } from "#src/audit/declarations/statement.ts";
+import { STATEMENT_KEYS, statedText } from "#src/compliance/registers/wording.ts";
 import { Confirm, Empty, Facts, Field, Loaded, Section } from "../../components/index.ts";
 import { formatWords } from "../../format.ts";
 import { may } from "../../rpc/session.ts";

@@ -1,7 +1,7 @@
 /** The state of one affected job's retraining, and the actions that ask for it and approve it. */
 import { useState } from "preact/hooks";
-import { parseActor } from "../../../src/audit/actor.ts";
-import { actorText } from "../../../src/compliance/actorText.ts";
+import { parseActor } from "#src/audit/actor.ts";
+import { actorText } from "#src/compliance/actorText.ts";
 import { Confirm, Field, Notice, Status } from "../../components/index.ts";
 import { formatWords, MISSING } from "../../format.ts";
 import { href } from "../../route.ts";

@@ -1,7 +1,7 @@
 /** Data subject requests and their deadlines. No form here has a field in which a person could be named. */
 import { useState } from "preact/hooks";
-import { LAWS, type Law, REQUEST_OUTCOMES, type Right } from "../../../src/audit/declarations/laws.ts";
-import { deadlineOf, rightsUnder } from "../../../src/compliance/registers/deadlines.ts";
+import { LAWS, type Law, REQUEST_OUTCOMES, type Right } from "#src/audit/declarations/laws.ts";
+import { deadlineOf, rightsUnder } from "#src/compliance/registers/deadlines.ts";
 import {
 	type Column,
 	Confirm,

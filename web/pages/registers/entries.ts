@@ -1,6 +1,6 @@
 /** Reads the registers that are stored only in the audit log. */
-import type { Statement } from "../../../src/audit/declarations/statement.ts";
-import type { Entry, EntryType } from "../../../src/audit/entry.ts";
+import type { Statement } from "#src/audit/declarations/statement.ts";
+import type { Entry, EntryType } from "#src/audit/entry.ts";
 import { call } from "../../rpc/call.ts";
 import { type Query, useLive } from "../../rpc/hooks.ts";
 

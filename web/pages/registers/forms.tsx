@@ -1,7 +1,7 @@
 /** The parts that the registers' forms share. */
 import { useRef } from "preact/hooks";
-import type { Entry } from "../../../src/audit/entry.ts";
-import { actorText } from "../../../src/compliance/actorText.ts";
+import type { Entry } from "#src/audit/entry.ts";
+import { actorText } from "#src/compliance/actorText.ts";
 import { Field } from "../../components/index.ts";
 import { formatDate, formatWords } from "../../format.ts";
 import { call } from "../../rpc/call.ts";

@@ -1,7 +1,7 @@
 /** The members with which this organization needs an agreement. */
-import type { Entry } from "../../../src/audit/entry.ts";
-import { distinctName } from "../../../src/audit/memberNames.ts";
-import type { Agreement } from "../../../src/compliance/registers/agreements.ts";
+import type { Entry } from "#src/audit/entry.ts";
+import { distinctName } from "#src/audit/memberNames.ts";
+import type { Agreement } from "#src/compliance/registers/agreements.ts";
 
 export interface Partner {
 	readonly peer: string;

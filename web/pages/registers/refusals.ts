@@ -1,5 +1,5 @@
 /** Rewords the node's refusals, which are written for the command line, in the terms of the forms. */
-import { STATEMENT_LABELS } from "../../../src/compliance/registers/wording.ts";
+import { STATEMENT_LABELS } from "#src/compliance/registers/wording.ts";
 
 interface Refusal {
 	readonly code: string;

@@ -1,6 +1,6 @@
 /** Converts between a dataset's processing statement and the text of its form. */
-import type { Statement } from "../../../src/audit/declarations/statement.ts";
-import { STATEMENT_KEYS } from "../../../src/compliance/registers/wording.ts";
+import type { Statement } from "#src/audit/declarations/statement.ts";
+import { STATEMENT_KEYS } from "#src/compliance/registers/wording.ts";
 
 const LISTS: readonly (keyof Statement)[] = ["subjects", "categories", "specialCategories"];
 

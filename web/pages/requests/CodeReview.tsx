@@ -1,5 +1,5 @@
 /** The code of a request: each file with its difference from the last approved version. */
-import { type CodeLine, linesOfDifference, linesOfFile, rowsOf } from "../../../src/jobs/codeLines.ts";
+import { type CodeLine, linesOfDifference, linesOfFile, rowsOf } from "#src/jobs/codeLines.ts";
 import { Section } from "../../components/index.ts";
 import type { Request } from "./Decision.tsx";
 

@@ -1,5 +1,5 @@
 /** How a file differs from a job's schema, with a choice for each doubtful match. */
-import type { FileFit, Mismatch } from "../../../node/api/jobs/fileFit.ts";
+import type { FileFit, Mismatch } from "#node/api/jobs/fileFit.ts";
 import { type Column, Table } from "../../components/index.ts";
 
 const STATUSES: Readonly<Record<Mismatch["status"], string>> = {

@@ -1,6 +1,6 @@
 /** Names this organization's file for a job that asks for one, and offers a mapping. The request can be approved afterward. */
 import { useState } from "preact/hooks";
-import type { FileFit } from "../../../node/api/jobs/fileFit.ts";
+import type { FileFit } from "#node/api/jobs/fileFit.ts";
 import { Confirm, Failure, FilePicker, Notice, Section, Warnings } from "../../components/index.ts";
 import { call } from "../../rpc/call.ts";
 import { useAction } from "../../rpc/hooks.ts";

@@ -1,7 +1,7 @@
 /** The page of one request, with everything needed to decide on it. */
 
 import { useLayoutEffect, useState } from "preact/hooks";
-import { unitText } from "../../../src/privacy/budget/unitText.ts";
+import { unitText } from "#src/privacy/budget/unitText.ts";
 import {
 	Code,
 	Empty,

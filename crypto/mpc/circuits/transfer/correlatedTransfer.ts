@@ -8,13 +8,13 @@
  * eprint 2022/192). The last 128 bits of each column mask the hash and are then discarded.
  */
 import { createCipheriv, createSecretKey, type KeyObject } from "node:crypto";
-import { equalWords } from "../../../encoding/cbor.ts";
-import { AlthingError } from "../../../error.ts";
-import { forEachChunk } from "../../../masking/maskStream.ts";
-import { hashFields, sha256 } from "../../../primitives/hash.ts";
-import { randomBytes } from "../../../primitives/random.ts";
-import type { KeyPair } from "../../../transfer/baseTransfer.ts";
-import { rowsFromColumns } from "../../../transfer/transposition.ts";
+import { equalWords } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { forEachChunk } from "#crypto/masking/maskStream.ts";
+import { hashFields, sha256 } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { KeyPair } from "#crypto/transfer/baseTransfer.ts";
+import { rowsFromColumns } from "#crypto/transfer/transposition.ts";
 import { LABEL_WORDS } from "../labelHash.ts";
 
 /** The number of base OTs, which equals the bits in a label. */

@@ -1,10 +1,10 @@
 /** Completes the record of processing of a dataset that was just added: by questions on a terminal, else by a hint. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { type Statement, statementSchema } from "../../../../src/audit/declarations/statement.ts";
-import { STATEMENT_KEYS, STATEMENT_NOUNS } from "../../../../src/compliance/registers/wording.ts";
-import { series } from "../../../../src/compliance/sentences.ts";
-import type { RpcClient } from "../../../rpc/client.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
+import { type Statement, statementSchema } from "#src/audit/declarations/statement.ts";
+import { STATEMENT_KEYS, STATEMENT_NOUNS } from "#src/compliance/registers/wording.ts";
+import { series } from "#src/compliance/sentences.ts";
 import { formatCommand } from "../../common/commandLine.ts";
 import type { Output } from "../../common/output.ts";
 import { type Ask, askingOnTerminal, isAttended } from "../../common/prompt.ts";

@@ -1,12 +1,8 @@
 /** The flags that fill in a dataset's record of processing. */
 import { type Command, Option } from "commander";
-import {
-	HIPAA_PERMISSIONS,
-	LEGAL_BASES,
-	SPECIAL_CONDITIONS,
-} from "../../../../src/audit/declarations/legalGrounds.ts";
-import type { Statement } from "../../../../src/audit/declarations/statement.ts";
-import { STATEMENT_KEYS } from "../../../../src/compliance/registers/wording.ts";
+import { HIPAA_PERMISSIONS, LEGAL_BASES, SPECIAL_CONDITIONS } from "#src/audit/declarations/legalGrounds.ts";
+import type { Statement } from "#src/audit/declarations/statement.ts";
+import { STATEMENT_KEYS } from "#src/compliance/registers/wording.ts";
 
 /** The fields that are asked for when a dataset is added. */
 export const GROUNDS = ["purpose", "legalBasis", "specialCategories", "specialCondition"] as const;

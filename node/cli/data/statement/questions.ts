@@ -1,7 +1,7 @@
 /** Asks why a dataset is processed, and on which legal grounds. */
-import { LEGAL_BASES, SPECIAL_CONDITIONS } from "../../../../src/audit/declarations/legalGrounds.ts";
-import { type Statement, statementSchema } from "../../../../src/audit/declarations/statement.ts";
-import { statedText } from "../../../../src/compliance/registers/wording.ts";
+import { LEGAL_BASES, SPECIAL_CONDITIONS } from "#src/audit/declarations/legalGrounds.ts";
+import { type Statement, statementSchema } from "#src/audit/declarations/statement.ts";
+import { statedText } from "#src/compliance/registers/wording.ts";
 import { type Ask, until } from "../../common/prompt.ts";
 import { GROUNDS, type Grounds, specialCategoriesOf } from "./flags.ts";
 

@@ -1,6 +1,6 @@
 /** The flags with which a member names its file for a job. */
 import type { Command } from "commander";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { repeated } from "../../common/arguments.ts";
 import { FORMAT_KEYS, type FormatFlags, spellFlag, withFormatOptions } from "../../data/formatOptions.ts";
 import { GROUNDS, type Grounds, withGroundsFlags } from "../../data/statement/flags.ts";

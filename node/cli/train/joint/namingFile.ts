@@ -1,13 +1,13 @@
 /** Names this organization's file for a job that asks for one: `althing job file`, and `job approve --file`. */
 import { resolve } from "node:path";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { registeredSchemaOf } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import type { JsonObject } from "../../../api/common.ts";
-import { deliveriesText } from "../../../api/data/deliveriesText.ts";
-import { isEnd } from "../../../api/jobs/jobEnds.ts";
-import type { NamedFileResult } from "../../../api/jobs/jointTraining.ts";
-import { describeLateRemedy, explainClosedJob } from "../../../training/member/closedJob.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { JsonObject } from "#node/api/common.ts";
+import { deliveriesText } from "#node/api/data/deliveriesText.ts";
+import { isEnd } from "#node/api/jobs/jobEnds.ts";
+import type { NamedFileResult } from "#node/api/jobs/jointTraining.ts";
+import { describeLateRemedy, explainClosedJob } from "#node/training/member/closedJob.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import type { Session } from "../../common/session.ts";
 import { statedByFlags } from "../../data/formatOptions.ts";
 import { readMappingFile } from "../../data/mappingFile.ts";

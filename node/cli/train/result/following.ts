@@ -1,13 +1,13 @@
 /** Follows the job of `althing train` to its end, and reports whom it waits for. */
 import { setTimeout } from "node:timers/promises";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { describeProgress } from "../../../../src/jobs/progress.ts";
-import { isEnd } from "../../../api/jobs/jobEnds.ts";
-import type { JobStatus } from "../../../api/jobs/jobStatus.ts";
-import type { JobDetail } from "../../../api/jobs/jobs.ts";
-import type { Spent } from "../../../api/jobs/trainings.ts";
-import type { RpcClient } from "../../../rpc/client.ts";
-import { type Balance, balanceOf } from "../../../training/balance.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isEnd } from "#node/api/jobs/jobEnds.ts";
+import type { JobStatus } from "#node/api/jobs/jobStatus.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
+import type { Spent } from "#node/api/jobs/trainings.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
+import { type Balance, balanceOf } from "#node/training/balance.ts";
+import { describeProgress } from "#src/jobs/progress.ts";
 import type { Output } from "../../common/output.ts";
 import { printable } from "../../common/text.ts";
 import { isPassing } from "../../jobs/watch.ts";

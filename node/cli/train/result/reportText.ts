@@ -1,9 +1,9 @@
 /** Formats the result of `althing train` for a terminal. */
 
-import { describeTotal } from "../../../../src/learning/formats/modelCost.ts";
-import { TOO_NOISY } from "../../../../src/techniques/training/evaluation/metricText.ts";
-import { intervalNote, qualityRows } from "../../../../src/techniques/training/evaluation/qualityText.ts";
-import { isTreeJob } from "../../../../src/techniques/trees/job/treeKinds.ts";
+import { describeTotal } from "#src/learning/formats/modelCost.ts";
+import { TOO_NOISY } from "#src/techniques/training/evaluation/metricText.ts";
+import { intervalNote, qualityRows } from "#src/techniques/training/evaluation/qualityText.ts";
+import { isTreeJob } from "#src/techniques/trees/job/treeKinds.ts";
 import { formatCommand } from "../../common/commandLine.ts";
 import { bytesText, figure, printable, shortId } from "../../common/text.ts";
 import { resultText } from "../../jobs/resultText.ts";

@@ -1,22 +1,18 @@
 /** The result of `althing train`, and the export of its model. */
 import { resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { type DerivationFact, derivationFacts } from "../../../../src/data/derivation/derivationText.ts";
-import { type DatasetSchema, privacyUnitOf } from "../../../../src/data/schema.ts";
-import { coveredMembers } from "../../../../src/jobs/results/coverage.ts";
-import type { ResultSection } from "../../../../src/jobs/results/presentation.ts";
-import type { ModelCost } from "../../../../src/learning/formats/modelCost.ts";
-import type { AccountUnit } from "../../../../src/privacy/budget/records.ts";
-import type { ShownMetrics } from "../../../../src/techniques/training/evaluation/metricText.ts";
-import {
-	labelIn,
-	leadMargin,
-	type ShownLabel,
-} from "../../../../src/techniques/training/evaluation/qualityText.ts";
-import { heldOutMetrics } from "../../../api/jobs/metrics.ts";
-import type { Spent, StartedTraining } from "../../../api/jobs/trainings.ts";
-import type { RpcClient } from "../../../rpc/client.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { heldOutMetrics } from "#node/api/jobs/metrics.ts";
+import type { Spent, StartedTraining } from "#node/api/jobs/trainings.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
+import { type DerivationFact, derivationFacts } from "#src/data/derivation/derivationText.ts";
+import { type DatasetSchema, privacyUnitOf } from "#src/data/schema.ts";
+import { coveredMembers } from "#src/jobs/results/coverage.ts";
+import type { ResultSection } from "#src/jobs/results/presentation.ts";
+import type { ModelCost } from "#src/learning/formats/modelCost.ts";
+import type { AccountUnit } from "#src/privacy/budget/records.ts";
+import type { ShownMetrics } from "#src/techniques/training/evaluation/metricText.ts";
+import { labelIn, leadMargin, type ShownLabel } from "#src/techniques/training/evaluation/qualityText.ts";
 import { shortId } from "../../common/text.ts";
 import { exportModel, type WrittenFile } from "../../models/modelExport.ts";
 import { qualityWarnings } from "../baseline.ts";

@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { json } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import type { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { builtScript } from "../../../workers/builtScript.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { builtScript } from "#node/workers/builtScript.ts";
 import { unreadable } from "../fileKind.ts";
 import { type Conversion, EXIT_CODES, PROGRAMS } from "./conversion.ts";
 

@@ -1,12 +1,12 @@
 /** Decides whether a variable is read as its labels or as its codes. The choice is part of the file's format. */
 
-import { isMissingWord, valueReader } from "../../../../src/data/features/cellCodes.ts";
-import { unlistedClusters } from "../../../../src/data/features/clusterColumns.ts";
-import { columnsOf, type FeatureColumn } from "../../../../src/data/features/featureColumns.ts";
-import { idColumnsOf } from "../../../../src/data/features/keyColumns.ts";
-import { LIMIT_SIGNS, numberIn } from "../../../../src/data/features/numberTexts.ts";
-import { caseless, normalText } from "../../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { isMissingWord, valueReader } from "#src/data/features/cellCodes.ts";
+import { unlistedClusters } from "#src/data/features/clusterColumns.ts";
+import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { idColumnsOf } from "#src/data/features/keyColumns.ts";
+import { LIMIT_SIGNS, numberIn } from "#src/data/features/numberTexts.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { typedColumn } from "../schemaFit.ts";
 
 /** A stored code and its label. */

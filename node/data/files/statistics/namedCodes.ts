@@ -2,13 +2,13 @@
  * Matches the values that flags, a schema and a mapping name against a coded column, in which each value has two
  * spellings: its stored code and its label.
  */
-import { listLookup } from "../../../../src/data/features/categories.ts";
-import { valueReader, withoutBlanks } from "../../../../src/data/features/cellCodes.ts";
-import type { StatedFormats } from "../../../../src/data/features/columnFormat.ts";
-import type { FeatureColumn } from "../../../../src/data/features/featureColumns.ts";
-import { caseless, normalText } from "../../../../src/data/features/text.ts";
-import { entriesOf, fileNamer, type Mapping } from "../../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { listLookup } from "#src/data/features/categories.ts";
+import { valueReader, withoutBlanks } from "#src/data/features/cellCodes.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
+import { entriesOf, fileNamer, type Mapping } from "#src/data/mapping/keys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { type CodedValue, findColumn, renumbers } from "./labelChoice.ts";
 
 /** Everything that can name a value of a file. */

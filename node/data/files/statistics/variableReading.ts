@@ -1,8 +1,8 @@
 /** Decides which text each code of an SPSS, Stata or SAS variable gets, and counts the cells that this changes. */
 import { z } from "zod";
-import { shortestDecimal } from "../../../../src/data/features/categories.ts";
-import { idColumnsOf } from "../../../../src/data/features/keyColumns.ts";
-import { caseless } from "../../../../src/data/features/text.ts";
+import { shortestDecimal } from "#src/data/features/categories.ts";
+import { idColumnsOf } from "#src/data/features/keyColumns.ts";
+import { caseless } from "#src/data/features/text.ts";
 import { type CodedValue, takesLabels } from "./labelChoice.ts";
 import { NamedCodes, type Naming } from "./namedCodes.ts";
 import type { StatisticsTable } from "./statisticsTable.ts";

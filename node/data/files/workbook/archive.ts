@@ -2,7 +2,7 @@
 import { crc32 } from "node:zlib";
 import { SaxesParser } from "saxes";
 import yauzl, { type Entry, type ZipFile } from "yauzl";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { unreadable } from "../fileKind.ts";
 import { MAX_LINE_BYTES, pastLimit } from "../limits.ts";
 

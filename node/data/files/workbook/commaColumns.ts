@@ -3,10 +3,10 @@
  * column are written without a decimal mark, so that the text cells alone determine the mark and cannot
  * change the numeric ones.
  */
-import { columnsNamed } from "../../../../src/data/columnOrder.ts";
-import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
-import { caseless } from "../../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { columnsNamed } from "#src/data/columnOrder.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { caseless } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { isNumberLike, knownNames, MAX_ROWS_ABOVE } from "../header.ts";
 import type { SheetRow } from "./sheetRows.ts";
 

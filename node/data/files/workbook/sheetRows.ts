@@ -1,6 +1,6 @@
 /** Streams the cells of one worksheet as text, row by row. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { columnOf, SheetTotals } from "../../../../src/data/sheetTotals.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { columnOf, SheetTotals } from "#src/data/sheetTotals.ts";
 import { pastLimit } from "../limits.ts";
 import { damaged, type XmlVisitor } from "./archive.ts";
 import { RichText, tablesOf, unescaped, type Workbook } from "./workbook.ts";

@@ -1,8 +1,8 @@
 /** Converts a worksheet to CSV, so that workbooks share one parser with delimited text files. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { columnsNamed } from "../../../../src/data/columnOrder.ts";
-import { caseless } from "../../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { columnsNamed } from "#src/data/columnOrder.ts";
+import { caseless } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { empty } from "../fileKind.ts";
 import { knownNames, MAX_ROWS_ABOVE } from "../header.ts";
 import { pastLimit } from "../limits.ts";

@@ -3,7 +3,7 @@
  * part 1, 18).
  */
 import { posix } from "node:path";
-import type { TableDefinition } from "../../../../src/data/sheetTotals.ts";
+import type { TableDefinition } from "#src/data/sheetTotals.ts";
 import { BINARY_WORKBOOK, wrongFormat, ZIP_ARCHIVE } from "../otherFormats.ts";
 import { Archive, damaged } from "./archive.ts";
 import { type NumberWriter, numberWriterOf } from "./numberFormats.ts";

@@ -1,6 +1,6 @@
 /** Cells of a boolean column, which has no spelling of its own: programs export it as t, true, TRUE or 1. */
-import type { CellCode, ReadColumn } from "../../../../src/data/features/cellCodes.ts";
-import { isEmbedded } from "../../../../src/data/features/embeddedColumns.ts";
+import type { CellCode, ReadColumn } from "#src/data/features/cellCodes.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
 
 const SPELLINGS = {
 	true: ["true", "TRUE", "True", "t", "T", "1", "yes"],

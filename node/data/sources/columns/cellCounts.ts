@@ -1,8 +1,8 @@
 /** Counts the distinct cells of some text columns during a pass that decodes them anyway. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { CellGroup } from "../../../../src/data/columns.ts";
-import type { Floats } from "../../../../src/data/dataset.ts";
-import type { CellCode } from "../../../../src/data/features/cellCodes.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { CellGroup } from "#src/data/columns.ts";
+import type { Floats } from "#src/data/dataset.ts";
+import type { CellCode } from "#src/data/features/cellCodes.ts";
 
 const MAX_GROUPS = 2 ** 17;
 const MAX_CELL_LENGTH = 256;

@@ -5,9 +5,9 @@ import {
 	missingCodeValues,
 	type ReadColumn,
 	type ValueReader,
-} from "../../../../src/data/features/cellCodes.ts";
-import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
-import { writtenOfNumbers } from "../../../../src/data/features/writtenCells.ts";
+} from "#src/data/features/cellCodes.ts";
+import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
+import { writtenOfNumbers } from "#src/data/features/writtenCells.ts";
 import { type LegacyNotation, legacyDayIn, legacyNumberIn } from "../../files/legacyRawCode.ts";
 import { type NumberCode, numberCodeOf } from "./numberColumn.ts";
 

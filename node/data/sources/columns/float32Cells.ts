@@ -1,5 +1,5 @@
 /** Cells of a 32-bit float column, such as Parquet's FLOAT or Postgres's real. */
-import type { Floats } from "../../../../src/data/dataset.ts";
+import type { Floats } from "#src/data/dataset.ts";
 
 /** All of these powers are exact in float64. */
 const POWERS_OF_TEN = Array.from({ length: 23 }, (_, exponent) => Number(`1e${exponent}`));

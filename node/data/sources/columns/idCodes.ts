@@ -2,8 +2,8 @@
  * The raw and canonical codes of identifiers and decimals, straight from their bytes. They seldom repeat, so no dictionary helps.
  * The results must equal those of the FROZEN files/legacyRawCode.ts and files/canonicalCell.ts.
  */
-import type { CellBytes } from "../../../../src/data/features/cellBytes.ts";
-import { isPlainId, kindsIn } from "../../../../src/data/features/idBytes.ts";
+import type { CellBytes } from "#src/data/features/cellBytes.ts";
+import { isPlainId, kindsIn } from "#src/data/features/idBytes.ts";
 import { canonicalNumber, MONTHS } from "../../files/canonicalCell.ts";
 import { LONG, LONG_DIGITS } from "../../files/legacyRawCode.ts";
 

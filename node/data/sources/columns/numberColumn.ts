@@ -1,7 +1,7 @@
 /** Converts a column that the engine returns as doubles into codes. */
 import bindings, { type Vector } from "@duckdb/node-bindings";
-import type { Floats } from "../../../../src/data/dataset.ts";
-import { type FeatureColumn, isLenient } from "../../../../src/data/features/featureColumns.ts";
+import type { Floats } from "#src/data/dataset.ts";
+import { type FeatureColumn, isLenient } from "#src/data/features/featureColumns.ts";
 import { canonicalNumber } from "../../files/canonicalCell.ts";
 import { shortestDecimal, widenCells } from "./float32Cells.ts";
 

@@ -4,7 +4,7 @@
  * FROZEN, as files/legacyRawCode.ts is: stored codes depend on which texts the engine shortens, and how.
  */
 import { hash } from "node:crypto";
-import type { CellCode } from "../../../../src/data/features/cellCodes.ts";
+import type { CellCode } from "#src/data/features/cellCodes.ts";
 import { BLANKS, LONG, LONG_DIGITS } from "../../files/legacyRawCode.ts";
 import { sqlText } from "../engine/sql.ts";
 import { type FrozenCode, RAW } from "./idCodes.ts";

@@ -1,8 +1,8 @@
 /** Decodes a DuckDB text column to numeric codes. Repeated values, such as dates and categories, are decoded once. */
 import type { Vector } from "@duckdb/node-bindings";
-import type { Floats } from "../../../../src/data/dataset.ts";
-import type { CellCode } from "../../../../src/data/features/cellCodes.ts";
-import { CellDictionary } from "../../../../src/data/features/cellDictionary.ts";
+import type { Floats } from "#src/data/dataset.ts";
+import type { CellCode } from "#src/data/features/cellCodes.ts";
+import { CellDictionary } from "#src/data/features/cellDictionary.ts";
 import { ChunkCells, wholeText } from "../engine/chunkTexts.ts";
 import { type FrozenCode, readDecimal, readId } from "./idCodes.ts";
 

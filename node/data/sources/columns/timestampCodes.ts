@@ -1,5 +1,5 @@
 /** A shortcut to the FROZEN codes of ISO timestamps, which seldom repeat and are slow to parse in general. */
-import type { CellCode } from "../../../../src/data/features/cellCodes.ts";
+import type { CellCode } from "#src/data/features/cellCodes.ts";
 import { digest } from "../../files/canonicalCell.ts";
 import { type FrozenCode, RAW } from "./idCodes.ts";
 

@@ -3,8 +3,8 @@
  * order, so that a record has the same cells, and the same side of the split, in whichever file it is.
  */
 import { z } from "zod";
-import { TIME_UNITS } from "../../../../src/data/features/durations.ts";
-import { caseless, normalText } from "../../../../src/data/features/text.ts";
+import { TIME_UNITS } from "#src/data/features/durations.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
 import { sqlName } from "./sql.ts";
 import type { Table } from "./table.ts";
 

@@ -2,8 +2,8 @@
 import { isAscii } from "node:buffer";
 import type { Vector } from "@duckdb/node-bindings";
 import bindings from "@duckdb/node-bindings";
-import { type CellBytes, viewOf } from "../../../../src/data/features/cellBytes.ts";
-import type { CellDictionary } from "../../../../src/data/features/cellDictionary.ts";
+import { type CellBytes, viewOf } from "#src/data/features/cellBytes.ts";
+import type { CellDictionary } from "#src/data/features/cellDictionary.ts";
 
 /** The size of a DuckDB string cell: its length, followed by the inlined text or a pointer to it. */
 const CELL_BYTES = 16;

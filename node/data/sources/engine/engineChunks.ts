@@ -1,7 +1,7 @@
 /** Streams a table from DuckDB in chunks, and detects a stream that ends early. */
 import { type DuckDBResult, ResultReturnType } from "@duckdb/node-api";
 import type { DataChunk } from "@duckdb/node-bindings";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { describeShortage, explainOutOfMemory, requireRoom } from "./engineMemory.ts";
 import type { LockedEngine } from "./lockedEngine.ts";
 import type { Table } from "./table.ts";

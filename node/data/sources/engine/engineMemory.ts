@@ -1,6 +1,6 @@
 /** How much memory the engine may use for a table, and the refusals of one that needs more. */
 import { totalmem } from "node:os";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { MAX_NARROW_COLUMNS } from "../../files/limits.ts";
 
 export interface EngineLimits {

@@ -1,8 +1,8 @@
 /** Handles the row names that R and pandas write before a table's columns. They are not part of a record. */
-import { columnsNamed } from "../../../../src/data/columnOrder.ts";
-import { type SourceColumns, sourceColumns } from "../../../../src/data/features/sourceColumns.ts";
-import { caseless } from "../../../../src/data/features/text.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { columnsNamed } from "#src/data/columnOrder.ts";
+import { type SourceColumns, sourceColumns } from "#src/data/features/sourceColumns.ts";
+import { caseless } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 
 /** The names that pandas and readr give an unnamed first column, and Arrow an unnamed index. */
 const NAMES = /^(?:Unnamed: 0(?:\.\d+)?|\.\.\.1|__index_level_\d+__)$/;

@@ -1,13 +1,13 @@
 /** A table that the locked engine reads, and the rules for its columns that all readers share. */
-import type { AlthingError } from "../../../../crypto/error.ts";
-import type { SourceTexts } from "../../../../src/data/columns.ts";
-import { ANY_NUMBER, type ReadColumn } from "../../../../src/data/features/cellCodes.ts";
-import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
-import { type TimeUnit, timeRatio } from "../../../../src/data/features/durations.ts";
-import { caseless, normalText } from "../../../../src/data/features/text.ts";
-import type { Label } from "../../../../src/data/mapping/fileSchema.ts";
-import type { LineFinder } from "../../../../src/data/recordTally.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import type { AlthingError } from "#crypto/error.ts";
+import type { SourceTexts } from "#src/data/columns.ts";
+import { ANY_NUMBER, type ReadColumn } from "#src/data/features/cellCodes.ts";
+import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
+import { type TimeUnit, timeRatio } from "#src/data/features/durations.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
+import type { Label } from "#src/data/mapping/fileSchema.ts";
+import type { LineFinder } from "#src/data/recordTally.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { LegacyNotation } from "../../files/legacyRawCode.ts";
 import { describedColumns } from "./rowNames.ts";
 

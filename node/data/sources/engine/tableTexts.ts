@@ -1,8 +1,8 @@
 /** Reads a table's cells as text, for detecting number and date formats. */
 import bindings, { type Vector } from "@duckdb/node-bindings";
-import type { CellGroup, SourceTexts } from "../../../../src/data/columns.ts";
-import { CellDictionary } from "../../../../src/data/features/cellDictionary.ts";
-import { standInFor } from "../../../../src/data/formats/standIns.ts";
+import type { CellGroup, SourceTexts } from "#src/data/columns.ts";
+import { CellDictionary } from "#src/data/features/cellDictionary.ts";
+import { standInFor } from "#src/data/formats/standIns.ts";
 import { MAX_NARROW_COLUMNS } from "../../files/limits.ts";
 import { repeatedTextsOf, SHORT_BYTES, slicingDecoder, textsOf, wholeText } from "./chunkTexts.ts";
 import { engineChunks } from "./engineChunks.ts";

@@ -1,11 +1,11 @@
 /** Reads the files of a manifest as one source, in their order. A pass reads one file, or one run of small ones, at a time. */
 
-import { passEnded } from "../../../../src/data/cancellation.ts";
-import type { ColumnChunk, PassHints, RecordSource, SourcePart } from "../../../../src/data/columns.ts";
-import { mappedSource } from "../../../../src/data/mapping/mappedSource.ts";
-import type { FilePlace } from "../../../../src/data/recordTally.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
-import { changed } from "../../../../src/data/split/split.ts";
+import { passEnded } from "#src/data/cancellation.ts";
+import type { ColumnChunk, PassHints, RecordSource, SourcePart } from "#src/data/columns.ts";
+import { mappedSource } from "#src/data/mapping/mappedSource.ts";
+import type { FilePlace } from "#src/data/recordTally.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { changed } from "#src/data/split/split.ts";
 import { SharedEngine } from "../engine/lockedEngine.ts";
 import { type FileOptions, openFile } from "../fileSource.ts";
 import { type FolderFile, type FolderLocation, requireUnchanged } from "../location.ts";

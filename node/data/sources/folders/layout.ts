@@ -3,8 +3,8 @@
  * transaction log keeps files with deleted and uncommitted records, so it is refused.
  */
 import { extname, join } from "node:path";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { shortList } from "../../../../src/data/shortList.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { shortList } from "#src/data/shortList.ts";
 import { fileName } from "./shownPaths.ts";
 
 /** The manifest is stored as one value, and every pass checks all its files. */

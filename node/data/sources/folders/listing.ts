@@ -1,7 +1,7 @@
 /** Lists the data files of a folder. Only registration does this: passes read the manifest. */
 import { readdir, realpath } from "node:fs/promises";
 import { dirname, join, sep } from "node:path";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { stat } from "../../files/fileCalls.ts";
 import { isS3Folder } from "../address.ts";
 import { versionOf } from "../fileDigest.ts";

@@ -1,5 +1,5 @@
 /** Gives a folder's file a name for messages, and a local path, which for an object on S3 is that of a temporary copy. */
-import { changed } from "../../../../src/data/split/split.ts";
+import { changed } from "#src/data/split/split.ts";
 import { versionOf } from "../fileDigest.ts";
 import { type FolderFile, stampOf } from "../location.ts";
 import type { FileAccess } from "../remoteSettings.ts";

@@ -2,15 +2,15 @@
 
 import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
-import { passEnded } from "../../../../src/data/cancellation.ts";
-import { caseless } from "../../../../src/data/features/text.ts";
-import { fileSchema } from "../../../../src/data/mapping/fileSchema.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
-import { shortList } from "../../../../src/data/shortList.ts";
-import { changed } from "../../../../src/data/split/split.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { passEnded } from "#src/data/cancellation.ts";
+import { caseless } from "#src/data/features/text.ts";
+import { fileSchema } from "#src/data/mapping/fileSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { shortList } from "#src/data/shortList.ts";
+import { changed } from "#src/data/split/split.ts";
 import { fileKind } from "../../files/fileKind.ts";
 import { type CommonColumn, CommonColumns, type ExpectedColumn, placesIn } from "../engine/alignment.ts";
 import { SharedEngine } from "../engine/lockedEngine.ts";

@@ -1,5 +1,5 @@
 /** Lists a prefix on S3 as a folder. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { FileAccess } from "../remoteSettings.ts";
 import { bucketAndKey } from "../s3/endpoint.ts";
 import { S3Failure } from "../s3/failure.ts";

@@ -1,6 +1,6 @@
 /** Checks that this machine can reach a folder's files, without reading a record. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { changed } from "../../../../src/data/split/split.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { changed } from "#src/data/split/split.ts";
 import { FAULTS, faultOf, type LostFile } from "../fileDigest.ts";
 import type { FolderFile, FolderLocation, StreamedLocation } from "../location.ts";
 import type { FileAccess } from "../remoteSettings.ts";

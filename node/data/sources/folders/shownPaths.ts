@@ -1,6 +1,6 @@
 /** Names the files of a folder in messages. */
 import { relative, sep } from "node:path";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /**
  * Names a file within its folder. Partition values are cells, so the file's number stands in for them.

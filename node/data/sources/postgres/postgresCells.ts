@@ -2,9 +2,9 @@
  * Decodes Postgres cells. They are fetched as text, so that a table reads the same as its `COPY ... CSV`
  * export.
  */
-import type { ReadColumn } from "../../../../src/data/features/cellCodes.ts";
-import { secondsIn, type TimeUnit } from "../../../../src/data/features/durations.ts";
-import { writtenOf } from "../../../../src/data/features/writtenCells.ts";
+import type { ReadColumn } from "#src/data/features/cellCodes.ts";
+import { secondsIn, type TimeUnit } from "#src/data/features/durations.ts";
+import { writtenOf } from "#src/data/features/writtenCells.ts";
 import { legacyRawCodeOf } from "../../files/legacyRawCode.ts";
 import { booleanCodeOf } from "../columns/booleanCells.ts";
 import type { ColumnCodes } from "../columns/columnCodes.ts";

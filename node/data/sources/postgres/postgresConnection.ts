@@ -5,12 +5,12 @@
 
 import { Socket } from "node:net";
 import pg from "pg";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
-import { readChain } from "../../../outbound/certificates.ts";
-import { Connector } from "../../../outbound/connector.ts";
-import { explain } from "../../../outbound/failure.ts";
-import { isLoopback } from "../../../outbound/loopback.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { readChain } from "#node/outbound/certificates.ts";
+import { Connector } from "#node/outbound/connector.ts";
+import { explain } from "#node/outbound/failure.ts";
+import { isLoopback } from "#node/outbound/loopback.ts";
+import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
 import { databaseCredentialsSchema, readCredentials } from "../credentials.ts";
 
 export interface PostgresTable {

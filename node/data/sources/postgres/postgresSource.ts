@@ -2,16 +2,16 @@
 
 import type { Socket } from "node:net";
 import type pg from "pg";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { ColumnChunk, RecordSource, SourceTexts } from "../../../../src/data/columns.ts";
-import type { ReadColumn } from "../../../../src/data/features/cellCodes.ts";
-import type { DecidedFormats } from "../../../../src/data/features/columnFormat.ts";
-import { digestColumn } from "../../../../src/data/features/embeddedCells.ts";
-import { BETWEEN_KEY_COLUMNS } from "../../../../src/data/features/keyColumns.ts";
-import type { SourceColumns } from "../../../../src/data/features/sourceColumns.ts";
-import { normalText } from "../../../../src/data/features/text.ts";
-import { personHashes } from "../../../../src/data/persons/personIds.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { ColumnChunk, RecordSource, SourceTexts } from "#src/data/columns.ts";
+import type { ReadColumn } from "#src/data/features/cellCodes.ts";
+import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
+import { digestColumn } from "#src/data/features/embeddedCells.ts";
+import { BETWEEN_KEY_COLUMNS } from "#src/data/features/keyColumns.ts";
+import type { SourceColumns } from "#src/data/features/sourceColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { personHashes } from "#src/data/persons/personIds.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { canonicalText } from "../../files/canonicalCell.ts";
 import { columnCodes } from "../columns/columnCodes.ts";
 import { describedColumns, markingRowNames } from "../engine/rowNames.ts";

@@ -1,7 +1,7 @@
 /** Downloads an object to a temporary file, and verifies it before any record is read. */
 import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import { changed } from "../../../../src/data/split/split.ts";
+import { changed } from "#src/data/split/split.ts";
 import { allowedRemote, type FileAccess } from "../remoteSettings.ts";
 import {
 	type CopyWriter,

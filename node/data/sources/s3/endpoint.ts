@@ -1,6 +1,6 @@
 /** S3 addresses, and the servers of a bucket and of its keys. */
-import { isLoopback } from "../../../outbound/loopback.ts";
-import { endpointOf } from "../../../outbound/proxy.ts";
+import { isLoopback } from "#node/outbound/loopback.ts";
+import { endpointOf } from "#node/outbound/proxy.ts";
 import { badCredentials } from "../credentials.ts";
 
 export const DEFAULT_REGION = "us-east-1";

@@ -1,7 +1,7 @@
 /** Errors of S3. They never quote the server, whose answers echo credentials and keys with partition values. */
 import type { IncomingMessage } from "node:http";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { isTransientStatus } from "../../../outbound/failure.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isTransientStatus } from "#node/outbound/failure.ts";
 
 export class S3Failure extends AlthingError {
 	/** Whether the same request may succeed later. */

@@ -1,5 +1,5 @@
 /** The keys that sign a request to S3. Each thread renews its temporary keys itself, so no task carries a secret. */
-import { type Connector, unlessAborted } from "../../../outbound/connector.ts";
+import { type Connector, unlessAborted } from "#node/outbound/connector.ts";
 import {
 	type BucketCredentials,
 	badCredentials,

@@ -5,11 +5,11 @@
 import { type IncomingMessage, request } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
 import aws4 from "aws4";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { passEnded } from "../../../../src/data/cancellation.ts";
-import { Connector } from "../../../outbound/connector.ts";
-import { explain, mayPass, OutboundError } from "../../../outbound/failure.ts";
-import { endpointOf } from "../../../outbound/proxy.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { Connector } from "#node/outbound/connector.ts";
+import { explain, mayPass, OutboundError } from "#node/outbound/failure.ts";
+import { endpointOf } from "#node/outbound/proxy.ts";
+import { passEnded } from "#src/data/cancellation.ts";
 import { allowedRemote, choosePauseMs, type FileAccess } from "../remoteSettings.ts";
 import { bucketUrl } from "./endpoint.ts";
 import { refusalOf, S3Failure } from "./failure.ts";

@@ -4,9 +4,9 @@
  */
 import aws4 from "aws4";
 import { z } from "zod";
-import type { Connector } from "../../../outbound/connector.ts";
-import { explain, isTransientStatus, mayPass, OutboundError } from "../../../outbound/failure.ts";
-import { fetchThrough } from "../../../outbound/http.ts";
+import type { Connector } from "#node/outbound/connector.ts";
+import { explain, isTransientStatus, mayPass, OutboundError } from "#node/outbound/failure.ts";
+import { fetchThrough } from "#node/outbound/http.ts";
 import { elementOf, S3Failure } from "./failure.ts";
 
 /** For keys that state no expiry, so that a changed profile takes effect without a restart. */

@@ -2,7 +2,7 @@
  * Opens JSON Lines, or a JSON array of objects, as a DuckDB table. Every value is read as text, like a CSV
  * cell.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	MAX_COLUMNS,
 	MAX_JSON_RECORD_BYTES,

@@ -1,5 +1,5 @@
 /** Parquet has no type for Arrow's durations. They are plain integers, whose unit is in the metadata. */
-import { type TimeUnit, timeUnitIn } from "../../../../src/data/features/durations.ts";
+import { type TimeUnit, timeUnitIn } from "#src/data/features/durations.ts";
 import { sqlName } from "../engine/sql.ts";
 import type { TableColumn } from "../engine/table.ts";
 import type { ColumnNotes } from "./parquetNotes.ts";

@@ -1,5 +1,5 @@
 /** Opens a local or remote Parquet file as a DuckDB table. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { MAX_COLUMNS, tooManyColumns } from "../../files/limits.ts";
 import { explainOutOfMemory } from "../engine/engineMemory.ts";
 import type { LockedEngine } from "../engine/lockedEngine.ts";

@@ -1,7 +1,7 @@
 /** Partition columns: subfolders named `key=value`, as Hive, Spark, Arrow and DuckDB write them. */
 import { dirname, relative, sep } from "node:path";
 import { unescape as percentDecoded } from "node:querystring";
-import { caseless, normalText } from "../../../../src/data/features/text.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
 import { widened } from "../engine/alignment.ts";
 import { sqlList, sqlName, sqlText } from "../engine/sql.ts";
 import type { Table } from "../engine/table.ts";

@@ -1,5 +1,5 @@
 /** Opens a delimited text file with a known dialect as a DuckDB table. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { unreadable } from "../../files/fileKind.ts";
 import { lineTooLong, MAX_LINE_BYTES, MAX_NARROW_COLUMNS } from "../../files/limits.ts";
 import { conversionNotices } from "../../files/statistics/statisticsTable.ts";

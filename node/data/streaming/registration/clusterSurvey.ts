@@ -1,16 +1,12 @@
 /** Checks the labels of cluster columns at registration, where the operator can still correct them. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { RecordSource } from "../../../../src/data/columns.ts";
-import { type CellCode, codeOf } from "../../../../src/data/features/cellCodes.ts";
-import { clusterLabel } from "../../../../src/data/features/clusterCodes.ts";
-import {
-	isClusterColumn,
-	MAX_CLUSTERS,
-	withClusterColumns,
-} from "../../../../src/data/features/clusterColumns.ts";
-import { caseless, normalText } from "../../../../src/data/features/text.ts";
-import { fileSchema } from "../../../../src/data/mapping/fileSchema.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { type CellCode, codeOf } from "#src/data/features/cellCodes.ts";
+import { clusterLabel } from "#src/data/features/clusterCodes.ts";
+import { isClusterColumn, MAX_CLUSTERS, withClusterColumns } from "#src/data/features/clusterColumns.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
+import { fileSchema } from "#src/data/mapping/fileSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { describedColumns } from "../../sources/engine/rowNames.ts";
 import type { StreamedLocation } from "../../sources/location.ts";
 import { textsUntil } from "../../sources/sourceFormats.ts";

@@ -1,9 +1,10 @@
 /** What a table's image files show and its cells do not. The warnings have exact counts, so only the operator sees them. */
-import { type EmbeddedColumn, rulesOf } from "../../../../src/data/features/embeddedColumns.ts";
-import { type LineFinder, placeNamer, RecordTally } from "../../../../src/data/recordTally.ts";
-import type { RowWarning } from "../../../../src/data/survey/recordSurvey.ts";
-import { COUNTED_TWICE } from "../../../../src/data/survey/repeatedRecords.ts";
-import { dicomFactsOf, isDeepImage, isDicom } from "../../../encoders/images.ts";
+
+import { dicomFactsOf, isDeepImage, isDicom } from "#node/encoders/images.ts";
+import { type EmbeddedColumn, rulesOf } from "#src/data/features/embeddedColumns.ts";
+import { type LineFinder, placeNamer, RecordTally } from "#src/data/recordTally.ts";
+import type { RowWarning } from "#src/data/survey/recordSurvey.ts";
+import { COUNTED_TWICE } from "#src/data/survey/repeatedRecords.ts";
 import { warnOfPersons } from "../../describing/repeatedIds.ts";
 
 /** Bounds the memory, to about 200 MB. Later images are still compared with these. */

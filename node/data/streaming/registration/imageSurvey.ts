@@ -1,9 +1,9 @@
 /** The part of a survey that reads a table's image files. */
 import { readdir } from "node:fs/promises";
-import type { RecordSource } from "../../../../src/data/columns.ts";
-import { fileSchema } from "../../../../src/data/mapping/fileSchema.ts";
-import { addDigests } from "../../../../src/data/split/splitSurvey.ts";
-import { BARE_NAME, IMAGE_NAME } from "../../../encoders/images.ts";
+import { BARE_NAME, IMAGE_NAME } from "#node/encoders/images.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { fileSchema } from "#src/data/mapping/fileSchema.ts";
+import { addDigests } from "#src/data/split/splitSurvey.ts";
 import { sketchImages } from "../../overlap/imageSketch.ts";
 import { hasImages } from "../../registered.ts";
 import { describedColumns } from "../../sources/engine/rowNames.ts";

@@ -1,14 +1,14 @@
 /** Everything that registration counts, in a form that merges over consecutive shards. */
 
-import { chunksUntil } from "../../../../src/data/cancellation.ts";
-import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
-import { fileSchema } from "../../../../src/data/mapping/fileSchema.ts";
-import { MAX_DISTINCT } from "../../../../src/data/occurrenceCounter.ts";
-import { type Splitter, splitterOf } from "../../../../src/data/split/split.ts";
-import { DIGEST_RANGE, SplitSurvey } from "../../../../src/data/split/splitSurvey.ts";
-import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
-import { hashesOfKeys, KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
-import { FileSamples } from "../../../../src/data/survey/repeatedRecords.ts";
+import { chunksUntil } from "#src/data/cancellation.ts";
+import type { ColumnChunk, RecordSource } from "#src/data/columns.ts";
+import { fileSchema } from "#src/data/mapping/fileSchema.ts";
+import { MAX_DISTINCT } from "#src/data/occurrenceCounter.ts";
+import { type Splitter, splitterOf } from "#src/data/split/split.ts";
+import { DIGEST_RANGE, SplitSurvey } from "#src/data/split/splitSurvey.ts";
+import { RecordSurvey } from "#src/data/survey/recordSurvey.ts";
+import { hashesOfKeys, KeyTally } from "#src/data/survey/repeatedKeys.ts";
+import { FileSamples } from "#src/data/survey/repeatedRecords.ts";
 import { IdScreen } from "../../describing/repeatedIds.ts";
 import { SketchBuilder } from "../../overlap/sketch.ts";
 import type { FolderFile } from "../../sources/location.ts";

@@ -1,7 +1,7 @@
 /** The map steps that register a folder, in the order in which they run. */
-import { chunksUntil } from "../../../../src/data/cancellation.ts";
-import type { RecordSource } from "../../../../src/data/columns.ts";
-import { evidenceIn } from "../../../../src/data/formats/decideFormats.ts";
+import { chunksUntil } from "#src/data/cancellation.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { evidenceIn } from "#src/data/formats/decideFormats.ts";
 import { idSamplesIn } from "../../describing/repeatedIds.ts";
 import { lookUp } from "../../overlap/lookup.ts";
 import { examinedFiles } from "../../sources/folders/manifest.ts";

@@ -1,10 +1,11 @@
 /** The part of a survey that finds texts which a column's rules cannot split into words. */
-import { passEnded } from "../../../../src/data/cancellation.ts";
-import type { RecordSource } from "../../../../src/data/columns.ts";
-import { rulesOf } from "../../../../src/data/features/embeddedColumns.ts";
-import { embeddedColumnsOf } from "../../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
-import { UNSPACED } from "../../../encoders/hashedWords.ts";
+
+import { UNSPACED } from "#node/encoders/hashedWords.ts";
+import { passEnded } from "#src/data/cancellation.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { rulesOf } from "#src/data/features/embeddedColumns.ts";
+import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { describedColumns } from "../../sources/engine/rowNames.ts";
 
 /**

@@ -1,12 +1,12 @@
 /** The conditions that trigger alert rules, read through the admin RPC. */
 
-import { hasCode } from "../../../../crypto/error.ts";
-import type { CheckId } from "../../../../src/compliance/checks/allChecks.ts";
-import { afterDayMs } from "../../../../src/compliance/evidence/deadlines.ts";
-import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
-import type { LocalRpc } from "../../../api/localRpc.ts";
-import type { Rule } from "../../../api/operations/alertRules.ts";
-import { countReachableWithRecords } from "../../../federation/reachable.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { LocalRpc } from "#node/api/localRpc.ts";
+import type { Rule } from "#node/api/operations/alertRules.ts";
+import { countReachableWithRecords } from "#node/federation/reachable.ts";
+import type { CheckId } from "#src/compliance/checks/allChecks.ts";
+import { afterDayMs } from "#src/compliance/evidence/deadlines.ts";
+import { DAY_MS } from "#src/compliance/evidence/evidence.ts";
 import type { Cause } from "../alert.ts";
 import type { Condition } from "./conditionWatch.ts";
 

@@ -3,13 +3,13 @@
  * a crash can cause an entry to be read twice but never skipped.
  */
 import { z } from "zod";
-import { hasCode } from "../../../../crypto/error.ts";
-import type { Entry, EntryType } from "../../../../src/audit/entry.ts";
-import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
-import { RULES, type Rule } from "../../../api/operations/alertRules.ts";
-import { TILE_ENTRIES } from "../../../store/auditLog/tiles.ts";
-import type { Collection } from "../../../store/collection.ts";
-import { defineCollection } from "../../../store/collection.ts";
+import { hasCode } from "#crypto/error.ts";
+import { RULES, type Rule } from "#node/api/operations/alertRules.ts";
+import { TILE_ENTRIES } from "#node/store/auditLog/tiles.ts";
+import type { Collection } from "#node/store/collection.ts";
+import { defineCollection } from "#node/store/collection.ts";
+import type { Entry, EntryType } from "#src/audit/entry.ts";
+import { DAY_MS } from "#src/compliance/evidence/evidence.ts";
 import type { IntegrationParts } from "../../integration.ts";
 import { type Cause, fingerprintOf } from "../alert.ts";
 import type { AlertStore } from "../alertStore.ts";

@@ -2,8 +2,9 @@
  * The Alertmanager route (API v2). Alertmanager keeps alerts only in memory, and expires those that are not
  * resent.
  */
-import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
-import type { RouteOf } from "../../../config/alerts.ts";
+
+import type { RouteOf } from "#node/config/alerts.ts";
+import { DAY_MS } from "#src/compliance/evidence/evidence.ts";
 import { sendHttp } from "../../outbound/http.ts";
 import type { Notification } from "../notification.ts";
 import { type Message, requireAccepted, type Transport } from "./transport.ts";

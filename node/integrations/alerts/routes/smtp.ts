@@ -4,9 +4,9 @@
  */
 import { createTransport } from "nodemailer";
 import MailComposer from "nodemailer/lib/mail-composer";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { portOf, type RouteOf } from "../../../config/alerts.ts";
-import { readSecret } from "../../../outbound/secrets.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { portOf, type RouteOf } from "#node/config/alerts.ts";
+import { readSecret } from "#node/outbound/secrets.ts";
 import { type Outbound, withConnection } from "../../outbound/connection.ts";
 import { idOf, type Notification, timeOf } from "../notification.ts";
 import type { Transport } from "./transport.ts";

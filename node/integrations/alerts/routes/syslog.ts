@@ -1,9 +1,9 @@
 /** RFC 5424 messages with octet counting, over TLS (RFC 5425) or plain TCP (RFC 6587). The text is the CloudEvent. */
 import { hostname } from "node:os";
 import { finished } from "node:stream/promises";
-import { portOf, type RouteOf } from "../../../config/alerts.ts";
-import { readCertificates, readSecret } from "../../../outbound/secrets.ts";
-import { VERSION } from "../../../version.ts";
+import { portOf, type RouteOf } from "#node/config/alerts.ts";
+import { readCertificates, readSecret } from "#node/outbound/secrets.ts";
+import { VERSION } from "#node/version.ts";
 import { type Outbound, withConnection } from "../../outbound/connection.ts";
 import { cloudEventOf, type Notification, timeOf } from "../notification.ts";
 import type { Transport } from "./transport.ts";

@@ -1,6 +1,6 @@
 /** The interface that each kind of alert route implements. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { HttpAnswer } from "../../../outbound/http.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { HttpAnswer } from "#node/outbound/http.ts";
 import type { Outbound } from "../../outbound/connection.ts";
 import { retryFacts } from "../../outbound/retryAfter.ts";
 import type { Notification } from "../notification.ts";

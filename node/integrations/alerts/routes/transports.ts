@@ -1,5 +1,5 @@
 /** Loads the transport of an alert route on demand. */
-import type { Route } from "../../../config/alerts.ts";
+import type { Route } from "#node/config/alerts.ts";
 import type { Transport } from "./transport.ts";
 
 export async function transportOf(route: Route): Promise<Transport> {

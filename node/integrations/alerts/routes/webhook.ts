@@ -1,7 +1,7 @@
 /** The webhook route: a CloudEvent in structured mode, with a Standard Webhooks HMAC signature. */
 import { createHmac } from "node:crypto";
-import type { RouteOf } from "../../../config/alerts.ts";
-import { badFile, readSecret } from "../../../outbound/secrets.ts";
+import type { RouteOf } from "#node/config/alerts.ts";
+import { badFile, readSecret } from "#node/outbound/secrets.ts";
 import { sendHttp } from "../../outbound/http.ts";
 import { cloudEventOf, idOf } from "../notification.ts";
 import { requireAccepted, type Transport } from "./transport.ts";

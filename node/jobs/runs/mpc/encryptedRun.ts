@@ -2,10 +2,10 @@
  * Runs a regression under homomorphic encryption between the submitter and the organization that holds the
  * other columns.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { resultOf } from "../../../../src/techniques/homomorphic/regression/result.ts";
-import type { EncryptedJob } from "../../../../src/techniques/homomorphic/regression/specification.ts";
-import { defineRecordKind } from "../../../api/restoreRules.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { defineRecordKind } from "#node/api/restoreRules.ts";
+import { resultOf } from "#src/techniques/homomorphic/regression/result.ts";
+import type { EncryptedJob } from "#src/techniques/homomorphic/regression/specification.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import type { RunKind } from "../run.ts";
 import { computationRuns } from "./mpcRun.ts";

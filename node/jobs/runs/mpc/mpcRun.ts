@@ -3,11 +3,13 @@
  * encryption.
  */
 
-import { hashFields, sha256 } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import type { PersistedStep } from "../../../../protocols/contract.ts";
-import { charterHash } from "../../../../protocols/federation/index.ts";
+import { hashFields, sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { JsonObject } from "#node/api/common.ts";
+import type { RecordKind } from "#node/api/restoreRules.ts";
+import type { PersistedStep } from "#protocols/contract.ts";
+import { charterHash } from "#protocols/federation/index.ts";
 import {
 	bytesNeeded,
 	decodeMpcMessage,
@@ -19,10 +21,8 @@ import {
 	type MpcTaskResult,
 	type StoredStage,
 	standingIn,
-} from "../../../../protocols/mpc/index.ts";
-import type { Wait } from "../../../../protocols/wait.ts";
-import type { JsonObject } from "../../../api/common.ts";
-import type { RecordKind } from "../../../api/restoreRules.ts";
+} from "#protocols/mpc/index.ts";
+import type { Wait } from "#protocols/wait.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
 import { released, reportOutput, restored } from "../computationEvents.ts";

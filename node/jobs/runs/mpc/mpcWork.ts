@@ -2,19 +2,14 @@
  * Executes the tasks of a multi-party computation: runs the party in a dedicated thread, reads the records
  * and charges the budget.
  */
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import {
-	type MpcTask,
-	type MpcTaskResult,
-	type StoredStage,
-	standingIn,
-} from "../../../../protocols/mpc/index.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import type { LocalInputs, MpcWorkerTasks } from "../../../../src/techniques/mpc/workerTasks.ts";
-import { createWorkerPool, type WorkerPool } from "../../../workers/workerPool.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { createWorkerPool, type WorkerPool } from "#node/workers/workerPool.ts";
+import { type MpcTask, type MpcTaskResult, type StoredStage, standingIn } from "#protocols/mpc/index.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
+import type { LocalInputs, MpcWorkerTasks } from "#src/techniques/mpc/workerTasks.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import type { ProvenRound, Recovered, RunSurroundings } from "../run.ts";

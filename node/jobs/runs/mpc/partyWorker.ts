@@ -1,15 +1,15 @@
 /** The worker thread that holds one party's state for the duration of one computation. */
 
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { EncryptedSetting } from "../../../../src/techniques/homomorphic/regression/party.ts";
-import { type ComputingHost, PartyHost, type Turn } from "../../../../src/techniques/mpc/execution/host.ts";
-import { partyHost } from "../../../../src/techniques/mpc/plan.ts";
-import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
-import type { SharedRounds } from "../../../../src/techniques/training/plan/sharedRounds.ts";
-import { SHARED_RULES } from "../../../../src/techniques/training/robustness/shares/allRules.ts";
-import { uninterrupted } from "../../../../src/uninterrupted.ts";
-import { serveTasks } from "../../../workers/serveTasks.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { serveTasks } from "#node/workers/serveTasks.ts";
+import type { EncryptedSetting } from "#src/techniques/homomorphic/regression/party.ts";
+import { type ComputingHost, PartyHost, type Turn } from "#src/techniques/mpc/execution/host.ts";
+import { partyHost } from "#src/techniques/mpc/plan.ts";
+import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
+import type { SharedRounds } from "#src/techniques/training/plan/sharedRounds.ts";
+import { SHARED_RULES } from "#src/techniques/training/robustness/shares/allRules.ts";
+import { uninterrupted } from "#src/uninterrupted.ts";
 
 /** Describes the computation. Every task carries it, because a crashed thread's replacement has no state. */
 export type PartySetting = ComputingSetting | RuleSetting;
@@ -78,9 +78,7 @@ async function hostOf(setting: PartySetting): Promise<ComputingHost> {
 	}
 	if ("threshold" in setting && setting.spec.technique === "secure_mpc") return partyHost(setting);
 	// Loaded lazily, because no other computation needs its library.
-	const { encryptingHost } = await uninterrupted(
-		() => import("../../../../src/techniques/homomorphic/host.ts"),
-	);
+	const { encryptingHost } = await uninterrupted(() => import("#src/techniques/homomorphic/host.ts"));
 	return encryptingHost(setting);
 }
 

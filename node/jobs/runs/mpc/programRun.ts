@@ -1,10 +1,10 @@
 /** Runs an MPC program under secret sharing, garbled circuits or homomorphic encryption. */
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { placesOf, resultOf } from "../../../../src/techniques/mpc/plan.ts";
-import { sizedJob } from "../../../../src/techniques/mpc/recordCaps.ts";
-import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
-import type { MpcPlan } from "../../../../src/techniques/mpc/stagePlan.ts";
-import { defineRecordKind } from "../../../api/restoreRules.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { defineRecordKind } from "#node/api/restoreRules.ts";
+import { placesOf, resultOf } from "#src/techniques/mpc/plan.ts";
+import { sizedJob } from "#src/techniques/mpc/recordCaps.ts";
+import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
+import type { MpcPlan } from "#src/techniques/mpc/stagePlan.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import type { RunKind } from "../run.ts";
 import { computationRuns } from "./mpcRun.ts";

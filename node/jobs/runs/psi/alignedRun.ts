@@ -3,19 +3,19 @@
  * records. The resulting order is stored before the run starts and never changes.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import type { Learned, ManyOutput } from "../../../../protocols/psi/many/index.ts";
-import type { Wait } from "../../../../protocols/wait.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { type AnswerWarning, withWarnings } from "../../../../src/jobs/results/answerWarnings.ts";
-import type { Alignment } from "../../../../src/jobs/traits.ts";
-import { withDrawnRows } from "../../../../src/techniques/psi/keyedRecords.ts";
-import type { KeyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
-import { MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
-import { defineRecordKind } from "../../../api/restoreRules.ts";
-import type { Packet } from "../../../network/port.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { defineRecordKind } from "#node/api/restoreRules.ts";
+import type { Packet } from "#node/network/port.ts";
+import type { Learned, ManyOutput } from "#protocols/psi/many/index.ts";
+import type { Wait } from "#protocols/wait.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { type AnswerWarning, withWarnings } from "#src/jobs/results/answerWarnings.ts";
+import type { Alignment } from "#src/jobs/traits.ts";
+import { withDrawnRows } from "#src/techniques/psi/keyedRecords.ts";
+import type { KeyRecords } from "#src/techniques/psi/keyRecords.ts";
+import { MAX_COMPARED } from "#src/techniques/psi/organizations.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { reportOutput } from "../computationEvents.ts";
 import {

@@ -1,9 +1,11 @@
 /** Drives the multi-party PSI protocol on this node, for PSI jobs and for record alignment. */
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import type { PersistedStep } from "../../../../protocols/contract.ts";
-import { charterHash } from "../../../../protocols/federation/index.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { RecordKind } from "#node/api/restoreRules.ts";
+import type { Packet } from "#node/network/port.ts";
+import type { PersistedStep } from "#protocols/contract.ts";
+import { charterHash } from "#protocols/federation/index.ts";
 import {
 	blobsNeeded,
 	decodeManyMessage,
@@ -14,10 +16,8 @@ import {
 	type ManyTask,
 	type ManyTaskResult,
 	multiPartyPsi,
-} from "../../../../protocols/psi/many/index.ts";
-import { shownCount } from "../../../../src/techniques/psi/shownCount.ts";
-import type { RecordKind } from "../../../api/restoreRules.ts";
-import type { Packet } from "../../../network/port.ts";
+} from "#protocols/psi/many/index.ts";
+import { shownCount } from "#src/techniques/psi/shownCount.ts";
 import { type KeyMeter, listIdOf } from "../../admission/keyQuota.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { JobChannel } from "../jobChannel.ts";

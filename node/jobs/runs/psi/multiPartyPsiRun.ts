@@ -1,14 +1,14 @@
 /** Runs a multi-party private set intersection (PSI) job on this node. */
 import { join } from "node:path";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { type Learned, type ManyOutput, standingIn } from "../../../../protocols/psi/many/index.ts";
-import { requireAllFound } from "../../../../src/techniques/psi/keyRecords.ts";
-import { IndexSet } from "../../../../src/techniques/psi/lists/indexSet.ts";
-import { hashesFrom } from "../../../../src/techniques/psi/lists/keyList.ts";
-import { canBeEnough, ENOUGH, MAX_COMPARED } from "../../../../src/techniques/psi/organizations.ts";
-import type { PsiJob } from "../../../../src/techniques/psi/specification.ts";
-import { defineRecordKind } from "../../../api/restoreRules.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { defineRecordKind } from "#node/api/restoreRules.ts";
+import { type Learned, type ManyOutput, standingIn } from "#protocols/psi/many/index.ts";
+import { requireAllFound } from "#src/techniques/psi/keyRecords.ts";
+import { IndexSet } from "#src/techniques/psi/lists/indexSet.ts";
+import { hashesFrom } from "#src/techniques/psi/lists/keyList.ts";
+import { canBeEnough, ENOUGH, MAX_COMPARED } from "#src/techniques/psi/organizations.ts";
+import type { PsiJob } from "#src/techniques/psi/specification.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
 import { comparedBy, comparedEarlier, reportOutput } from "../computationEvents.ts";

@@ -5,25 +5,25 @@
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { MerkleTree } from "../../../../crypto/primitives/merkle.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { EQUAL_LOGARITHMS_PROOF_BYTES } from "../../../../crypto/proofs/equalLogarithms.ts";
-import { TAG_BYTES } from "../../../../crypto/psi/commonTags.ts";
-import { POINT_BYTES } from "../../../../crypto/psi/x25519Points.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { MerkleTree } from "#crypto/primitives/merkle.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { EQUAL_LOGARITHMS_PROOF_BYTES } from "#crypto/proofs/equalLogarithms.ts";
+import { TAG_BYTES } from "#crypto/psi/commonTags.ts";
+import { POINT_BYTES } from "#crypto/psi/x25519Points.ts";
+import { syncDirectory } from "#node/store/directorySync.ts";
+import { replaceFile } from "#node/store/durableFiles.ts";
 import {
 	CHUNK_KEYS,
 	type Commitment,
 	type ExchangeSecrets,
 	type InterruptedExchange,
-} from "../../../../protocols/psi/index.ts";
-import { bytes } from "../../../../protocols/wire.ts";
-import { NORMALIZATION_VERSION } from "../../../../src/data/keys/fields.ts";
-import { ChunkFile, chunkOf } from "../../../../src/techniques/psi/lists/chunkFile.ts";
-import type { TagFiles } from "../../../../src/techniques/psi/workerTasks.ts";
-import { syncDirectory } from "../../../store/directorySync.ts";
-import { replaceFile } from "../../../store/durableFiles.ts";
+} from "#protocols/psi/index.ts";
+import { bytes } from "#protocols/wire.ts";
+import { NORMALIZATION_VERSION } from "#src/data/keys/fields.ts";
+import { ChunkFile, chunkOf } from "#src/techniques/psi/lists/chunkFile.ts";
+import type { TagFiles } from "#src/techniques/psi/workerTasks.ts";
 
 const list = bytes(16);
 const listedSchema = z.strictObject({

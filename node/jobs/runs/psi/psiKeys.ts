@@ -4,17 +4,17 @@
  */
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { CHUNK_KEYS, type InterruptedExchange, type PsiTaskResult } from "../../../../protocols/psi/index.ts";
-import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import type { PsiPlan } from "../../../../src/techniques/psi/countNoise.ts";
-import type { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
-import { IndexSet } from "../../../../src/techniques/psi/lists/indexSet.ts";
-import { hashesFrom, type KeyHashing } from "../../../../src/techniques/psi/lists/keyList.ts";
-import { type PsiJob, publishedContext } from "../../../../src/techniques/psi/specification.ts";
-import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
-import { putInPlace } from "../../../store/durableFiles.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { putInPlace } from "#node/store/durableFiles.ts";
+import { CHUNK_KEYS, type InterruptedExchange, type PsiTaskResult } from "#protocols/psi/index.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
+import type { PsiPlan } from "#src/techniques/psi/countNoise.ts";
+import type { ChunkFile } from "#src/techniques/psi/lists/chunkFile.ts";
+import { IndexSet } from "#src/techniques/psi/lists/indexSet.ts";
+import { hashesFrom, type KeyHashing } from "#src/techniques/psi/lists/keyList.ts";
+import { type PsiJob, publishedContext } from "#src/techniques/psi/specification.ts";
+import type { PsiWorkerTasks } from "#src/techniques/psi/workerTasks.ts";
 import type { QueriedList } from "../../admission/keyQuota.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";

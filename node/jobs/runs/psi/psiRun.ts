@@ -1,10 +1,11 @@
 /** Runs a two-party private set intersection (PSI) job on this node. */
 import { join } from "node:path";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { charterHash } from "../../../../protocols/federation/index.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { defineRecordKind } from "#node/api/restoreRules.ts";
+import { charterHash } from "#protocols/federation/index.ts";
 import {
 	decodePsiMessage,
 	encodePsiMessage,
@@ -14,19 +15,13 @@ import {
 	SetIntersection,
 	standingIn,
 	TransferIntersection,
-} from "../../../../protocols/psi/index.ts";
-import { warningsField } from "../../../../src/jobs/results/answerWarnings.ts";
-import type { PsiPlan } from "../../../../src/techniques/psi/countNoise.ts";
-import { addedKeys } from "../../../../src/techniques/psi/countNoise.ts";
-import { lowRecallWarning } from "../../../../src/techniques/psi/report/warnings.ts";
-import { answersOnce } from "../../../../src/techniques/psi/restarts.ts";
-import {
-	isRecipient,
-	longestList,
-	type PsiJob,
-	stepsOf,
-} from "../../../../src/techniques/psi/specification.ts";
-import { defineRecordKind } from "../../../api/restoreRules.ts";
+} from "#protocols/psi/index.ts";
+import { warningsField } from "#src/jobs/results/answerWarnings.ts";
+import type { PsiPlan } from "#src/techniques/psi/countNoise.ts";
+import { addedKeys } from "#src/techniques/psi/countNoise.ts";
+import { lowRecallWarning } from "#src/techniques/psi/report/warnings.ts";
+import { answersOnce } from "#src/techniques/psi/restarts.ts";
+import { isRecipient, longestList, type PsiJob, stepsOf } from "#src/techniques/psi/specification.ts";
 import type { KeyMeter } from "../../admission/keyQuota.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun, type RunChannel } from "../channelRun.ts";

@@ -3,17 +3,17 @@
  * threads, so a crash starts a new one.
  */
 
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { HASH_BYTES } from "../../../../crypto/psi/keyHash.ts";
-import type { TransferResult, TransferTask } from "../../../../protocols/psi/index.ts";
-import { hashesFrom } from "../../../../src/techniques/psi/lists/keyList.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { HASH_BYTES } from "#crypto/psi/keyHash.ts";
+import type { TransferResult, TransferTask } from "#protocols/psi/index.ts";
+import { hashesFrom } from "#src/techniques/psi/lists/keyList.ts";
 import {
 	ReceiverExchange,
 	SenderExchange,
 	type TransferExchange,
-} from "../../../../src/techniques/psi/transfer/exchange.ts";
-import { TRANSFER_LISTS } from "../../../../src/techniques/psi/transfer/lists.ts";
-import type { TransferWorkerTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
+} from "#src/techniques/psi/transfer/exchange.ts";
+import { TRANSFER_LISTS } from "#src/techniques/psi/transfer/lists.ts";
+import type { TransferWorkerTasks } from "#src/techniques/psi/transfer/workerTasks.ts";
 import { listIdOf } from "../../admission/keyQuota.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";

@@ -1,14 +1,14 @@
 /**
  * Executes the tasks of Diffie-Hellman PSI. Worker threads blind the keys, and the tags are stored on disk.
  */
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { leafHash, merkleTree } from "../../../../crypto/primitives/merkle.ts";
-import { EQUAL_LOGARITHMS_PROOF_BYTES } from "../../../../crypto/proofs/equalLogarithms.ts";
-import { tagsOf } from "../../../../crypto/psi/commonTags.ts";
-import { POINT_BYTES } from "../../../../crypto/psi/x25519Points.ts";
-import type { Commitment, PsiTask, PsiTaskResult } from "../../../../protocols/psi/index.ts";
-import type { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
-import type { PsiWorkerTasks } from "../../../../src/techniques/psi/workerTasks.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { leafHash, merkleTree } from "#crypto/primitives/merkle.ts";
+import { EQUAL_LOGARITHMS_PROOF_BYTES } from "#crypto/proofs/equalLogarithms.ts";
+import { tagsOf } from "#crypto/psi/commonTags.ts";
+import { POINT_BYTES } from "#crypto/psi/x25519Points.ts";
+import type { Commitment, PsiTask, PsiTaskResult } from "#protocols/psi/index.ts";
+import type { ChunkFile } from "#src/techniques/psi/lists/chunkFile.ts";
+import type { PsiWorkerTasks } from "#src/techniques/psi/workerTasks.ts";
 import { listIdOf } from "../../admission/keyQuota.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";

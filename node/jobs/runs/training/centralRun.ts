@@ -4,17 +4,17 @@
  * contribution while a round is recorded, but that contribution is charged only afterwards.
  */
 
-import { encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import type { Wait } from "../../../../protocols/wait.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { ProgressEstimator, type ShownProgress } from "../../../../src/jobs/progress.ts";
-import type { RoundOutput, SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import type { Noised } from "../../../../src/privacy/kernel/opaque.ts";
-import { isDiskFull } from "../../../api/diskFull.ts";
-import { defineRecordKind } from "../../../api/restoreRules.ts";
-import { decodeReleased, type Released } from "../../../store/jobRecords/centralRounds.ts";
+import { encodeCanonical, fromHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { isDiskFull } from "#node/api/diskFull.ts";
+import { defineRecordKind } from "#node/api/restoreRules.ts";
+import { decodeReleased, type Released } from "#node/store/jobRecords/centralRounds.ts";
+import type { Wait } from "#protocols/wait.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { ProgressEstimator, type ShownProgress } from "#src/jobs/progress.ts";
+import type { RoundOutput, SumPlan } from "#src/jobs/sumRounds.ts";
+import type { Noised } from "#src/privacy/kernel/opaque.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { awaitsRemedy } from "../failures.ts";
 import { RoundMeter } from "../roundMeter.ts";

@@ -2,10 +2,10 @@
  * One job's contributions under correlated noise. A history's charge pays for one vector in each round, and a new history
  * pays for its cycle again. Peers can overtake a round or have it begin again, and neither may cost budget.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { RoundOutput } from "../../../../src/jobs/sumRounds.ts";
-import { type CorrelationHistory, undoRound } from "../../../../src/privacy/correlatedNoise/encoder.ts";
-import type { Noised } from "../../../../src/privacy/kernel/opaque.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { RoundOutput } from "#src/jobs/sumRounds.ts";
+import { type CorrelationHistory, undoRound } from "#src/privacy/correlatedNoise/encoder.ts";
+import type { Noised } from "#src/privacy/kernel/opaque.ts";
 
 type Output = Noised<RoundOutput>;
 

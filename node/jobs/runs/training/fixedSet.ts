@@ -1,8 +1,8 @@
 /** Explains why a job with a fixed set of participants has no result. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import type { Charter } from "../../../../protocols/federation/index.ts";
-import type { TrainingJob } from "../../../../protocols/training/index.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { TrainingJob } from "#protocols/training/index.ts";
 import { organizationOf } from "../jobEvents.ts";
 
 /**

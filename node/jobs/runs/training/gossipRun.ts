@@ -1,9 +1,10 @@
 /** Runs decentralized (gossip) training on this node. */
 
-import { hashFields, sha256 } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import type { PersistedStep } from "../../../../protocols/contract.ts";
-import { charterHash } from "../../../../protocols/federation/index.ts";
+import { hashFields, sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { defineRecordKind } from "#node/api/restoreRules.ts";
+import type { PersistedStep } from "#protocols/contract.ts";
+import { charterHash } from "#protocols/federation/index.ts";
 import {
 	bytesNeeded,
 	decodeGossipMessage,
@@ -13,15 +14,10 @@ import {
 	type GossipOutput,
 	type GossipTask,
 	type GossipTaskResult,
-} from "../../../../protocols/gossip/index.ts";
-import type { Wait } from "../../../../protocols/wait.ts";
-import type { GossipPlan } from "../../../../src/techniques/training/gossip/gossipPlan.ts";
-import {
-	drawTopology,
-	type Neighbour,
-	neighboursOf,
-} from "../../../../src/techniques/training/gossip/topology.ts";
-import { defineRecordKind } from "../../../api/restoreRules.ts";
+} from "#protocols/gossip/index.ts";
+import type { Wait } from "#protocols/wait.ts";
+import type { GossipPlan } from "#src/techniques/training/gossip/gossipPlan.ts";
+import { drawTopology, type Neighbour, neighboursOf } from "#src/techniques/training/gossip/topology.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";
 import { JobChannel } from "../jobChannel.ts";

@@ -1,11 +1,7 @@
 /** Executes the tasks of gossip training: local training, budget charges and mixing. */
-import {
-	type GossipTask,
-	type GossipTaskResult,
-	roundsReleased,
-} from "../../../../protocols/gossip/index.ts";
-import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import type { GossipTasks } from "../../../../src/techniques/training/gossip/gossipPlan.ts";
+import { type GossipTask, type GossipTaskResult, roundsReleased } from "#protocols/gossip/index.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
+import type { GossipTasks } from "#src/techniques/training/gossip/gossipPlan.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import type { Recovered } from "../run.ts";

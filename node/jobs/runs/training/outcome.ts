@@ -1,10 +1,10 @@
 /** What follows from the certified results of a job on secure aggregation, for its participants and its recipient alike. */
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import type { AlthingError } from "../../../../crypto/error.ts";
-import type { Charter } from "../../../../protocols/federation/index.ts";
-import { type RoundResult, resultHash, type TrainingJob } from "../../../../protocols/training/index.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import type { AlthingError } from "#crypto/error.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import { type RoundResult, resultHash, type TrainingJob } from "#protocols/training/index.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
 import type { RoundModel, StartedJob } from "../run.ts";
 import { failureOf, outOfRounds } from "./fixedSet.ts";
 

@@ -1,11 +1,14 @@
 /** Follows a job at its recipient, a member without records, and fetches the result (protocols/training/delivery). */
 
-import type { ByteParts } from "../../../../crypto/encoding/byteParts.ts";
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import type { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { findShortfall, type Shortfall, type SumTerms } from "../../../../protocols/aggregation/index.ts";
-import type { PersistedStep } from "../../../../protocols/contract.ts";
+import type { ByteParts } from "#crypto/encoding/byteParts.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { JsonObject } from "#node/api/common.ts";
+import type { RecordKind } from "#node/api/restoreRules.ts";
+import type { Packet } from "#node/network/port.ts";
+import { findShortfall, type Shortfall, type SumTerms } from "#protocols/aggregation/index.ts";
+import type { PersistedStep } from "#protocols/contract.ts";
 import {
 	blobsNeeded,
 	encodeTrainingMessage,
@@ -15,14 +18,11 @@ import {
 	type TrainingMessage,
 	type TrainingOutput,
 	type TrainingTask,
-} from "../../../../protocols/training/index.ts";
-import type { Wait } from "../../../../protocols/wait.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import type { ShownProgress } from "../../../../src/jobs/progress.ts";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import type { JsonObject } from "../../../api/common.ts";
-import type { RecordKind } from "../../../api/restoreRules.ts";
-import type { Packet } from "../../../network/port.ts";
+} from "#protocols/training/index.ts";
+import type { Wait } from "#protocols/wait.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { ShownProgress } from "#src/jobs/progress.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
 import { deriveSumTerms } from "../../admission/sumProtection.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {

@@ -3,8 +3,9 @@
  * replaced result. Each can be as large as the model. The protocol deletes the secrets of the rounds that it has open,
  * and the model's record deletes the states that it has named.
  */
-import type { NamedBlob } from "../../../../protocols/training/index.ts";
-import type { Blobs } from "../../../store/blobs.ts";
+
+import type { Blobs } from "#node/store/blobs.ts";
+import type { NamedBlob } from "#protocols/training/index.ts";
 
 export class RoundBlobs {
 	readonly #blobs: Pick<Blobs, "hold">;

@@ -1,10 +1,10 @@
 /** Applies the protocol's rule of whom a round needs to a job, and puts its answer into words. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { findShortfall, type Shortfall, type SumTerms } from "../../../../protocols/aggregation/index.ts";
-import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { findShortfall, type Shortfall, type SumTerms } from "#protocols/aggregation/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
 import { participationOf } from "../../admission/selection.ts";
 import { deriveSumTerms } from "../../admission/sumProtection.ts";
 import { organizationOf } from "../jobEvents.ts";

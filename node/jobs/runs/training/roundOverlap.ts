@@ -5,10 +5,11 @@
  * reported epsilon must not include it. The records are written once the next input has left, while the node waits for its
  * peers.
  */
-import type { TrainingOutput, TrainingTask } from "../../../../protocols/training/index.ts";
-import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import type { Overlap } from "../../../machineDriver.ts";
+
+import type { Overlap } from "#node/machineDriver.ts";
+import type { TrainingOutput, TrainingTask } from "#protocols/training/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
 
 /** Tasks that use neither the ledger nor this node's private state. */
 const INDEPENDENT: readonly TrainingTask["kind"][] = ["aggregate", "apply", "beacon"];

@@ -1,12 +1,13 @@
 /** Runs federated training under MPC on this node: participants secret-share their updates. */
 
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import type { PersistedStep } from "../../../../protocols/contract.ts";
-import { type Charter, charterHash } from "../../../../protocols/federation/index.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { defineRecordKind } from "#node/api/restoreRules.ts";
+import type { PersistedStep } from "#protocols/contract.ts";
+import { type Charter, charterHash } from "#protocols/federation/index.ts";
 import {
 	type AppliedRound,
 	decodeRoundMessage,
@@ -19,14 +20,13 @@ import {
 	type RoundTask,
 	type RoundTaskResult,
 	roundBytesNeeded,
-} from "../../../../protocols/mpc/index.ts";
-import type { Wait } from "../../../../protocols/wait.ts";
+} from "#protocols/mpc/index.ts";
+import type { Wait } from "#protocols/wait.ts";
 import {
 	participantOrderFor,
 	type SharedPlan,
 	withoutParticipants,
-} from "../../../../src/techniques/training/plan/sharedRounds.ts";
-import { defineRecordKind } from "../../../api/restoreRules.ts";
+} from "#src/techniques/training/plan/sharedRounds.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import { ChannelRun } from "../channelRun.ts";

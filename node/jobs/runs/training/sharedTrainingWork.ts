@@ -3,17 +3,12 @@
  * the budget.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import {
-	type MpcTaskResult,
-	type RoundTask,
-	type RoundTaskResult,
-	roundsIn,
-} from "../../../../protocols/mpc/index.ts";
-import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import type { SharedPlan, SharedTasks } from "../../../../src/techniques/training/plan/sharedRounds.ts";
-import type { WorkerPool } from "../../../workers/workerPool.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { WorkerPool } from "#node/workers/workerPool.ts";
+import { type MpcTaskResult, type RoundTask, type RoundTaskResult, roundsIn } from "#protocols/mpc/index.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
+import type { SharedPlan, SharedTasks } from "#src/techniques/training/plan/sharedRounds.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";

@@ -1,24 +1,19 @@
 /** Sends a job's global state to participants that are behind: whole, or in parts if it is large. */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
-import { sha256 } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import {
 	decodeTrainingMessage,
 	type JobState,
 	resultHash,
 	type TrainingMessage,
 	type TrainingOutput,
-} from "../../../../protocols/training/index.ts";
-import {
-	PARTS_AT_ONCE,
-	partCount,
-	partOf,
-	STATE_PART_BYTES,
-} from "../../../../protocols/training/stateParts.ts";
-import type { Capability } from "../../../../protocols/version.ts";
-import type { JobPlan } from "../../../../src/jobs/jobPlan.ts";
+} from "#protocols/training/index.ts";
+import { PARTS_AT_ONCE, partCount, partOf, STATE_PART_BYTES } from "#protocols/training/stateParts.ts";
+import type { Capability } from "#protocols/version.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
 
 /**
  * A longer state is offered in parts even if it fits in one payload. A peer asks several holders, and would otherwise get

@@ -1,9 +1,9 @@
 /** The timeouts of a job's rounds, before any wait for a participant that is busy. */
-import type { LeaderTiming } from "../../../../protocols/aggregation/index.ts";
-import type { TrainingJobOptions } from "../../../../protocols/training/index.ts";
-import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { contributionMsOf } from "../../../../src/jobs/keys/commonKeys.ts";
+import type { LeaderTiming } from "#protocols/aggregation/index.ts";
+import type { TrainingJobOptions } from "#protocols/training/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { contributionMsOf } from "#src/jobs/keys/commonKeys.ts";
 
 /** In each phase, a member checks a message from every other. The default timeouts suit this many participants. */
 const USUAL_PARTICIPANTS = 5;

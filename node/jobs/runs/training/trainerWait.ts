@@ -1,5 +1,5 @@
 /** Waits for a job's trainer in runs whose rounds cannot finish without this node. */
-import { NO_ANSWER } from "../../../../src/techniques/training/local/attachedTrainer.ts";
+import { NO_ANSWER } from "#src/techniques/training/local/attachedTrainer.ts";
 import { isTransient } from "../failures.ts";
 import type { RunSurroundings } from "../run.ts";
 

@@ -1,6 +1,6 @@
 /** Turns the training protocol's outputs into job events. Messages count rounds from 1. */
-import type { Charter } from "../../../../protocols/federation/index.ts";
-import type { TrainingOutput } from "../../../../protocols/training/index.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { TrainingOutput } from "#protocols/training/index.ts";
 import { type JobEventData, organizationOf } from "../jobEvents.ts";
 
 /**

@@ -1,16 +1,16 @@
 /** Configures the training protocol's state machine for a started job. */
 
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import type { TreeProtocol } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
-import { inOrderOfJoining } from "../../../../protocols/agreement/index.ts";
-import { type Charter, charterHash } from "../../../../protocols/federation/index.ts";
-import { type JobParticipants, storedState, TrainingJob } from "../../../../protocols/training/index.ts";
-import { type Capability, lackedBy } from "../../../../protocols/version.ts";
-import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { DEFAULT_PHASE_TIMEOUT_MS } from "../../../../src/jobs/keys/commonKeys.ts";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { TreeProtocol } from "#protocols/aggregation/sum/treeProtocol.ts";
+import { inOrderOfJoining } from "#protocols/agreement/index.ts";
+import { type Charter, charterHash } from "#protocols/federation/index.ts";
+import { type JobParticipants, storedState, TrainingJob } from "#protocols/training/index.ts";
+import { type Capability, lackedBy } from "#protocols/version.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { DEFAULT_PHASE_TIMEOUT_MS } from "#src/jobs/keys/commonKeys.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
 import { cohortTreeOf } from "../../admission/cohortTree.ts";
 import { selectionFor } from "../../admission/selection.ts";
 import { deriveSumTerms } from "../../admission/sumProtection.ts";

@@ -1,15 +1,19 @@
 /** Runs a job whose rounds use secure aggregation and BFT consensus (protocols/training). */
 
-import { type ByteParts, joined } from "../../../../crypto/encoding/byteParts.ts";
-import { equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";
-import { releaseMemory } from "../../../../crypto/encoding/releaseMemory.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
-import { hashInTurns, hashOf } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { findShortfall, type Shortfall, type SumTerms } from "../../../../protocols/aggregation/index.ts";
-import type { TreeProtocol } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
-import type { PersistedStep } from "../../../../protocols/contract.ts";
+import { type ByteParts, joined } from "#crypto/encoding/byteParts.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { releaseMemory } from "#crypto/encoding/releaseMemory.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { packedSize } from "#crypto/masking/ringPacking.ts";
+import { hashInTurns, hashOf } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { JsonObject } from "#node/api/common.ts";
+import { defineRecordKind } from "#node/api/restoreRules.ts";
+import type { Packet } from "#node/network/port.ts";
+import type { Postpone } from "#node/postponedWork.ts";
+import { findShortfall, type Shortfall, type SumTerms } from "#protocols/aggregation/index.ts";
+import type { TreeProtocol } from "#protocols/aggregation/sum/treeProtocol.ts";
+import type { PersistedStep } from "#protocols/contract.ts";
 import {
 	blobsNamed,
 	blobsNeeded,
@@ -22,17 +26,13 @@ import {
 	type TrainingOutput,
 	type TrainingTask,
 	type TrainingTaskResult,
-} from "../../../../protocols/training/index.ts";
-import { type Capability, lackedBy } from "../../../../protocols/version.ts";
-import type { Wait } from "../../../../protocols/wait.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { ProgressEstimator, type ShownProgress } from "../../../../src/jobs/progress.ts";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import { float32AsBytes } from "../../../../src/learning/littleEndian.ts";
-import type { JsonObject } from "../../../api/common.ts";
-import { defineRecordKind } from "../../../api/restoreRules.ts";
-import type { Packet } from "../../../network/port.ts";
-import type { Postpone } from "../../../postponedWork.ts";
+} from "#protocols/training/index.ts";
+import { type Capability, lackedBy } from "#protocols/version.ts";
+import type { Wait } from "#protocols/wait.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { ProgressEstimator, type ShownProgress } from "#src/jobs/progress.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { float32AsBytes } from "#src/learning/littleEndian.ts";
 import { cohortSecurityOf } from "../../admission/cohortSecurity.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";

@@ -1,11 +1,11 @@
 /** Executes the training protocol's tasks, and holds the state that carries over between rounds. */
 
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { rememberHash } from "../../../../crypto/primitives/hash.ts";
-import { aggregateInPieces } from "../../../../protocols/aggregation/index.ts";
-import { runPiece, type VectorPiece } from "../../../../protocols/aggregation/tasks/pieces.ts";
-import type { CertifiedRound } from "../../../../protocols/training/certifiedRounds.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { rememberHash } from "#crypto/primitives/hash.ts";
+import { aggregateInPieces } from "#protocols/aggregation/index.ts";
+import { runPiece, type VectorPiece } from "#protocols/aggregation/tasks/pieces.ts";
+import type { CertifiedRound } from "#protocols/training/certifiedRounds.ts";
 import {
 	CertifiedRounds,
 	type JobState,
@@ -13,13 +13,13 @@ import {
 	type TrainingJob,
 	type TrainingTask,
 	type TrainingTaskResult,
-} from "../../../../protocols/training/index.ts";
-import { decodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import type { AppliedSum, RoundOutput, SumTasks } from "../../../../src/jobs/sumRounds.ts";
-import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import { historyBuffers } from "../../../../src/privacy/correlatedNoise/encoder.ts";
-import type { Noised, Released } from "../../../../src/privacy/kernel/opaque.ts";
+} from "#protocols/training/index.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import type { AppliedSum, RoundOutput, SumTasks } from "#src/jobs/sumRounds.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
+import { historyBuffers } from "#src/privacy/correlatedNoise/encoder.ts";
+import type { Noised, Released } from "#src/privacy/kernel/opaque.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 import type { LocalWork, WorkerTasks } from "../../tasks/localWork.ts";
 import { type ChargedJob, refuseReplacedDataset } from "../../tasks/roundCharges.ts";

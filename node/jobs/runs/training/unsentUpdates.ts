@@ -3,8 +3,8 @@
  * on the records, so it stays in memory and is valid for one round only. After a restart or a missed round it
  * is dropped, which is safe and costs only some accuracy.
  */
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { discard } from "../../../../src/privacy/values.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { discard } from "#src/privacy/values.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 
 interface Unsent {

@@ -1,5 +1,5 @@
 /** An advisory: a fixed fault that earlier results keep, and the tags of the results that it concerns. */
-import type { Severity, Unknown } from "../../../api/operations/advisories.ts";
+import type { Severity, Unknown } from "#node/api/operations/advisories.ts";
 import { type Release, releasesFrom } from "./releases.ts";
 
 /** What a job's specification and summary can show. ../tags.ts defines each. */

@@ -1,5 +1,5 @@
 /** The released versions, and what tells them apart. Two call themselves 0.3.0, and are named after their store formats. */
-import type { JobCapability } from "../../../../src/jobs/capabilities.ts";
+import type { JobCapability } from "#src/jobs/capabilities.ts";
 
 /** Oldest first. The last is this build, which may be a development version of it. */
 export const RELEASES = ["0.1.0", "0.2.0", "0.3.0+store8", "0.3.0+store9", "0.4.0", "0.5.0"] as const;

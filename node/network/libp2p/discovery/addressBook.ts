@@ -4,11 +4,11 @@ import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { LevelDatastore } from "datastore-level";
 import { Level } from "level";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { isDiskFull } from "../../../api/diskFull.ts";
-import { RESTART_THE_NODE } from "../../../api/restartText.ts";
-import { defineDataFile } from "../../../api/restoreRules.ts";
-import { levelFailure } from "../../../store/levelFailure.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isDiskFull } from "#node/api/diskFull.ts";
+import { RESTART_THE_NODE } from "#node/api/restartText.ts";
+import { defineDataFile } from "#node/api/restoreRules.ts";
+import { levelFailure } from "#node/store/levelFailure.ts";
 import type { NetworkLog } from "../options.ts";
 
 const FOLDER = defineDataFile("peerstore", "discard");

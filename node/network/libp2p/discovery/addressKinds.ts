@@ -1,7 +1,7 @@
 /** Tells addresses apart by who is meant to dial them, and chooses the failure that an operator should see. */
 import { isIP } from "node:net";
 import { isPrivateIp } from "@libp2p/utils";
-import { isLoopback } from "../../../outbound/loopback.ts";
+import { isLoopback } from "#node/outbound/loopback.ts";
 import { LINK_STEPS, type LinkFailure } from "../../port.ts";
 import { isRelayed } from "../wire/circuits.ts";
 

@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { whyNotListening } from "../../listenFailure.ts";
 import type { NetworkOptions } from "../options.ts";
 import { isRelayed } from "../wire/circuits.ts";

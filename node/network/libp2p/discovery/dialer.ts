@@ -1,7 +1,7 @@
 /** Knows the addresses of peers and opens connections to them. */
 import type { Connection } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { unreachable } from "../links/link.ts";
 import type { Node } from "../node.ts";
 import type { NetworkLimits, NetworkOptions } from "../options.ts";

@@ -2,7 +2,7 @@
 import type { AbortOptions, PeerId as Libp2pPeerId, PeerInfo } from "@libp2p/interface";
 import type { KadDHT } from "@libp2p/kad-dht";
 import type { CID } from "multiformats/cid";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { NetworkLog } from "../options.ts";
 
 const QUERY_MS = 10_000;

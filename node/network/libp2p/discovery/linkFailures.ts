@@ -1,7 +1,7 @@
 /** Remembers why peers and relays could not be reached. */
 import type { AbortOptions, Connection } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Finding } from "../../diagnosis/advice.ts";
 import { failureNote } from "../../diagnosis/failureText.ts";
 import {

@@ -3,7 +3,7 @@ import type { Peer, PeerStore } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
 import { PeerRecord, RecordEnvelope } from "@libp2p/peer-record";
 import type { Datastore } from "interface-datastore";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { isRelayed } from "../wire/circuits.ts";
 import { workingAddressKey } from "./peerRecords.ts";
 

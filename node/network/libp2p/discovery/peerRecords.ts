@@ -4,8 +4,8 @@ import { BaseDatastore } from "datastore-core/base";
 import { type Datastore, Key, type KeyQuery, type Pair, type Query } from "interface-datastore";
 import { base32 } from "multiformats/bases/base32";
 import { CID } from "multiformats/cid";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { isDiskFull } from "../../../api/diskFull.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { isDiskFull } from "#node/api/diskFull.ts";
 
 /** The total cache size for non-members' records, each of which is below 10 KiB. */
 const STRANGERS_BYTES = 4 * 1024 * 1024;

@@ -6,7 +6,7 @@ import { noise } from "@chainsafe/libp2p-noise";
 import type { PrivateKey } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p } from "libp2p";
-import { Connector } from "../../../outbound/connector.ts";
+import { Connector } from "#node/outbound/connector.ts";
 import { dialFinding } from "../../diagnosis/findings.ts";
 import type { LinkFailure } from "../../port.ts";
 import type { NetworkLimits } from "../options.ts";

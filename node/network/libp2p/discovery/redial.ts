@@ -1,5 +1,5 @@
 /** Reconnects to members with exponential backoff. */
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 
 const FIRST_DELAY_MS = 150;
 

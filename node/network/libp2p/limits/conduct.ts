@@ -1,6 +1,6 @@
 /** Per-peer rate limits, fault scores and temporary bans. */
 import { Counter, type Registry } from "prom-client";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { NetworkLimits, NetworkLog, PeerClass } from "../options.ts";
 import { TokenBucket } from "./tokenBucket.ts";
 

@@ -1,6 +1,6 @@
 /** Per-peer traffic accounting. */
 import type { Connection, MultiaddrConnection } from "@libp2p/interface";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { lastRelayOf } from "../wire/circuits.ts";
 
 export interface Traffic {

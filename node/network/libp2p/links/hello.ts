@@ -1,15 +1,9 @@
 /** The hello and refusal messages of the link handshake. Every protocol version must be able to read them. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import {
-	type Capability,
-	commonVersion,
-	lackedBy,
-	newestOf,
-	type Spoken,
-} from "../../../../protocols/version.ts";
-import { bytesUpTo } from "../../../../protocols/wire.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { type Capability, commonVersion, lackedBy, newestOf, type Spoken } from "#protocols/version.ts";
+import { bytesUpTo } from "#protocols/wire.ts";
 import { malformed } from "../wire/frames.ts";
 
 /** The fields of a hello that describe the node's build. */

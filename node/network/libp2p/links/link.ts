@@ -1,7 +1,7 @@
 /** The client side of a control stream: requests, acknowledgments and liveness checks. */
 import type { Connection } from "@libp2p/interface";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Packet } from "../../port.ts";
 import { TokenBucket } from "../limits/tokenBucket.ts";
 import type { NetworkLimits } from "../options.ts";

@@ -1,5 +1,5 @@
 /** Tracks what each peer speaks, reports which side must upgrade, and excuses the messages of newer peers. */
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import {
 	commonVersion,
 	isAheadOf,
@@ -7,7 +7,7 @@ import {
 	newestOf,
 	OPTIONAL_CAPABILITIES,
 	type OptionalCapability,
-} from "../../../../protocols/version.ts";
+} from "#protocols/version.ts";
 import type { PeerRelease, Versions } from "../../port.ts";
 import { buildText, upgradeNotes } from "../../upgrades.ts";
 import { TokenBucket } from "../limits/tokenBucket.ts";

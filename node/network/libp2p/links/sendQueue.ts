@@ -1,6 +1,6 @@
 /** The send queue of a link. Channels share it fairly, and each has a bounded backlog. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { FairQueue } from "../../../workers/fairQueue.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { FairQueue } from "#node/workers/fairQueue.ts";
 
 /** The maximum backlog of one channel. A larger message is accepted if the channel's queue is empty. */
 const MAX_CHANNEL_BYTES = 16 * 2 ** 20;

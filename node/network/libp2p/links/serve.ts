@@ -3,8 +3,8 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection, Stream } from "@libp2p/interface";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { checkName, checkPacket, type Handlers, tooLarge } from "../../channels.ts";
 import type { PayloadLimits } from "../../payloadLimits.ts";
 import type { Packet, Versions } from "../../port.ts";

@@ -6,7 +6,7 @@
  * has no answer. Otherwise the grant returns while they are being sent.
  */
 import { z } from "zod";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { offerSchema, read } from "./payloadFormat.ts";
 
 /** Covers a round trip of 300 ms at 100 Mbit/s. */

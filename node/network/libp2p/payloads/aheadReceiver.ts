@@ -1,7 +1,7 @@
 /** Receives the payloads that members send on their control streams. See `aheadFormat.ts`. */
-import { encodeCanonical, equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";
-import { rememberHash, sha256 } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { encodeCanonical, equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { rememberHash, sha256 } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { type Conduct, FAULT_POINTS } from "../limits/conduct.ts";
 import type { Outcome } from "../links/serve.ts";
 import { encodeFrame, FRAME, type Frame, malformed } from "../wire/frames.ts";

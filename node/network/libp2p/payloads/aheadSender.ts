@@ -1,5 +1,5 @@
 /** Sends a payload and its message on the control stream, without waiting for the receiver. See `aheadFormat.ts`. */
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
 import { type Link, PAYLOAD_QUEUE } from "../links/link.ts";
 import { encodeFrame, FRAME, type Frame, malformed, PART_BYTES } from "../wire/frames.ts";
 import { allowanceBytes, encodeAheadOffer } from "./aheadFormat.ts";

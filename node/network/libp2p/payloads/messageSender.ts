@@ -1,8 +1,8 @@
 /** Sends messages in each channel's order, and chooses how their payloads travel. */
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { type Capability, lackedBy } from "../../../../protocols/version.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { type Capability, lackedBy } from "#protocols/version.ts";
 import { tooLarge } from "../../channels.ts";
 import type { PayloadLimits } from "../../payloadLimits.ts";
 import type { Packet, SendOptions } from "../../port.ts";

@@ -1,6 +1,6 @@
 /** Wire format of payload transfers. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
 import { malformed } from "../wire/frames.ts";
 
 /**

@@ -1,10 +1,10 @@
 /** Receives large payloads with bounded memory and resumes interrupted transfers. */
 import { createHash, type Hash } from "node:crypto";
 import type { Connection, Stream } from "@libp2p/interface";
-import { equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { rememberHash } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { rememberHash } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { tooLarge } from "../../channels.ts";
 import type { PayloadLimits } from "../../payloadLimits.ts";
 import { type Conduct, FAULT_POINTS } from "../limits/conduct.ts";

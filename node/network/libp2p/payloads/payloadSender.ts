@@ -2,11 +2,11 @@
 import { createHash } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection } from "@libp2p/interface";
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { rememberedHash, rememberHash } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { rememberedHash, rememberHash } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import { type Permit, PermitPool } from "../limits/permits.ts";
 import { unreachable } from "../links/link.ts";
 import { type Confirm, PART_STEP_BYTES, type SendWindow } from "../links/sendWindow.ts";

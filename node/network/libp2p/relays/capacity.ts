@@ -2,7 +2,7 @@
 
 import type { CircuitRelayTransportComponents } from "@libp2p/circuit-relay-v2";
 import type { Connection } from "@libp2p/interface";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 
 /** The peers that one relay serves, whether it runs alone or in a member's node. */
 export const RELAY_PEERS = 256;

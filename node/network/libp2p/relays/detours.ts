@@ -1,6 +1,6 @@
 /** Moves a link onto a circuit through a member, and back. */
 import type { Connection } from "@libp2p/interface";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { CarriedLink, Detours } from "../../port.ts";
 import type { Dialer } from "../discovery/dialer.ts";
 import type { LinkPool } from "../linkPool.ts";

@@ -13,7 +13,7 @@ import {
 import type { Connection, Stream } from "@libp2p/interface";
 import { peerIdFromMultihash } from "@libp2p/peer-id";
 import * as Digest from "multiformats/hashes/digest";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { CarriedLink } from "../../port.ts";
 import type { NetworkLimits, NetworkLog } from "../options.ts";
 import { isRelayed } from "../wire/circuits.ts";

@@ -1,5 +1,5 @@
 /** Checks the address of a relay that an operator has entered. */
-import { isPeerId } from "../../../../crypto/primitives/identity.ts";
+import { isPeerId } from "#crypto/primitives/identity.ts";
 import { parseAddress } from "../discovery/addresses.ts";
 import { isRelayed, relayIdOf } from "../wire/circuits.ts";
 

@@ -3,7 +3,7 @@
 import { type CircuitRelayTransportComponents, circuitRelayTransport } from "@libp2p/circuit-relay-v2";
 import type { Connection, Listener, Transport } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Node } from "../node.ts";
 import type { Membership, NetworkLimits, NetworkLog } from "../options.ts";
 import {

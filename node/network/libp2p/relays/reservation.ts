@@ -6,7 +6,7 @@
 import { RELAY_V2_HOP_CODEC } from "@libp2p/circuit-relay-v2";
 import type { Connection, Listener } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
-import { unlessAborted } from "../../../outbound/connector.ts";
+import { unlessAborted } from "#node/outbound/connector.ts";
 import { dialInTurn } from "../discovery/dialing.ts";
 import type { Node } from "../node.ts";
 import type { NetworkLimits } from "../options.ts";

@@ -1,7 +1,7 @@
 /** Detects a relay or proxy that vanished without closing the connection. */
 import { performance } from "node:perf_hooks";
 import type { Connection } from "@libp2p/interface";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Node } from "../node.ts";
 import type { NetworkLimits } from "../options.ts";
 

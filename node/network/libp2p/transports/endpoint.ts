@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { isPrivateIp } from "@libp2p/utils";
 import type { Multiaddr } from "@multiformats/multiaddr";
-import type { Target } from "../../../outbound/connector.ts";
+import type { Target } from "#node/outbound/connector.ts";
 
 const SHAPE =
 	/^(?:ip6zone )?(?:ip[46]|dns[46]?) tcp(?: (ws|wss|tls ws|tls sni ws)(?: http-path)?)?(?: p2p)?$/;

@@ -18,7 +18,7 @@ import {
 } from "@libp2p/interface";
 import { getThinWaistAddresses, ipPortToMultiaddr } from "@libp2p/utils";
 import type { Multiaddr } from "@multiformats/multiaddr";
-import { noCertificate, type ServerCertificate } from "../../../outbound/serverCertificate.ts";
+import { noCertificate, type ServerCertificate } from "#node/outbound/serverCertificate.ts";
 import { type Endpoint, endpointOf } from "./endpoint.ts";
 import { StreamConnection } from "./streamConnection.ts";
 import { webSocketAcceptor } from "./webSocket.ts";

@@ -13,8 +13,8 @@ import {
 	transportSymbol,
 } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
-import { Connector } from "../../../outbound/connector.ts";
-import type { ServerCertificate } from "../../../outbound/serverCertificate.ts";
+import { Connector } from "#node/outbound/connector.ts";
+import type { ServerCertificate } from "#node/outbound/serverCertificate.ts";
 import { type Endpoint, endpointOf, targetOf } from "./endpoint.ts";
 import { SocketListener } from "./socketListener.ts";
 import { StreamConnection } from "./streamConnection.ts";

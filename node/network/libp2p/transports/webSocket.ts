@@ -4,7 +4,7 @@ import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { createWebSocketStream, WebSocket, WebSocketServer } from "ws";
-import { authorityOf, explain, OutboundError } from "../../../outbound/failure.ts";
+import { authorityOf, explain, OutboundError } from "#node/outbound/failure.ts";
 import type { Endpoint } from "./endpoint.ts";
 
 /** Ciphertext does not compress. */

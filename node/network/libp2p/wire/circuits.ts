@@ -1,5 +1,5 @@
 /** Addresses of relays (`…/p2p/RELAY`) and of peers behind them (`…/p2p/RELAY/p2p-circuit/p2p/PEER`). */
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 
 const CIRCUIT = "/p2p-circuit";
 

@@ -1,7 +1,7 @@
 /** Encoding, decoding and length-prefix framing of control frames. */
-import { fromHex, toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { UnreadMessage } from "../../../../protocols/wire.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { UnreadMessage } from "#protocols/wire.ts";
 import { MAX_MESSAGE_BYTES, type Packet } from "../../port.ts";
 
 /**

@@ -1,8 +1,8 @@
 /** Protocol ids, topics and DHT keys derived from the federation id. */
 import { CID } from "multiformats/cid";
 import * as Digest from "multiformats/hashes/digest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 
 /** The names that a federation's nodes use on the wire. Every name is unique to the federation. */
 export interface FederationNames {

@@ -2,8 +2,8 @@
  * Frees the buffers that a payload's bytes have passed through. V8 collects the whole heap for every few dozen megabytes of
  * them, which would cost more than encryption and hashing together.
  */
-import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
-import { collectYoungGarbage } from "../../../workers/collectGarbage.ts";
+import { releaseBuffer } from "#crypto/encoding/releaseMemory.ts";
+import { collectYoungGarbage } from "#node/workers/collectGarbage.ts";
 
 /** Smaller buffers are not worth the call, and Node.js takes them from a shared pool. */
 const LEAST_BYTES = 8 * 1024;

@@ -1,9 +1,9 @@
 /** Derives a person's identity, name and role from the claims of a verified ID token and of UserInfo. */
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../../crypto/primitives/hash.ts";
-import { personName, signedInActor } from "../../../../src/audit/actor.ts";
-import type { Role } from "../../../api/common.ts";
-import type { OidcSettings } from "../../../config/oidc.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { Role } from "#node/api/common.ts";
+import type { OidcSettings } from "#node/config/oidc.ts";
+import { personName, signedInActor } from "#src/audit/actor.ts";
 
 /** The claims that may supply a name, in order of preference. */
 const NAME_CLAIMS = ["name", "preferred_username", "email"];

@@ -3,11 +3,11 @@
  * (RFC 7636). Nothing is cached, so the provider may be down at startup, and its keys or the secret may change.
  */
 import * as client from "openid-client";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { isProtected, type OidcSettings } from "../../../config/oidc.ts";
-import type { Connector } from "../../../outbound/connector.ts";
-import { fetchThrough } from "../../../outbound/http.ts";
-import { readSecret } from "../../../outbound/secrets.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isProtected, type OidcSettings } from "#node/config/oidc.ts";
+import type { Connector } from "#node/outbound/connector.ts";
+import { fetchThrough } from "#node/outbound/http.ts";
+import { readSecret } from "#node/outbound/secrets.ts";
 import type { Claims, UserInfo } from "./claims.ts";
 import { ClientAuthentication } from "./clientAuthentication.ts";
 

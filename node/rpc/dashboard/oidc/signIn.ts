@@ -6,11 +6,11 @@
  * a person is verified, so strangers cannot fill its memory or displace a sign-in in progress.
  */
 import { createHmac } from "node:crypto";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import type { Clock } from "../../../api/clock.ts";
-import type { DoctorReport } from "../../../api/operations/node.ts";
-import type { OidcSettings } from "../../../config/oidc.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { Clock } from "#node/api/clock.ts";
+import type { DoctorReport } from "#node/api/operations/node.ts";
+import type { OidcSettings } from "#node/config/oidc.ts";
 import { newSecret, type SignedIn } from "../sessions.ts";
 import { type Claims, nameIn, personOf, roleOf, rolesIn, whyNoRole, withUserInfo } from "./claims.ts";
 import { type Checks, type Outbound, Provider, type Redeemed, reasonOf, redirectUriOf } from "./provider.ts";

@@ -3,7 +3,7 @@
  * `openssl`, and compared to files with `sha256sum --check`. A node signs only a statement that is
  * byte-identical to the one it would write, so this wording must never change.
  */
-import { type Charter, charterHashText } from "../../../../protocols/federation/index.ts";
+import { type Charter, charterHashText } from "#protocols/federation/index.ts";
 
 /** The subject of a statement, which identifies it among the stored signatures. */
 export type StatementSubject =

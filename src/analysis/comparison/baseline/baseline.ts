@@ -4,9 +4,9 @@
  * that it is compared with.
  */
 import { setImmediate } from "node:timers/promises";
-import type { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
-import { seededRandomForTests } from "../../../data/testnetPartition.ts";
-import { widthOf } from "../../../learning/measures/predictions.ts";
+import type { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { widthOf } from "#src/learning/measures/predictions.ts";
 import { Boosting } from "./boosting.ts";
 import { Ridge } from "./ridge.ts";
 import {

@@ -1,5 +1,5 @@
 /** Puts variables into at most 256 bins each, for boosted trees. Only a fold's fitted rows decide the bins. */
-import { widthOf } from "../../../learning/measures/predictions.ts";
+import { widthOf } from "#src/learning/measures/predictions.ts";
 import { FOLDS, type Fold, type Problem, targetOf, usedLevels, type Variable } from "./variables.ts";
 
 export interface Binned {

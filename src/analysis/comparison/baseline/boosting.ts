@@ -2,7 +2,7 @@
  * Gradient-boosted trees on histograms, grown leaf by leaf (Ke et al. 2017, LightGBM). The learning rate and the least
  * leaf are scikit-learn's. The rows to predict go down each tree as it grows, so no tree is kept.
  */
-import { widthOf } from "../../../learning/measures/predictions.ts";
+import { widthOf } from "#src/learning/measures/predictions.ts";
 import { type Binned, binned } from "./bins.ts";
 import { constantScores, type Fold, outputsOf, type Problem, targetOf } from "./variables.ts";
 

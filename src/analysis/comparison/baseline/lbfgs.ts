@@ -1,6 +1,6 @@
 /** Minimizes a smooth convex function by L-BFGS (Nocedal and Wright, Numerical Optimization, algorithm 7.5). */
 
-import { dot } from "../../../statistics/matrices.ts";
+import { dot } from "#src/statistics/matrices.ts";
 
 type Objective = (point: Float64Array) => { readonly value: number; readonly gradient: Float64Array };
 

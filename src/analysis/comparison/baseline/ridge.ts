@@ -1,5 +1,5 @@
 /** Linear, logistic or multinomial regression with a ridge penalty, on standardized numbers and one-hot categories. */
-import { widthOf } from "../../../learning/measures/predictions.ts";
+import { widthOf } from "#src/learning/measures/predictions.ts";
 import { minimized } from "./lbfgs.ts";
 import {
 	constantScores,

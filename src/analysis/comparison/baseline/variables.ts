@@ -1,6 +1,6 @@
 /** Records as an analyst would hand them to a learner: numbers in their own unit, without bounds, and categories. */
-import { BUCKETS, bucketOfBits } from "../../../data/features/buckets.ts";
-import type { ColumnInputs, FeatureEncoder } from "../../../data/features/featureEncoder.ts";
+import { BUCKETS, bucketOfBits } from "#src/data/features/buckets.ts";
+import type { ColumnInputs, FeatureEncoder } from "#src/data/features/featureEncoder.ts";
 
 export interface Variable {
 	/** One for each row. A number is NaN where it is missing. A category is a level below `levels`, also where it is missing. */

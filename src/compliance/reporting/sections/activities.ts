@@ -1,6 +1,6 @@
 /** Report sections for jobs, disclosures, exported models and data subject requests. */
 
-import { EXACT_TEXT, exactStated } from "../../../audit/statedDisclosure.ts";
+import { EXACT_TEXT, exactStated } from "#src/audit/statedDisclosure.ts";
 import {
 	type Field,
 	fields,
@@ -10,7 +10,7 @@ import {
 	type Section,
 	type Text,
 	table,
-} from "../../../documents/blocks.ts";
+} from "#src/documents/blocks.ts";
 import { actorText, exporterText } from "../../actorText.ts";
 import { dayOf } from "../../registers/deadlines.ts";
 import type { Disclosure, ModelExport } from "../../registers/disclosures.ts";

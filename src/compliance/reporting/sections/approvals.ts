@@ -1,7 +1,7 @@
 /** The part of a report that shows each standing approval and what ran under it. */
 
-import { shareText } from "../../../audit/approvalBook.ts";
-import { type Block, fields, heading, table } from "../../../documents/blocks.ts";
+import { shareText } from "#src/audit/approvalBook.ts";
+import { type Block, fields, heading, table } from "#src/documents/blocks.ts";
 import { actorText } from "../../actorText.ts";
 import type { ApprovalRecord } from "../../registers/approvals.ts";
 import { dayOf } from "../../registers/deadlines.ts";

@@ -1,7 +1,7 @@
 /** The chart of privacy budgets in a report's summary. */
 
-import { SERIES } from "../../../charts/colors.ts";
-import { type Block, paragraph } from "../../../documents/blocks.ts";
+import { SERIES } from "#src/charts/colors.ts";
+import { type Block, paragraph } from "#src/documents/blocks.ts";
 import { budgetText } from "../../registers/wording.ts";
 import type { Report } from "../report.ts";
 import { revised, spelled, worded } from "../wording.ts";

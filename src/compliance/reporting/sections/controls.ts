@@ -1,6 +1,6 @@
 /** Report sections for one law's controls: an overview, and the evidence for each control. */
 
-import { type Block, heading, paragraph, type Section, type Text, table } from "../../../documents/blocks.ts";
+import { type Block, heading, paragraph, type Section, type Text, table } from "#src/documents/blocks.ts";
 import { actorText } from "../../actorText.ts";
 import {
 	type AttestationResult,

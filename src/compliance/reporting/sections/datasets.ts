@@ -8,7 +8,7 @@ import {
 	type Section,
 	type Text,
 	table,
-} from "../../../documents/blocks.ts";
+} from "#src/documents/blocks.ts";
 import { actorText } from "../../actorText.ts";
 import { dayOf } from "../../registers/deadlines.ts";
 import type { AffectedJob } from "../../registers/erasure.ts";

@@ -1,6 +1,6 @@
 /** The summary of reports in the first two wordings. It is frozen, so that they still verify. */
 
-import { CONTROL_STATES } from "../../../audit/declarations/laws.ts";
+import { CONTROL_STATES } from "#src/audit/declarations/laws.ts";
 import {
 	type Block,
 	type Field,
@@ -10,7 +10,7 @@ import {
 	type Section,
 	TONES,
 	table,
-} from "../../../documents/blocks.ts";
+} from "#src/documents/blocks.ts";
 import { type LawResult, stateText } from "../../assessment.ts";
 import { listText, STATEMENT_LABELS, words } from "../../registers/wording.ts";
 import { counted, minuteText } from "../../sentences.ts";

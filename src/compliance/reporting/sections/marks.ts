@@ -1,6 +1,6 @@
 /** How a report marks what passed, failed or is missing. */
-import type { ControlState } from "../../../audit/declarations/laws.ts";
-import { type Block, paragraph, type Text, type Tone } from "../../../documents/blocks.ts";
+import type { ControlState } from "#src/audit/declarations/laws.ts";
+import { type Block, paragraph, type Text, type Tone } from "#src/documents/blocks.ts";
 import type { RestoreRecord } from "../../registers/restores.ts";
 
 export const STATE_TONES: Readonly<Record<ControlState, Tone>> = {

@@ -1,6 +1,6 @@
 /** The actions that a report's summary asks for: first what failed, then what is missing. */
 
-import type { Field } from "../../../documents/blocks.ts";
+import type { Field } from "#src/documents/blocks.ts";
 import type { CheckResult } from "../../assessment.ts";
 import { COMPLETE_RECORD } from "../../checks/guidance.ts";
 import { STATEMENT_NOUNS } from "../../registers/wording.ts";

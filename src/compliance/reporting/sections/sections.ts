@@ -1,6 +1,6 @@
 /** Assembles a report's sections into a document, depending on the laws that it covers. */
 
-import { type Document, paragraph } from "../../../documents/blocks.ts";
+import { type Document, paragraph } from "#src/documents/blocks.ts";
 import { minuteText } from "../../sentences.ts";
 import { type Report, titleOf } from "../report.ts";
 import { noneRecorded, revised } from "../wording.ts";

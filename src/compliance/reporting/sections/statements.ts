@@ -1,6 +1,6 @@
 /** The report section with the jobs' disclosure statements. */
-import { fullText, type StatedDisclosure } from "../../../audit/statedDisclosure.ts";
-import { type Block, fields, heading, paragraph, type Section, table } from "../../../documents/blocks.ts";
+import { fullText, type StatedDisclosure } from "#src/audit/statedDisclosure.ts";
+import { type Block, fields, heading, paragraph, type Section, table } from "#src/documents/blocks.ts";
 import type { JobRecord } from "../../registers/jobs.ts";
 import { words } from "../../registers/wording.ts";
 import { counted, quoted } from "../../sentences.ts";

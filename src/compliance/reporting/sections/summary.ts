@@ -1,7 +1,7 @@
 /** A report's first section: who and what it covers, the result, and what to do next. */
 
-import { CONTROL_STATES, type ControlState } from "../../../audit/declarations/laws.ts";
-import { type Block, fields, heading, paragraph, type Section, table } from "../../../documents/blocks.ts";
+import { CONTROL_STATES, type ControlState } from "#src/audit/declarations/laws.ts";
+import { type Block, fields, heading, paragraph, type Section, table } from "#src/documents/blocks.ts";
 import type { ExactJob, LawResult } from "../../assessment.ts";
 import { words } from "../../registers/wording.ts";
 import { counted, minuteText, quoted, series } from "../../sentences.ts";

@@ -1,6 +1,6 @@
 /** A report's last section: how to verify it. */
 
-import { fields, paragraph, type Section } from "../../../documents/blocks.ts";
+import { fields, paragraph, type Section } from "#src/documents/blocks.ts";
 import type { Report } from "../report.ts";
 import { worded } from "../wording.ts";
 import { failed } from "./marks.ts";

@@ -1,12 +1,8 @@
 /** A model's performance as figures, for the dashboard, model cards and reports. */
-import { drawDecisionCurve } from "../../../charts/decisionCurve.ts";
-import { type Figure, type Point, pagedFigures } from "../../../charts/figure.ts";
-import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
-import {
-	type CalibrationCurve,
-	drawCalibrationCurves,
-	qualityCurves,
-} from "../../../charts/qualityCurves.ts";
+import { drawDecisionCurve } from "#src/charts/decisionCurve.ts";
+import { type Figure, type Point, pagedFigures } from "#src/charts/figure.ts";
+import { type ForestRow, forestPlots } from "#src/charts/forestPlot.ts";
+import { type CalibrationCurve, drawCalibrationCurves, qualityCurves } from "#src/charts/qualityCurves.ts";
 import { capitalized } from "../presentation.ts";
 import {
 	chooseColumnDecimals,

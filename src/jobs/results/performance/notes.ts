@@ -1,5 +1,5 @@
 /** The sentences that go above and below the tables of a model's performance. */
-import { remarkOnAccuracy } from "../../../learning/performance/rareOutcome.ts";
+import { remarkOnAccuracy } from "#src/learning/performance/rareOutcome.ts";
 import type { ShownMeasures, ShownPart, ShownPerformance } from "./shown.ts";
 import { listSpreads, tabulatePerformance } from "./tables.ts";
 

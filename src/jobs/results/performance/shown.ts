@@ -3,14 +3,14 @@
  * the result of `model.validate`. Whoever passes one has already removed what its reader may not see.
  */
 
-import type { Measures } from "../../../learning/performance/report.ts";
-import { LEADING_MEASURES } from "../../../learning/performance/report.ts";
+import type { Measures } from "#src/learning/performance/report.ts";
+import { LEADING_MEASURES } from "#src/learning/performance/report.ts";
 import {
 	chooseDecimals,
 	formatFixed,
 	formatFixedInterval,
 	type Interval,
-} from "../../../statistics/presentation/digits.ts";
+} from "#src/statistics/presentation/digits.ts";
 
 export type Measure = keyof Measures;
 

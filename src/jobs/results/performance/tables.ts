@@ -1,7 +1,7 @@
 /** A model's performance as tables, for the terminal, the dashboard, model cards and reports. */
-import { MEASURES } from "../../../learning/performance/report.ts";
-import { measureSpread } from "../../../learning/performance/spread.ts";
-import { chooseDecimals, formatFixed, formatFixedInterval } from "../../../statistics/presentation/digits.ts";
+import { MEASURES } from "#src/learning/performance/report.ts";
+import { measureSpread } from "#src/learning/performance/spread.ts";
+import { chooseDecimals, formatFixed, formatFixedInterval } from "#src/statistics/presentation/digits.ts";
 import { type Cell, capitalized, cellText, type PrintedTable, type ResultTable } from "../presentation.ts";
 import {
 	chooseColumnDecimals,

@@ -2,7 +2,7 @@
  * ONNX nodes that compute the buckets of texts (data/features/buckets.ts). Standard ONNX can neither take a text apart
  * nor hash it, so they use ONNX Runtime's operators Tokenizer and MurmurHash3.
  */
-import { BUCKET_NAME, BUCKETS } from "../../../data/features/buckets.ts";
+import { BUCKET_NAME, BUCKETS } from "#src/data/features/buckets.ts";
 import {
 	CLASSIC_DOMAIN,
 	DOUBLE,

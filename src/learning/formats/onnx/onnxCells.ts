@@ -1,21 +1,21 @@
 /** ONNX nodes that convert a column's input to codes, following the rules of data/features/cellCodes.ts. */
 
-import { bucketName } from "../../../data/features/bucketName.ts";
-import { BUCKETS, unlistedCode } from "../../../data/features/buckets.ts";
+import { bucketName } from "#src/data/features/bucketName.ts";
+import { BUCKETS, unlistedCode } from "#src/data/features/buckets.ts";
 import {
 	codeOf,
 	MISSING_WORDS,
 	missingCodesOf,
 	missingCodeValues,
 	type ReadColumn,
-} from "../../../data/features/cellCodes.ts";
-import { cannotEmbed } from "../../../data/features/embeddedColumns.ts";
+} from "#src/data/features/cellCodes.ts";
+import { cannotEmbed } from "#src/data/features/embeddedColumns.ts";
 import {
 	type CategoryColumn,
 	type FeatureColumn,
 	isLenient,
 	wordsOf,
-} from "../../../data/features/featureColumns.ts";
+} from "#src/data/features/featureColumns.ts";
 import { DOUBLE, FLOAT, INT64 } from "../../engine/onnxProtobuf.ts";
 import { BLANKS, type CellRule, cellRules } from "../cellPatterns.ts";
 import { GRAPH_ERRORS } from "../released/exportedText.ts";

@@ -2,7 +2,7 @@
  * ONNX nodes that convert ISO dates to day counts. Other date formats depend on the file, so they cause an
  * inference error.
  */
-import { ZONE_PATTERN } from "../../../data/features/timestamps.ts";
+import { ZONE_PATTERN } from "#src/data/features/timestamps.ts";
 import { FLOAT, INT64 } from "../../engine/onnxProtobuf.ts";
 import { GRAPH_ERRORS } from "../released/exportedText.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";

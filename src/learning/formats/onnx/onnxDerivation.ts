@@ -1,11 +1,11 @@
 /** ONNX nodes that compute a model's features from the registered columns (data/derivation/modelInputs.ts). */
 
-import type { Computation } from "../../../data/derivation/modelInputs.ts";
-import type { ReadColumn } from "../../../data/features/cellCodes.ts";
-import { MAX_DERIVED_MAGNITUDE } from "../../../data/features/derivationKeys.ts";
-import { cannotEmbed, isEmbedded } from "../../../data/features/embeddedColumns.ts";
-import type { FeatureColumn } from "../../../data/features/featureColumns.ts";
-import { mayBeMissing } from "../../../data/features/featureColumns.ts";
+import type { Computation } from "#src/data/derivation/modelInputs.ts";
+import type { ReadColumn } from "#src/data/features/cellCodes.ts";
+import { MAX_DERIVED_MAGNITUDE } from "#src/data/features/derivationKeys.ts";
+import { cannotEmbed, isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { mayBeMissing } from "#src/data/features/featureColumns.ts";
 import { FLOAT } from "../../engine/onnxProtobuf.ts";
 import { writeExactCells } from "./onnxCells.ts";
 import { ExpressionWriter } from "./onnxExpressions.ts";

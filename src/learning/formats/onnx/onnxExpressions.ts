@@ -1,6 +1,6 @@
 /** The operators of expressions (data/expressions/README.md) as ONNX nodes, in float64 with NaN for null. */
-import { QUOTIENT_LIMIT } from "../../../data/expressions/evaluate.ts";
-import type { Operator, Step } from "../../../data/expressions/expression.ts";
+import { QUOTIENT_LIMIT } from "#src/data/expressions/evaluate.ts";
+import type { Operator, Step } from "#src/data/expressions/expression.ts";
 import { DOUBLE, INT64 } from "../../engine/onnxProtobuf.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";
 

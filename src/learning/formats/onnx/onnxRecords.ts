@@ -9,15 +9,10 @@
  * `codes` is float64 too, because float32 would merge large codes.
  */
 
-import { featureComputation } from "../../../data/derivation/modelInputs.ts";
-import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
-import {
-	columnsOf,
-	type FeatureColumn,
-	type Features,
-	isRich,
-} from "../../../data/features/featureColumns.ts";
-import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
+import { featureComputation } from "#src/data/derivation/modelInputs.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { columnsOf, type FeatureColumn, type Features, isRich } from "#src/data/features/featureColumns.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
 import {
 	DOUBLE,
 	FLOAT,

@@ -2,17 +2,17 @@
  * ONNX nodes for the inputs of a timestamp, and of a column with `codes`, `hashed` or `spacing`. They compute what
  * data/features/featureEncoder.ts does, from the same float64 codes and with standard operators alone.
  */
-import { checkExpression } from "../../../data/expressions/check.ts";
-import { BUCKET_BITS, bucketOfText, NUMBER_MODULUS, unlistedCode } from "../../../data/features/buckets.ts";
-import type { CategoryColumn, Features } from "../../../data/features/featureColumns.ts";
+import { checkExpression } from "#src/data/expressions/check.ts";
+import { BUCKET_BITS, bucketOfText, NUMBER_MODULUS, unlistedCode } from "#src/data/features/buckets.ts";
+import type { CategoryColumn, Features } from "#src/data/features/featureColumns.ts";
 import {
 	type Cycle,
 	type FeatureEncoder,
 	rangeOf,
 	type ScaledInputs,
-} from "../../../data/features/featureEncoder.ts";
-import { LINEAR_BELOW } from "../../../data/features/logarithm.ts";
-import type { CycleName } from "../../../data/features/timestamps.ts";
+} from "#src/data/features/featureEncoder.ts";
+import { LINEAR_BELOW } from "#src/data/features/logarithm.ts";
+import type { CycleName } from "#src/data/features/timestamps.ts";
 import { FLOAT, INT64 } from "../../engine/onnxProtobuf.ts";
 import { ExpressionWriter } from "./onnxExpressions.ts";
 import type { OnnxWriter } from "./onnxWriter.ts";

@@ -2,8 +2,8 @@
  * The sentences inside exported model files. The federation signs the hashes of those files, and a member signs only if its
  * own export has the same bytes.
  */
-import { BUCKETS, NUMBER_MODULUS } from "../../../data/features/buckets.ts";
-import { LINEAR_BELOW } from "../../../data/features/logarithm.ts";
+import { BUCKETS, NUMBER_MODULUS } from "#src/data/features/buckets.ts";
+import { LINEAR_BELOW } from "#src/data/features/logarithm.ts";
 
 /** The definitions that the rules of timestamps, codes and logarithms refer to. */
 export const DEFINITIONS = {

@@ -1,6 +1,6 @@
 /** Derives a classifier's quality from an exact or noisy tally. The intervals cover noise and sampling error. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { logOf } from "../arithmetic.ts";
 import { rankedClasses } from "../ranking.ts";
 import { type Estimated, estimated, mapped, meanOverClasses, withBias, withinUnit } from "../shares.ts";

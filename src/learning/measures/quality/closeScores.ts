@@ -1,6 +1,6 @@
 /** Counts the pairs of a positive and a negative record whose scores are too close for the knots to order them. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { inQuadrature } from "../arithmetic.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** Reads the histogram of the signs of a regression's errors: their skew, and their sum. */
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { dot, squared } from "../arithmetic.ts";
 import { Z_95 } from "../shares.ts";
 import { SIZE_KNOTS } from "./knots.ts";

@@ -2,8 +2,8 @@
  * Estimates R². With E the sum of squared errors and G the squared error that the model saves over the mean label,
  * R² = G / (G + E). Noise in G matters little to a strong model, and noise in E little to a weak one.
  */
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { inQuadrature, squared } from "../arithmetic.ts";
 import { type Estimated, standsOut, Z_95 } from "../shares.ts";
 import { findIntervalEnd } from "./intervalEnd.ts";

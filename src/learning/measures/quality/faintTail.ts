@@ -3,7 +3,7 @@
  * decide a regression's R². A wild prediction shows in several histograms, so pooling those finds fainter tails.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { squared } from "../arithmetic.ts";
 import { placeAmong, SIZE_KNOTS } from "./knots.ts";
 import type { NoisySums } from "./scoreHistogram.ts";

@@ -9,8 +9,8 @@
  * person adds the mean of their records' vectors, which is no longer than the longest of them.
  */
 
-import type { NormLayout } from "../../../privacy/kernel/cells.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import type { NormLayout } from "#src/privacy/kernel/cells.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { type Predictions, predictedClass, probabilityOf } from "../predictions.ts";
 import { rankedClasses } from "../ranking.ts";
 import { type PredictedRecords, RecordSums } from "../recordSums.ts";

@@ -6,9 +6,9 @@
  * departures from that family. This is universal kriging (Cressie 1993, section 3.4). With many records, the bias dominates
  * and the weights become the ranks.
  */
-import { GAIN, RHO } from "../../../privacy/kernel/cells.ts";
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { GAIN, RHO } from "#src/privacy/kernel/cells.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { dot, squared } from "../arithmetic.ts";
 import { SCORE_STEP } from "./knots.ts";
 import type { Measurement } from "./scoreHistogram.ts";

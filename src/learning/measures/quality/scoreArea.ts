@@ -6,8 +6,8 @@
  * interval is Fieller's (1954): it holds every AUC that lies within 1.96 standard deviations of the estimate, where the
  * weights and the deviation are those for that AUC.
  */
-import { GAIN } from "../../../privacy/kernel/cells.ts";
-import { clamp } from "../../../statistics/clamp.ts";
+import { GAIN } from "#src/privacy/kernel/cells.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { dot, squared } from "../arithmetic.ts";
 import { Z_95 } from "../shares.ts";
 import { boundUnresolvedPairs, productAt } from "./closeScores.ts";

@@ -1,6 +1,6 @@
 /** The calibration and the log loss of one class against the rest, from two noisy histograms of its score. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { logOf, squared } from "../arithmetic.ts";
 import { type Estimated, estimated, ONE_SIDED, withinUnit, Z_95 } from "../shares.ts";
 import { SCORE_KNOTS, SCORE_STEP } from "./knots.ts";

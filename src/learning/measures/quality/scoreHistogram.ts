@@ -5,8 +5,8 @@
  * over about 1.5 in log-odds.
  */
 
-import { GAIN, RHO } from "../../../privacy/kernel/cells.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { GAIN, RHO } from "#src/privacy/kernel/cells.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { dot, squared } from "../arithmetic.ts";
 
 /** Sums in records, each with independent noise of one variance. */

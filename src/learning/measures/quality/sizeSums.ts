@@ -1,6 +1,6 @@
 /** Estimates the sums of sizes and of their squares from a histogram over {@link SIZE_KNOTS}, in widths of the label's bounds. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { inQuadrature, squared } from "../arithmetic.ts";
 import { Z_95 } from "../shares.ts";
 import { SIZE_KNOTS } from "./knots.ts";

@@ -7,8 +7,8 @@
  * weighted by the likelihood of the counts beyond the last measured knot. It cannot represent a separate group of outliers;
  * faintTail.ts looks for those.
  */
-import { exp, log } from "../../../statistics/elementary.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { squared } from "../arithmetic.ts";
 import { SIZE_KNOTS } from "./knots.ts";
 import type { NoisySums } from "./scoreHistogram.ts";

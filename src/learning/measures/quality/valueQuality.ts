@@ -3,7 +3,7 @@
  * uncertainty about the largest errors and labels (sizeTail.ts).
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { dot, squared } from "../arithmetic.ts";
 import type { Estimated } from "../shares.ts";
 import { estimateSignedSum, findSkew } from "./errorSigns.ts";

@@ -1,7 +1,7 @@
 /** The probability of being uncensored, from a noisy life table. */
 
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { getBinFinder, sortDistinct } from "../binFinder.ts";
 import { TOTAL_SHOWS } from "./limits.ts";
 import { countWithNoise, type NoisedStatistic } from "./passes.ts";

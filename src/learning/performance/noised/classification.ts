@@ -1,8 +1,8 @@
 /** A classifier's performance from two noised passes: one places the bins, and one fills a table of bins by outcome. */
 
-import { clamp } from "../../../statistics/clamp.ts";
-import { log } from "../../../statistics/elementary.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { sortDistinct } from "../binFinder.ts";
 import { measureClassifier } from "../classification.ts";
 import { fromLogit } from "../intervals.ts";

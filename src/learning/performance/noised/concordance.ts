@@ -1,7 +1,7 @@
 /** Harrell's concordance from a noisy table of time bins by outcome by score bins. */
 
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { getBinFinder, sortDistinct } from "../binFinder.ts";
 import { estimateConcordance } from "../concordance.ts";
 import { type ScoredRows, selectRows } from "../localRows.ts";

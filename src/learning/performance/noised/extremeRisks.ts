@@ -3,7 +3,7 @@
  * slope, and the noise can invent those cases. The slope is far from linear in them, so the delta method misses this.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { sortDistinct } from "../binFinder.ts";
 import { runOnRows } from "../localRows.ts";
 import { measureProbabilities } from "../probabilities.ts";

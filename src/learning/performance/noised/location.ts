@@ -1,7 +1,7 @@
 /** Finds out roughly where the values lie, so that a later pass can place its bins. An error here only costs precision. */
-import { clamp } from "../../../statistics/clamp.ts";
-import { isotonic } from "../../../statistics/isotonic.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { isotonic } from "#src/statistics/isotonic.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { getBinFinder } from "../binFinder.ts";
 import type { Row } from "../passes.ts";
 import { countWithNoise, type NoisedStatistic, type NoisyTotals } from "./passes.ts";

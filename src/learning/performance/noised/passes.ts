@@ -3,7 +3,7 @@
  * totals. A pass is a function of earlier totals and public values alone.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Row } from "../passes.ts";
 import { layOutPasses, type Results } from "../sideBySide.ts";
 

@@ -1,7 +1,7 @@
 /** Places the bins of a predicted probability. They begin at round probabilities where they can, which become the thresholds. */
 
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { sortDistinct } from "../binFinder.ts";
 import { fromLogit, toLogit } from "../intervals.ts";
 import { USUAL_THRESHOLDS } from "../localPlan.ts";

@@ -3,7 +3,7 @@
  * influence functions give the variance that is due to sampling and the variance that is due to noise (the delta method).
  */
 
-import { clamp } from "../../../statistics/clamp.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { Z_95 } from "../../measures/shares.ts";
 import { runOnRows, runPass, type ScoredRows, selectRows } from "../localRows.ts";
 import type { Pass, Statistic } from "../passes.ts";

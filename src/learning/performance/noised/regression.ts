@@ -4,9 +4,9 @@
  * of predictions by errors for the calibration.
  */
 
-import { VALUE_STEPS } from "../../../privacy/kernel/cells.ts";
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { placeAmong } from "../../measures/quality/knots.ts";
 import { QualityTally } from "../../measures/quality/qualityTally.ts";
 import { countValueRecords, estimateValueQuality } from "../../measures/quality/valueQuality.ts";

@@ -3,9 +3,9 @@
  * their own estimates of the AUC and the other measures, which are not repeated here.
  */
 
-import { clamp } from "../../../statistics/clamp.ts";
-import { cholesky } from "../../../statistics/matrices.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { cholesky } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { SCORE_KNOTS, SCORE_STEP } from "../../measures/quality/knots.ts";
 import type { ScoreCurves } from "../../measures/quality/scoreCurves.ts";
 import type { ScoreHistogram as KnotHistogram } from "../../measures/quality/scoreHistogram.ts";

@@ -3,8 +3,8 @@
  * The third has the table of the concordance, and for each horizon a table of risks by outcome in which each case has its
  * inverse probability of censoring weight.
  */
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { fromLogit } from "../intervals.ts";
 import type { Row, Statistic } from "../passes.ts";
 import { addToMean, estimateRatios, toMean } from "../ratios.ts";

@@ -1,5 +1,5 @@
 /** Noise can make a count negative, so that a higher threshold seems to find more cases than a lower one. */
-import { isotonic } from "../../../statistics/isotonic.ts";
+import { isotonic } from "#src/statistics/isotonic.ts";
 import type { ThresholdRow } from "../report.ts";
 
 /** Whether each rate rises or falls with the threshold. */

@@ -1,5 +1,5 @@
 /** Compares how two models rank the same rows. The rows of a unit are added up as in Obuchowski (1997). */
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { getBinFinder } from "../binFinder.ts";
 import { fitConcordance } from "../concordance.ts";
 import { combineStatistics, type Row, type Statistic, sumRows, sumSquaredInfluences } from "../passes.ts";

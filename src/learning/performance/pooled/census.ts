@@ -1,5 +1,5 @@
 /** The first sum: how many units each subgroup has, and which subgroups must be joined because of a small cell. */
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { type ScoredRows, selectRows } from "../localRows.ts";
 import { type Classes, countUnits, isFew, ONE_CLASS, sumCounts } from "./counts.ts";
 import type { NoPerformance } from "./result.ts";

@@ -1,6 +1,6 @@
 /** The pooled performance of a classifier, or of a score that only ranks the rows. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { sortDistinct } from "../binFinder.ts";
 import { CURVE_GROUPS, DECISION_STEPS, DECISION_THRESHOLDS, USUAL_THRESHOLDS } from "../localPlan.ts";
 import type { ScoredRows } from "../localRows.ts";

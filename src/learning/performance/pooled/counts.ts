@@ -1,5 +1,5 @@
 /** Counts of units, on which the choice of bins and the rule for small cells rest. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ScoredRows } from "../localRows.ts";
 import { type GroupedRows, type PooledSteps, roundUpToPowerOfTwo } from "./sums.ts";
 

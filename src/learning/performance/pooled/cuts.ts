@@ -3,7 +3,7 @@
  * of a cut, so a reader can subtract any two. All cuts together must therefore leave no small cell.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { sortDistinct } from "../binFinder.ts";
 import { CURVE_GROUPS } from "../localPlan.ts";
 import type { Edges } from "../plan.ts";

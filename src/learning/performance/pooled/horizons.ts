@@ -1,6 +1,6 @@
 /** Which horizons of a survival model, and which of their counts, can be shown without a small cell. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { splitColumns } from "../localRows.ts";
 import { type Census, locateParts } from "./census.ts";
 import { countUnits, isFew } from "./counts.ts";

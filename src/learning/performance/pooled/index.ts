@@ -16,8 +16,8 @@
  * while (!step.done) step = steps.next(await sumSecurely(step.value.local(rows), step.value.spans));
  * ```
  */
-import { hasCode } from "../../../../crypto/error.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { hasCode } from "#crypto/error.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { type Census, countOutcomes, takeCensus } from "./census.ts";
 import { boundClassifierSums, measurePooledClassifier } from "./classification.ts";
 import { BAD_TOTALS } from "./counts.ts";

@@ -1,5 +1,5 @@
 /** A value's rank within its bin, as far as the survey's narrower ranges give it. */
-import { clamp } from "../../../statistics/clamp.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { getBinFinder } from "../binFinder.ts";
 import type { Edges } from "../plan.ts";
 import type { Range } from "./survey.ts";

@@ -2,8 +2,8 @@
  * The pooled performance of a regression. Sums have a fixed resolution, and the label may have any unit, so the values are
  * centered and scaled before they are summed.
  */
-import { log2 } from "../../../statistics/elementary.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { log2 } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { getBinFinder } from "../binFinder.ts";
 import { measurePerformance } from "../index.ts";
 import { CURVE_GROUPS } from "../localPlan.ts";

@@ -1,6 +1,6 @@
 /** Each organization's own discrimination and calibration. It computes them alone, and reveals only a row of numbers. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Measures } from "../report.ts";
 import { LEADING_MEASURES } from "../report.ts";
 import { isFew } from "./counts.ts";

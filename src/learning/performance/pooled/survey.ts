@@ -3,8 +3,8 @@
  * another decimal digit where many values lie. Every limit is a round number, and not a row's value.
  */
 
-import { log10 } from "../../../statistics/elementary.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { log10 } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { getBinFinder, sortDistinct } from "../binFinder.ts";
 import type { Edges } from "../plan.ts";
 import type { PooledSteps } from "./sums.ts";

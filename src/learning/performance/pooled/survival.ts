@@ -1,6 +1,6 @@
 /** The pooled performance of a survival model. */
 
-import { log10 } from "../../../statistics/elementary.ts";
+import { log10 } from "#src/statistics/elementary.ts";
 import { getBinFinder, sortDistinct } from "../binFinder.ts";
 import { CURVE_GROUPS } from "../localPlan.ts";
 import type { ConcordanceBins, Edges, SurvivalPlan } from "../plan.ts";

@@ -1,5 +1,5 @@
 /** The cuts that are wanted if the caller names none. They follow from the predictions alone. */
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { CURVE_GROUPS, MIN_NEGATIVE_SHARE, USUAL_THRESHOLDS } from "../localPlan.ts";
 import type { Edges } from "../plan.ts";
 import type { Range } from "./survey.ts";

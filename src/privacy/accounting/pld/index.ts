@@ -5,7 +5,7 @@
  *
  *     const { lower, upper } = pldEpsilon(selfComposed(poissonSampled(0.01, gaussian(1)), 1000), 1e-6);
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Adjacency } from "../adjacency.ts";
 import type { PrivacyEvent } from "../events.ts";
 import {

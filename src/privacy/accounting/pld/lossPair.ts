@@ -3,8 +3,8 @@
  * suffices to discretize them and to derive their Poisson-subsampled pairs. README.md cites the theorem for
  * each pair.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { normalQuantileOfLogTail, normalTail, normalTails } from "../../../statistics/normal.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { normalQuantileOfLogTail, normalTail, normalTails } from "#src/statistics/normal.ts";
 import type { MechanismEvent } from "../events.ts";
 
 /** The masses of the continuous part below and above a loss, each with full relative precision. */

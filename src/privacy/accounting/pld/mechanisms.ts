@@ -1,5 +1,5 @@
 /** Converts an event tree to its dominating pairs, under either adjacency. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Adjacency } from "../adjacency.ts";
 import type { BinomialGaussianEvent, MechanismEvent, PrivacyEvent } from "../events.ts";
 import { replacingOne } from "../replaceOne.ts";

@@ -1,6 +1,6 @@
 /** The dominating pairs of the event `binomialGaussian`. `binomialMixture.ts` has the proof. */
 
-import { normalQuantileOfLogTail, normalTails } from "../../../statistics/normal.ts";
+import { normalQuantileOfLogTail, normalTails } from "#src/statistics/normal.ts";
 import { type BinomialParameters, binomialMixture, type Mixture, mixtureLoss } from "../binomialMixture.ts";
 import { decreasingRoot } from "../numerics/root.ts";
 import type { SampledPair } from "./discretize.ts";

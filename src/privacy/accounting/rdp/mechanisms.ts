@@ -5,7 +5,7 @@
  * mechanism with much noise the moment itself is about 1 + 1e-15, and its logarithm would have no significant
  * digits.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { DiscreteLaplaceEvent, MechanismEvent, PrivacyEvent, SkellamEvent } from "../events.ts";
 
 /** The maximum sensitivity for which the discrete Laplace moment is summed exactly. */

@@ -14,7 +14,7 @@
  * domination (Zhu, Dong, Wang 2022, Thm. 11). Other mechanisms use the general theorem, with a factor of 3 on
  * the terms l >= 3 (Zhu, Wang 2019, Thm. 5).
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { MechanismEvent } from "../events.ts";
 import { log1pExp, logExpm1, mechanismRdp } from "./mechanisms.ts";
 import { MIN_INTEGRATED_MULTIPLIER, sampledGaussianMoment } from "./sampledGaussian.ts";

@@ -2,7 +2,7 @@
  * The RDP of running a mechanism a random number of times and releasing the best result (Papernot, Steinke
  * 2022). Only the selected output may be released, and the number of runs K must stay secret.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { RepeatAndSelectEvent } from "../events.ts";
 import { logDeltaAtOrders } from "./conversion.ts";
 import { log1pExp, logExpm1 } from "./mechanisms.ts";

@@ -5,8 +5,8 @@
  */
 
 import { z } from "zod";
-import { fromHex, toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	type Element,
 	isElement,
@@ -15,10 +15,10 @@ import {
 	scalarOf,
 	subtractElements,
 	subtractScalars,
-} from "../../../../crypto/primitives/ristretto255.ts";
-import { commit } from "../../../../crypto/proofs/commitment.ts";
-import { proveRange, verifyRange } from "../../../../crypto/proofs/rangeProof.ts";
-import { Transcript } from "../../../../crypto/proofs/transcript.ts";
+} from "#crypto/primitives/ristretto255.ts";
+import { commit } from "#crypto/proofs/commitment.ts";
+import { proveRange, verifyRange } from "#crypto/proofs/rangeProof.ts";
+import { Transcript } from "#crypto/proofs/transcript.ts";
 import { privacyEventSchema } from "../../accounting/eventSchema.ts";
 import { type Prices, pricesBy, unitsWithin } from "./prices.ts";
 import {

@@ -4,11 +4,11 @@
  */
 
 import { z } from "zod";
-import { encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { isPeerId, type SigningKey, verifySignature } from "../../../../crypto/primitives/identity.ts";
-import { hashToScalar, type Scalar } from "../../../../crypto/primitives/ristretto255.ts";
+import { encodeCanonical, fromHex } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { isPeerId, type SigningKey, verifySignature } from "#crypto/primitives/identity.ts";
+import { hashToScalar, type Scalar } from "#crypto/primitives/ristretto255.ts";
 import { privacyEventSchema } from "../../accounting/eventSchema.ts";
 import { accountUnitSchema, partitionSchema } from "../records.ts";
 

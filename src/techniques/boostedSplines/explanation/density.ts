@@ -2,8 +2,8 @@
  * Estimates where a number's records lie, from the bins and knots that the model holds (see fit/survey/quantiles.ts).
  * A bin can be far wider than the values in it, so its edges alone would spread a frequent value over an empty stretch.
  */
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Stretch } from "../../trees/explanation/captions.ts";
 import { type ColumnBins, edgesUpTo } from "../../trees/model/treeModel.ts";
 import { type Curve, locateOnKnots } from "../model/model.ts";

@@ -2,10 +2,10 @@
  * Each column's effect on the scores of boosted splines: its curve or table, plus the trees' partial dependence on it.
  * It is computed from the model and the shares of records that the model holds, so it reads no record.
  */
-import type { CategoryName } from "../../../data/features/codeNames.ts";
-import { columnsOf } from "../../../data/features/featureColumns.ts";
-import type { DescribedRecords } from "../../../learning/formats/describedRecords.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import type { CategoryName } from "#src/data/features/codeNames.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { DescribedRecords } from "#src/learning/formats/describedRecords.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { Captions } from "../../trees/explanation/captions.ts";
 import { axisOf, centred, type Effect, type Explanation } from "../../trees/explanation/effects.ts";
 import { partialDependence } from "../../trees/explanation/partialDependence.ts";

@@ -4,7 +4,7 @@
  *
  * The mean is taken over artificial records, whose parts are independent and have the shares that the model holds.
  */
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { uniformIntegers } from "../../training/selection/publicDraw.ts";
 import { isBranch, type Tree } from "../../trees/model/treeModel.ts";
 

@@ -2,12 +2,12 @@
  * Divides what a model reads into the parts that get an effect of their own: a column, and beside it a timestamp's
  * cycles and a number's codes. Each part has cells, and a code at which the model is evaluated for each cell.
  */
-import { BUCKETS, bucketOfUnlisted, unlistedCode } from "../../../data/features/buckets.ts";
-import { nameCodes, nameNumberBucket } from "../../../data/features/codeNames.ts";
-import type { FeatureColumn } from "../../../data/features/featureColumns.ts";
-import { CYCLE_PLACES, type CycleName } from "../../../data/features/timestamps.ts";
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { BUCKETS, bucketOfUnlisted, unlistedCode } from "#src/data/features/buckets.ts";
+import { nameCodes, nameNumberBucket } from "#src/data/features/codeNames.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { CYCLE_PLACES, type CycleName } from "#src/data/features/timestamps.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExplainedBins } from "../../trees/explanation/captions.ts";
 import { binOf, edgesUpTo } from "../../trees/model/treeModel.ts";
 import {

@@ -1,5 +1,5 @@
 /** Builds a model from calibrated lanes, in the label's own unit. */
-import { exp, log } from "../../../statistics/elementary.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
 import { mapLeaves } from "../../trees/model/treeModel.ts";
 import type { BoostedSplinesModel } from "../model/model.ts";
 import { nestTree, unpackTree } from "../model/packedTree.ts";

@@ -2,7 +2,7 @@
  * The stage that adds trees to the smooth model until validation stops improving. Several trees grow at once, each one
  * level behind the other, so every sum finishes a tree. All levels and leaves use the latest residuals.
  */
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { startCalibration } from "./calibration.ts";
 import type { FitSetting } from "./contract.ts";
 import { FOLDS, isPilot } from "./lanes.ts";

@@ -2,7 +2,7 @@
  * The last stage. Its first sum measures on the validation rows by how much the scores should be scaled. The others
  * refit each lane's intercepts, or its baseline hazard, so that it predicts the observed totals of its own rows.
  */
-import { log } from "../../../statistics/elementary.ts";
+import { log } from "#src/statistics/elementary.ts";
 import { encodeModel } from "../model/encoding.ts";
 import { assembleModel } from "./assembly.ts";
 import type { FitSetting } from "./contract.ts";

@@ -1,5 +1,5 @@
 /** What a fit is given, and what it asks for. fit.ts has the functions. */
-import type { FeatureColumn } from "../../../data/features/featureColumns.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
 import type { ExactSum } from "../../study/contract/analysis.ts";
 import type { BoostedSplinesModel } from "../model/model.ts";
 

@@ -5,7 +5,7 @@
  *     while (planSum(setting, state)) state = advanceFit(setting, state, add(sites.map((site) => site.computeValues(state))));
  *     const { tested, final } = readResult(state);
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { estimateTreeSums } from "./boosting.ts";
 import { CALIBRATION_PASSES } from "./calibration.ts";
 import type { FitProgress, FitResult, FitSetting, FitSum } from "./contract.ts";

@@ -3,7 +3,7 @@
  * one fold of the other rows, on which it is validated. The final lane fits all rows, with the choices that the pilots'
  * validation made. The tested model is the mean of the pilots.
  */
-import { clamp } from "../../../statistics/clamp.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import type { Lane, Size } from "./state.ts";
 
 export const FOLDS = 6;

@@ -1,9 +1,9 @@
 /** What a fit supports, and bounds on its costs that follow from the schema alone and hold for any totals. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { BUCKETS } from "../../../data/features/buckets.ts";
-import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
-import { CYCLE_PLACES, CYCLES } from "../../../data/features/timestamps.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { BUCKETS } from "#src/data/features/buckets.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { CYCLE_PLACES, CYCLES } from "#src/data/features/timestamps.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { countTreeBytes, MAX_BINS } from "../model/packedTree.ts";
 import { countMaxTrees, MAX_TREES } from "./boosting.ts";
 import { CALIBRATION_PASSES } from "./calibration.ts";

@@ -1,5 +1,5 @@
 /** What the stages of a fit have in common. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { FitSetting, FitSum } from "./contract.ts";
 import type { SiteRows } from "./siteRows.ts";
 import type { FitState, Size } from "./state.ts";

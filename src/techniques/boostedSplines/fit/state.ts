@@ -1,8 +1,8 @@
 /** The public state of a fit between two sums. It is plain data, and every node computes the same bytes. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
-import { float64FromBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import { float64FromBytes, float64ToBytes } from "#src/learning/littleEndian.ts";
 import {
 	binsSchema,
 	bytesSchema,

@@ -2,9 +2,9 @@
  * Exports boosted splines as an ONNX graph, with the same inputs and outputs as every exported model
  * (learning/formats/onnx/onnxRecords.ts). The scores are summed in float64, and the output is float32.
  */
-import { columnsOf, type FeatureColumn } from "../../../data/features/featureColumns.ts";
-import { DOUBLE, encodeOnnxModel, FLOAT } from "../../../learning/engine/onnxProtobuf.ts";
-import { type DescribedRecords, recordMetadata } from "../../../learning/formats/describedRecords.ts";
+import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { DOUBLE, encodeOnnxModel, FLOAT } from "#src/learning/engine/onnxProtobuf.ts";
+import { type DescribedRecords, recordMetadata } from "#src/learning/formats/describedRecords.ts";
 import {
 	graphColumns,
 	hashedInputs,
@@ -13,10 +13,10 @@ import {
 	recordInputs,
 	recordOutput,
 	writeExactCodes,
-} from "../../../learning/formats/onnx/onnxRecords.ts";
-import { OnnxWriter } from "../../../learning/formats/onnx/onnxWriter.ts";
-import { writeRisks } from "../../../learning/survival/onnxRisks.ts";
-import { buildSurvivalForm, type SurvivalForm } from "../../../learning/survival/survivalForm.ts";
+} from "#src/learning/formats/onnx/onnxRecords.ts";
+import { OnnxWriter } from "#src/learning/formats/onnx/onnxWriter.ts";
+import { writeRisks } from "#src/learning/survival/onnxRisks.ts";
+import { buildSurvivalForm, type SurvivalForm } from "#src/learning/survival/survivalForm.ts";
 import type { BoostedSplinesModel } from "../model/model.ts";
 import { ScoreWriter } from "./onnxScores.ts";
 

@@ -1,8 +1,8 @@
 /** ONNX nodes that compute the scores of boosted splines from codes, as `computeScores` does. */
-import type { FeatureColumn } from "../../../data/features/featureColumns.ts";
-import { CLASSIC_DOMAIN, DOUBLE, FLOAT, INT64 } from "../../../learning/engine/onnxProtobuf.ts";
-import { writeCyclePlaces, writeNumberBuckets } from "../../../learning/formats/onnx/onnxRichInputs.ts";
-import type { OnnxWriter } from "../../../learning/formats/onnx/onnxWriter.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { CLASSIC_DOMAIN, DOUBLE, FLOAT, INT64 } from "#src/learning/engine/onnxProtobuf.ts";
+import { writeCyclePlaces, writeNumberBuckets } from "#src/learning/formats/onnx/onnxRichInputs.ts";
+import type { OnnxWriter } from "#src/learning/formats/onnx/onnxWriter.ts";
 import { writeTreeScores } from "../../trees/formats/onnx.ts";
 import { binOf, type ColumnBins } from "../../trees/model/treeModel.ts";
 import type { BoostedSplinesModel, Curve, Source, Table, TreeInput } from "../model/model.ts";

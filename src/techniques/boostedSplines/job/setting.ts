@@ -1,8 +1,8 @@
 /** Derives the public setting of a fit from its job. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { columnsOf } from "../../../data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { DEFAULT_SMALLEST_CELL } from "../../../jobs/traits.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
 import type { FitSetting } from "../fit/contract.ts";
 import type { ResolvedSplineJob } from "./splineJob.ts";
 

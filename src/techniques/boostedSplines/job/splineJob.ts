@@ -1,18 +1,18 @@
 /** The job file of boosted splines, the default model without noise. It has no setting to tune. */
 
 import { z } from "zod";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { editionField } from "../../../jobs/edition.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { editionField } from "#src/jobs/edition.ts";
 import {
 	assumedCorrupt,
 	jobDescription,
 	minimumSurvivors,
 	phaseTimeoutMs,
 	trainingName,
-} from "../../../jobs/keys/commonKeys.ts";
-import { describedData } from "../../../jobs/keys/describedRecords.ts";
-import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
-import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
+} from "#src/jobs/keys/commonKeys.ts";
+import { describedData } from "#src/jobs/keys/describedRecords.ts";
+import { recipientKey } from "#src/jobs/keys/recipientKey.ts";
+import { waitingKeys } from "#src/jobs/keys/waitingKeys.ts";
 import { leaveSitesOut, SPLINE_KIND, takesFile } from "../../training/job/exactTraining.ts";
 import { contributionTimeoutMs, federatedLearning } from "../../training/job/jobSchema.ts";
 

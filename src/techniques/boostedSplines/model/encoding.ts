@@ -1,8 +1,8 @@
 /** The bytes of a boosted-splines model: canonical CBOR, with packed trees. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { CYCLES } from "../../../data/features/timestamps.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { CYCLES } from "#src/data/features/timestamps.ts";
 import type { BoostedSplinesModel } from "./model.ts";
 import { listTree, MAX_BINS, nestTree, packTree, unpackTree } from "./packedTree.ts";
 

@@ -2,10 +2,10 @@
  * A boosted-splines model: an intercept, a piecewise-linear curve for each number, a table for each category, and trees.
  * Their sum is a record's scores. Its input is a record's codes (src/data/features/featureEncoder.ts).
  */
-import { bucketOfNumber } from "../../../data/features/buckets.ts";
-import { type CycleName, placeInCycle } from "../../../data/features/timestamps.ts";
-import type { Task } from "../../../learning/model.ts";
-import type { BaselineHazard } from "../../../learning/survival/survivalForm.ts";
+import { bucketOfNumber } from "#src/data/features/buckets.ts";
+import { type CycleName, placeInCycle } from "#src/data/features/timestamps.ts";
+import type { Task } from "#src/learning/model.ts";
+import type { BaselineHazard } from "#src/learning/survival/survivalForm.ts";
 import { applyLink, binOf, type ColumnBins, edgesUpTo, type Tree } from "../../trees/model/treeModel.ts";
 import { addTrees } from "./flatTrees.ts";
 

@@ -1,7 +1,7 @@
 /** Both ends of the rounds of one fit: a participant's words, and the fit's next state from the sum of all words. */
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { CodedRecords } from "../../../data/dataset.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
 import type { FitSetting, FitSum } from "../fit/contract.ts";
 import { advanceFit, planSum, readResult, reportProgress, startFit } from "../fit/fit.ts";
 import { FitSite } from "../fit/site.ts";

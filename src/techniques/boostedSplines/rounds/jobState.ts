@@ -7,8 +7,8 @@
  * 4. `done`: one empty sum certifies the metrics, and leaves the state unchanged.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { FitResult } from "../fit/contract.ts";
 import { sizeSchema } from "../fit/state.ts";
 import { bytesSchema as bytes, countSchema as count } from "../model/encoding.ts";

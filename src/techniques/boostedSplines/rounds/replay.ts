@@ -1,6 +1,6 @@
 /** Rebuilds a measurement from its totals so far. */
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { float64FromBytes } from "../../../learning/littleEndian.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { float64FromBytes } from "#src/learning/littleEndian.ts";
 import type { Measuring, OwnSum } from "../validation/measuring.ts";
 import type { Tally } from "./jobState.ts";
 import { MAX_WIDENINGS, widenSum } from "./ringSums.ts";

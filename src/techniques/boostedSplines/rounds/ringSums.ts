@@ -2,8 +2,8 @@
  * Encodes a sum in the 64-bit ring, as an exact study does (study/rounds/exactSums.ts). The vector ends with a flag, which
  * is zero unless a participant's values exceeded their range. That participant sends random words instead.
  */
-import { WIDE_BITS, wordCount } from "../../../../crypto/masking/wideRing.ts";
-import { systemWords } from "../../../privacy/samplers/randomWords.ts";
+import { WIDE_BITS, wordCount } from "#crypto/masking/wideRing.ts";
+import { systemWords } from "#src/privacy/samplers/randomWords.ts";
 import { type Grid, wideCountGrid, wideGrid } from "../../study/rounds/exactGrids.ts";
 import { FLAG_ELEMENTS } from "../../study/rounds/exactSums.ts";
 import type { FitSum } from "../fit/contract.ts";

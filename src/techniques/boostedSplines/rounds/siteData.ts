@@ -1,6 +1,6 @@
 /** A participant's records, in the form that the fit needs. */
-import type { CodedRecords } from "../../../data/dataset.ts";
-import { decodeTime, isEvent } from "../../../data/survivalLabel.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import { decodeTime, isEvent } from "#src/data/survivalLabel.ts";
 import type { FitSetting, SiteRecords } from "../fit/contract.ts";
 
 /** @param records with their sides and lots, as `collectWithSides` loads them */

@@ -1,11 +1,11 @@
 /** The sizes of a job's rounds, as a pure function of the job and its participants. */
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
-import { WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { hashedParticipation, type Participation } from "../../../jobs/participation.ts";
-import type { PlannedProgress } from "../../../jobs/progress.ts";
-import { type SumPlan, sumBytes } from "../../../jobs/sumRounds.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { packedSize } from "#crypto/masking/ringPacking.ts";
+import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { hashedParticipation, type Participation } from "#src/jobs/participation.ts";
+import type { PlannedProgress } from "#src/jobs/progress.ts";
+import { type SumPlan, sumBytes } from "#src/jobs/sumRounds.ts";
 import { boundRowBytes, boundStateBytes, boundSumLength } from "../fit/limits.ts";
 import { buildFitSetting } from "../job/setting.ts";
 import type { ResolvedSplineJob } from "../job/splineJob.ts";

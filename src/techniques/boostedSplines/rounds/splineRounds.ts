@@ -1,8 +1,8 @@
 /** Both ends of a job's rounds: a participant's vector, and the next state from the sum of all vectors. */
-import { hasCode } from "../../../../crypto/error.ts";
-import type { CodedRecords } from "../../../data/dataset.ts";
-import type { AppliedSum } from "../../../jobs/sumRounds.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import type { AppliedSum } from "#src/jobs/sumRounds.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { FitSetting, FitSum } from "../fit/contract.ts";
 import { buildFitSetting } from "../job/setting.ts";
 import type { ResolvedSplineJob } from "../job/splineJob.ts";

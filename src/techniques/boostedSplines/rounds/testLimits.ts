@@ -1,8 +1,8 @@
 /** Bounds on the sums that measure a job's models. They follow from the schema and the number of sites. */
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { boundPooledSums } from "../../../learning/performance/pooled/index.ts";
-import { siteRowLength } from "../../../learning/performance/pooled/sites.ts";
-import { ROUND_TIMES } from "../../../learning/survival/survivalForm.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { boundPooledSums } from "#src/learning/performance/pooled/index.ts";
+import { siteRowLength } from "#src/learning/performance/pooled/sites.ts";
+import { ROUND_TIMES } from "#src/learning/survival/survivalForm.ts";
 import { countOwnPieces } from "../../study/siteFits/ownValues.ts";
 import { buildQuestion } from "../validation/measuring.ts";
 import { countElements } from "./ringSums.ts";

@@ -1,6 +1,6 @@
 /** Both ends of the rounds that measure the models. The test set and the left-out sites share these rounds. */
-import { encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { float64ToBytes } from "../../../learning/littleEndian.ts";
+import { encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
+import { float64ToBytes } from "#src/learning/littleEndian.ts";
 import type { SplineAnswer, Unmeasured } from "../validation/answer.ts";
 import { measureLeftOut } from "../validation/leftOut.ts";
 import { measureTestSet, type TestSetting } from "../validation/measuring.ts";

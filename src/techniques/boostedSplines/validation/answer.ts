@@ -3,8 +3,8 @@ import type {
 	GuardedPerformance,
 	NoPerformance,
 	SitePerformance,
-} from "../../../learning/performance/pooled/result.ts";
-import type { Spread } from "../../../learning/performance/spread.ts";
+} from "#src/learning/performance/pooled/result.ts";
+import type { Spread } from "#src/learning/performance/spread.ts";
 
 /** Why there are no figures. `overflow` means that a participant's values exceeded every range of a sum. */
 export interface Unmeasured {

@@ -2,11 +2,11 @@
  * Internal-external cross-validation (Steyerberg and Harrell 2016): each site's records are predicted by the model that was
  * fitted without that site. ../README.md explains which rows are withheld.
  */
-import type { ScoredRows } from "../../../learning/performance/localRows.ts";
-import type { PooledSettings } from "../../../learning/performance/pooled/settings.ts";
-import { measureOwnSite, readSiteRows, siteRowLength } from "../../../learning/performance/pooled/sites.ts";
-import { runLocally } from "../../../learning/performance/pooled/sums.ts";
-import { findFollowUpEnd } from "../../../learning/survival/survivalForm.ts";
+import type { ScoredRows } from "#src/learning/performance/localRows.ts";
+import type { PooledSettings } from "#src/learning/performance/pooled/settings.ts";
+import { measureOwnSite, readSiteRows, siteRowLength } from "#src/learning/performance/pooled/sites.ts";
+import { runLocally } from "#src/learning/performance/pooled/sums.ts";
+import { findFollowUpEnd } from "#src/learning/survival/survivalForm.ts";
 import { countOwnPieces, decodeOwnValues, encodeOwnValues } from "../../study/siteFits/ownValues.ts";
 import { decodeModel } from "../model/encoding.ts";
 import type { FoldFailure, LeftOutAnswer, LeftOutSite, WithheldRow } from "./answer.ts";

@@ -1,9 +1,9 @@
 /** Measurements of a job's models, as generators that yield a sum and receive its totals. */
-import type { DatasetSchema } from "../../../data/schema.ts";
-import type { ScoredRows } from "../../../learning/performance/localRows.ts";
-import { measurePooled } from "../../../learning/performance/pooled/index.ts";
-import type { PooledQuestion, PooledSettings } from "../../../learning/performance/pooled/settings.ts";
-import { buildSurvivalForm, chooseHorizons } from "../../../learning/survival/survivalForm.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { ScoredRows } from "#src/learning/performance/localRows.ts";
+import { measurePooled } from "#src/learning/performance/pooled/index.ts";
+import type { PooledQuestion, PooledSettings } from "#src/learning/performance/pooled/settings.ts";
+import { buildSurvivalForm, chooseHorizons } from "#src/learning/survival/survivalForm.ts";
 import type { FitSum } from "../fit/contract.ts";
 import { decodeModel } from "../model/encoding.ts";
 import type { SplineAnswer } from "./answer.ts";

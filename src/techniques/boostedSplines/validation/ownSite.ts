@@ -1,17 +1,17 @@
 /** One participant's side of the tests: its records, and what the models predict for them. */
 
-import type { CodedRecords } from "../../../data/dataset.ts";
-import { decodeTime, isEvent } from "../../../data/survivalLabel.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import { decodeTime, isEvent } from "#src/data/survivalLabel.ts";
 import {
 	numberUnits,
 	type ScoredRows,
 	selectRows,
 	splitColumns,
 	weighUnitsEqually,
-} from "../../../learning/performance/localRows.ts";
-import type { PooledQuestion } from "../../../learning/performance/pooled/settings.ts";
-import { findFollowUpEnd, interpolateHazard, predictRisks } from "../../../learning/survival/survivalForm.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+} from "#src/learning/performance/localRows.ts";
+import type { PooledQuestion } from "#src/learning/performance/pooled/settings.ts";
+import { findFollowUpEnd, interpolateHazard, predictRisks } from "#src/learning/survival/survivalForm.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { decodeModel } from "../model/encoding.ts";
 import { type BoostedSplinesModel, predict } from "../model/model.ts";
 

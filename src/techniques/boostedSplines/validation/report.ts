@@ -1,12 +1,12 @@
 /** A training's answer for people: the job's view, its report and the model card. */
-import type { Figure } from "../../../charts/figure.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { describeWeights, explainPerformance } from "../../../jobs/results/performance/notes.ts";
-import type { ShownPerformance } from "../../../jobs/results/performance/shown.ts";
-import { listSpreads, printPerformance } from "../../../jobs/results/performance/tables.ts";
-import type { ResultSection } from "../../../jobs/results/presentation.ts";
-import type { GuardedPerformance } from "../../../learning/performance/pooled/result.ts";
-import { describeWithheld } from "../../../learning/performance/pooled/withheldText.ts";
+import type { Figure } from "#src/charts/figure.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { describeWeights, explainPerformance } from "#src/jobs/results/performance/notes.ts";
+import type { ShownPerformance } from "#src/jobs/results/performance/shown.ts";
+import { listSpreads, printPerformance } from "#src/jobs/results/performance/tables.ts";
+import type { ResultSection } from "#src/jobs/results/presentation.ts";
+import type { GuardedPerformance } from "#src/learning/performance/pooled/result.ts";
+import { describeWithheld } from "#src/learning/performance/pooled/withheldText.ts";
 import { buildFitSetting } from "../job/setting.ts";
 import type { ResolvedSplineJob } from "../job/splineJob.ts";
 import type { LeftOutAnswer, SplineAnswer, Unmeasured, WithheldRow } from "./answer.ts";

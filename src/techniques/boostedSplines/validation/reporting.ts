@@ -1,6 +1,6 @@
 /** What a training's answer adds to its job's report. */
-import { drawPerformance } from "../../../jobs/results/performance/figures.ts";
-import type { Reporting } from "../../../jobs/results/reporting.ts";
+import { drawPerformance } from "#src/jobs/results/performance/figures.ts";
+import type { Reporting } from "#src/jobs/results/reporting.ts";
 import type { ResolvedSplineJob } from "../job/splineJob.ts";
 import type { SplineAnswer } from "./answer.ts";
 import { listSplineReports, retitleFigures } from "./report.ts";

@@ -1,8 +1,8 @@
 /** Restates the performance on the test set as the metrics that every kind of model has. They have the same values. */
-import type { GuardedPerformance } from "../../../learning/performance/pooled/result.ts";
-import type { Estimate, Measures } from "../../../learning/performance/report.ts";
-import { log } from "../../../statistics/elementary.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import type { GuardedPerformance } from "#src/learning/performance/pooled/result.ts";
+import type { Estimate, Measures } from "#src/learning/performance/report.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { flattenDecisions, keepFinite, withBounds } from "../../training/evaluation/qualityMetrics.ts";
 import type { SplineAnswer } from "./answer.ts";
 import type { TestSetting } from "./measuring.ts";

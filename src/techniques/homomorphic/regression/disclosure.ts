@@ -1,6 +1,6 @@
 /** The disclosure statement of an encrypted regression. */
-import { ASSUMPTIONS, type Audience, type DisclosedItem, type Disclosure } from "../../../jobs/disclosure.ts";
-import { statusOf } from "../../../jobs/featureStatus.ts";
+import { ASSUMPTIONS, type Audience, type DisclosedItem, type Disclosure } from "#src/jobs/disclosure.ts";
+import { statusOf } from "#src/jobs/featureStatus.ts";
 import { audienceOf, joinItems } from "../../mpc/disclosure.ts";
 import { type EncryptedJob, heldOutRecords, isLeastSquares, MINIMUM_HELD_OUT } from "./specification.ts";
 

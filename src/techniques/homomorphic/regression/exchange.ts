@@ -1,5 +1,5 @@
 /** One message exchange between the two organizations of an encrypted regression. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type Message, type MessageKind, read, say } from "./messages.ts";
 
 /**

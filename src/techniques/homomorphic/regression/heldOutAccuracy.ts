@@ -6,10 +6,10 @@
  * The submitter garbles. It learns each chunk's count plus a random mask from the other organization, which
  * finally sends the sum of its masks. Only the total is revealed.
  */
-import type { Bits, Row } from "../../../../crypto/mpc/circuits/circuit.ts";
-import { add, isLess } from "../../../../crypto/mpc/circuits/integers.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import type { Bits, Row } from "#crypto/mpc/circuits/circuit.ts";
+import { add, isLess } from "#crypto/mpc/circuits/integers.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import type { Exchange as GarbledExchange } from "../../mpc/execution/openings.ts";
 import { readOutputs } from "../../mpc/garbled/execution/outputs.ts";
 import { evaluateFromOne, garbleForOne } from "../../mpc/garbled/execution/twoParties.ts";

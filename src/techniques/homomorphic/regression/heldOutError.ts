@@ -5,14 +5,14 @@
  * to r.r + 2 r.v + v.v. The inner product is computed under the other's key and masked, as for a gradient. The other
  * organization adds up the masked products of all chunks and v.v, so the submitter can unmask only the total.
  */
-import { PLAIN_BITS } from "../../../../crypto/homomorphic/coefficientRing.ts";
+import { PLAIN_BITS } from "#crypto/homomorphic/coefficientRing.ts";
 import {
 	type MatrixOwner,
 	productLayout,
 	unmasked,
 	type VectorOwner,
-} from "../../../../crypto/homomorphic/maskedProducts.ts";
-import type { SecurityBits } from "../../../../crypto/homomorphic/parameters.ts";
+} from "#crypto/homomorphic/maskedProducts.ts";
+import type { SecurityBits } from "#crypto/homomorphic/parameters.ts";
 import { type Exchange, exchanged, wrongLength } from "./exchange.ts";
 import { MAX_SCORE } from "./gradient.ts";
 

@@ -1,9 +1,9 @@
 /** The messages and stored stage results of an encrypted regression. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { float64FromBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { float64FromBytes, float64ToBytes } from "#src/learning/littleEndian.ts";
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
 const eights = bytes.refine((value) => value.length % 8 === 0);

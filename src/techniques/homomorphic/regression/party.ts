@@ -1,6 +1,6 @@
 /** One party of an encrypted regression, in the worker thread that holds its columns and keys. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { ComputingHost, Turn } from "../../mpc/execution/host.ts";
 import type { Exchange } from "./exchange.ts";
 import { type Part, read, say } from "./messages.ts";

@@ -2,7 +2,7 @@
  * Divides the steps of an encrypted regression into stages. A stage bounds memory use and the work that a
  * crash repeats.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type EncryptedJob, trainedRecords } from "./specification.ts";
 
 const STEPS_PER_STAGE = 10;

@@ -1,5 +1,5 @@
 /** The result of an encrypted regression: coefficients, test metrics and warnings. */
-import { type AnswerWarning, warningsField } from "../../../jobs/results/answerWarnings.ts";
+import { type AnswerWarning, warningsField } from "#src/jobs/results/answerWarnings.ts";
 import { VECTOR_SCALE } from "./gradient.ts";
 import { averagedSteps } from "./leastSquares.ts";
 import { type Part, read } from "./messages.ts";

@@ -4,13 +4,13 @@
  */
 
 import { z } from "zod";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { isPeerId } from "../../../../crypto/primitives/identity.ts";
-import { modelColumnKeys, requireValidChoices } from "../../../jobs/keys/columnChoices.ts";
-import { jobDescription, jobName, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
-import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { isPeerId } from "#crypto/primitives/identity.ts";
+import { modelColumnKeys, requireValidChoices } from "#src/jobs/keys/columnChoices.ts";
+import { jobDescription, jobName, phaseTimeoutMs } from "#src/jobs/keys/commonKeys.ts";
+import { waitingKeys } from "#src/jobs/keys/waitingKeys.ts";
 import { alignedKeys, maximumRecords, oneRowPerPerson } from "../../psi/alignment.ts";
 import { encryptionKeys } from "../securityBits.ts";
 

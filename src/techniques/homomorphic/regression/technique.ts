@@ -3,20 +3,20 @@
  * encrypted, and each organization learns its exact gradients.
  */
 
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { ciphertextBytes } from "../../../../crypto/homomorphic/coefficientRing.ts";
-import { productLayout } from "../../../../crypto/homomorphic/maskedProducts.ts";
-import { LIBRARY_BYTES } from "../../../../crypto/homomorphic/seal.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { howToAmend } from "../../../jobs/charterRule.ts";
-import { choicesIn } from "../../../jobs/keys/columnChoices.ts";
-import type { OwnRecords, Unfit } from "../../../jobs/ownRecords.ts";
-import { hashedParticipation } from "../../../jobs/participation.ts";
-import { listedAnswer } from "../../../jobs/results/listing.ts";
-import { inWords, modelSetting } from "../../../jobs/results/presentation.ts";
-import type { Technique } from "../../../jobs/technique.ts";
-import { PLAIN_ROUNDS } from "../../../jobs/traits.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { ciphertextBytes } from "#crypto/homomorphic/coefficientRing.ts";
+import { productLayout } from "#crypto/homomorphic/maskedProducts.ts";
+import { LIBRARY_BYTES } from "#crypto/homomorphic/seal.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { howToAmend } from "#src/jobs/charterRule.ts";
+import { choicesIn } from "#src/jobs/keys/columnChoices.ts";
+import type { OwnRecords, Unfit } from "#src/jobs/ownRecords.ts";
+import { hashedParticipation } from "#src/jobs/participation.ts";
+import { listedAnswer } from "#src/jobs/results/listing.ts";
+import { inWords, modelSetting } from "#src/jobs/results/presentation.ts";
+import type { Technique } from "#src/jobs/technique.ts";
+import { PLAIN_ROUNDS } from "#src/jobs/traits.ts";
 import { alignmentOf, otherCount } from "../../psi/alignment.ts";
 import { comparisonBytes } from "../../psi/keyRecords.ts";
 import { regressionDisclosure } from "./disclosure.ts";

@@ -10,15 +10,10 @@
  * last stage  one metric over the test set (heldOutAccuracy.ts, heldOutError.ts)
  * ```
  */
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import {
-	MatrixOwner,
-	productLayout,
-	unmasked,
-	VectorOwner,
-} from "../../../../crypto/homomorphic/maskedProducts.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { MatrixOwner, productLayout, unmasked, VectorOwner } from "#crypto/homomorphic/maskedProducts.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { averaged, finished, stepped, untrained } from "./descent.ts";
 import { type Exchange, exchanged, wrongLength } from "./exchange.ts";
 import {

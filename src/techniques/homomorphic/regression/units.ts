@@ -1,8 +1,8 @@
 /** Recovers a schema's scaling of columns and label, so that weights can be reported in the file's units. */
 
-import type { Bounds } from "../../../data/features/featureColumns.ts";
-import { FeatureEncoder, rangeOf } from "../../../data/features/featureEncoder.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
+import type { Bounds } from "#src/data/features/featureColumns.ts";
+import { FeatureEncoder, rangeOf } from "#src/data/features/featureEncoder.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { Part } from "./messages.ts";
 
 /** Returns the affine map from one range to another. */

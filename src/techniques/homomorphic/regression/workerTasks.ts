@@ -2,12 +2,12 @@
  * Worker tasks of an encrypted regression: they read this organization's columns in the aligned record order.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { type Dataset, type Floats, gather } from "../../../data/dataset.ts";
-import { derivedIndicators } from "../../../data/derivation/derivedFeature.ts";
-import { type DatasetSchema, prepareAs } from "../../../data/schema.ts";
-import { recordsOf as localRecordsOf } from "../../../jobs/kernel/records.ts";
-import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { type Dataset, type Floats, gather } from "#src/data/dataset.ts";
+import { derivedIndicators } from "#src/data/derivation/derivedFeature.ts";
+import { type DatasetSchema, prepareAs } from "#src/data/schema.ts";
+import { recordsOf as localRecordsOf } from "#src/jobs/kernel/records.ts";
+import type { LocalJob, LocalOutcome } from "#src/jobs/localJob.ts";
 import { MATRIX_SCALE } from "./gradient.ts";
 import { preconditionerOf } from "./leastSquares.ts";
 import type { Part } from "./messages.ts";

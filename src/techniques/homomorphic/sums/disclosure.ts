@@ -1,6 +1,6 @@
 /** The disclosure statement of a job of encrypted sums. */
-import { ASSUMPTIONS, type Disclosure } from "../../../jobs/disclosure.ts";
-import { statusOf } from "../../../jobs/featureStatus.ts";
+import { ASSUMPTIONS, type Disclosure } from "#src/jobs/disclosure.ts";
+import { statusOf } from "#src/jobs/featureStatus.ts";
 import { programItems } from "../../mpc/disclosure.ts";
 import { programOf } from "../../mpc/specification.ts";
 import type { SumsJob } from "./specification.ts";

@@ -1,6 +1,6 @@
 /** Signed integers laid out in ciphertexts, each as its residues (crypto/homomorphic/residues.ts). */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { integerOf, RESIDUES_PER_INTEGER, residuesOf } from "../../../../crypto/homomorphic/residues.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { integerOf, RESIDUES_PER_INTEGER, residuesOf } from "#crypto/homomorphic/residues.ts";
 
 /** Names this layout in plans and in stored sums. A node that adds up 40-bit digits would decode wrong numbers. */
 export const SUM_ENCODING = "residues";

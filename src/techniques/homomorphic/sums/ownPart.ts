@@ -1,5 +1,5 @@
 /** Computes one organization's contribution to the outputs of a purely additive program. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Circuit, Instruction } from "../../mpc/circuit.ts";
 
 type Inputs = Readonly<Record<string, Float64Array>>;

@@ -14,17 +14,11 @@
  * The hash commitments keep a party from deriving its key share or its values from those of the others.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { SecurityBits } from "../../../../crypto/homomorphic/parameters.ts";
-import {
-	KeyPart,
-	openSum,
-	type Proven,
-	PublicKeyOfAll,
-	readFrom,
-} from "../../../../crypto/homomorphic/sharedKey.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { SecurityBits } from "#crypto/homomorphic/parameters.ts";
+import { KeyPart, openSum, type Proven, PublicKeyOfAll, readFrom } from "#crypto/homomorphic/sharedKey.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { type Circuit, circuitHash } from "../../mpc/circuit.ts";
 import { earlierCircuit } from "../../mpc/execution/earlierCircuit.ts";
 import type { ComputingHost, Turn } from "../../mpc/execution/host.ts";

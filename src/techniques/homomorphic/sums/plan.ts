@@ -1,8 +1,8 @@
 /** Plans an encrypted sum. Every participant holds a share of the key. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { coefficientCount } from "../../../../crypto/homomorphic/coefficientRing.ts";
-import { MAX_KEY_PARTS, provenBytes } from "../../../../crypto/homomorphic/sharedKey.ts";
-import type { Participation } from "../../../jobs/participation.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { coefficientCount } from "#crypto/homomorphic/coefficientRing.ts";
+import { MAX_KEY_PARTS, provenBytes } from "#crypto/homomorphic/sharedKey.ts";
+import type { Participation } from "#src/jobs/participation.ts";
 import type { Circuit } from "../../mpc/circuit.ts";
 import { requireNoised } from "../../mpc/noiseCheck.ts";
 import { circuitsOf, type WrittenStage, withNoise } from "../../mpc/plan.ts";

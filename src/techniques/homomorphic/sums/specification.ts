@@ -3,8 +3,8 @@
  * holds.
  */
 import { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { Program } from "../../mpc/program.ts";
 import { correlation } from "../../mpc/programs/regression/correlation.ts";
 import { linearRegression } from "../../mpc/programs/regression/linearRegression.ts";

@@ -1,8 +1,8 @@
 /** Encrypted sums: MPC programs that only add, evaluated under threshold homomorphic encryption. */
 
-import { LIBRARY_BYTES } from "../../../../crypto/homomorphic/seal.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import type { Technique } from "../../../jobs/technique.ts";
+import { LIBRARY_BYTES } from "#crypto/homomorphic/seal.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { Technique } from "#src/jobs/technique.ts";
 import { secureMpc } from "../../mpc/technique.ts";
 import { sumsDisclosure } from "./disclosure.ts";
 import { SUM_ENCODING } from "./numbers.ts";

@@ -4,7 +4,7 @@
  * any other party's. A verdict then depends only on the accused party: an honest party passes whatever the
  * others share, and a cheater learns nothing from it.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Range } from "../circuit.ts";
 import type { CircuitBuilder, Vector } from "../circuitBuilder.ts";
 import type { StageCircuit } from "../stageCircuit.ts";

@@ -9,7 +9,7 @@
  * Costs are given in rounds (sequential messages) and openings (elements that each party sends to the
  * others). Sums, differences, products with public numbers and permutations are free.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { type Range, SIGNED_BITS } from "../circuit.ts";
 import { type CircuitBuilder, type Vector, WIDE_BITS } from "../circuitBuilder.ts";
 

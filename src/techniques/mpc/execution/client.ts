@@ -1,7 +1,7 @@
 /**
  * An input client: an organization outside the committee that shares its inputs with the computing parties.
  */
-import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
 import type { Circuit } from "../circuit.ts";
 import { cutLike, joined } from "./elements.ts";
 import { elementsToShare, inputsOf } from "./inputs.ts";

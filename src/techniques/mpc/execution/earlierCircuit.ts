@@ -1,5 +1,5 @@
 /** The error for stored outputs that an earlier version computed with a different circuit. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /**
  * Returns the error for state stored by an earlier circuit. Its values mean something else in the current

@@ -1,9 +1,9 @@
 /** Holds a party's state between turns in a worker thread, and serializes the result of each stage. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { FIELDS, type Field } from "../../../../crypto/mpc/fields/field.ts";
-import type { ProductRing } from "../../../../crypto/mpc/products/encryptedProducts.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { FIELDS, type Field } from "#crypto/mpc/fields/field.ts";
+import type { ProductRing } from "#crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit } from "../circuit.ts";
 import { Client } from "./client.ts";
 import { earlierCircuit } from "./earlierCircuit.ts";

@@ -4,7 +4,7 @@
  * in the range: checking that the bits are 0 or 1 (inputChecks.ts) is an exact range check. Prio validates its sums with
  * bits in the same way (Corrigan-Gibbs and Boneh 2017).
  */
-import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
 import type { Range } from "../circuit.ts";
 
 /** The weights of the bits of one value, lowest first. */

@@ -1,6 +1,6 @@
 /** The batched check that every party's input bits are 0 or 1. It runs before any input is used. */
-import type { Field } from "../../../../crypto/mpc/fields/field.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { joined } from "./elements.ts";
 import { BITS_PER_CHECK } from "./inputs.ts";
 import { cheating, type Exchange, type Openings, type Sharing } from "./openings.ts";

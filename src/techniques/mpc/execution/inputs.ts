@@ -1,6 +1,6 @@
 /** The inputs that a circuit requires from each participant, and their wire encoding. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
 import { type Circuit, checksInputs, type Range, type Register } from "../circuit.ts";
 import { bitWeights, encodeBits } from "./inputBits.ts";
 

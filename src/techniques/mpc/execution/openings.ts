@@ -6,15 +6,15 @@
  * compare, and are verified before use (productCheck.ts).
  */
 
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Field } from "../../../../crypto/mpc/fields/field.ts";
-import type { PseudorandomSharing } from "../../../../crypto/mpc/fields/pseudorandomSharing.ts";
-import { reconstruct } from "../../../../crypto/mpc/fields/reconstruction.ts";
-import type { Parties } from "../../../../crypto/mpc/fields/setKeys.ts";
-import { openersOf } from "../../../../crypto/mpc/fields/zeroSummands.ts";
-import { createPartyError, describeFault } from "../../../../crypto/partyFault.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
+import type { PseudorandomSharing } from "#crypto/mpc/fields/pseudorandomSharing.ts";
+import { reconstruct } from "#crypto/mpc/fields/reconstruction.ts";
+import type { Parties } from "#crypto/mpc/fields/setKeys.ts";
+import { openersOf } from "#crypto/mpc/fields/zeroSummands.ts";
+import { createPartyError, describeFault } from "#crypto/partyFault.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { joined } from "./elements.ts";
 
 /**

@@ -9,11 +9,11 @@
  * const computed = yield* party.compute(inputs);
  * ```
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { FIELDS, type Field } from "../../../../crypto/mpc/fields/field.ts";
-import type { Parties } from "../../../../crypto/mpc/fields/setKeys.ts";
-import { ProductRing } from "../../../../crypto/mpc/products/encryptedProducts.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { FIELDS, type Field } from "#crypto/mpc/fields/field.ts";
+import type { Parties } from "#crypto/mpc/fields/setKeys.ts";
+import { ProductRing } from "#crypto/mpc/products/encryptedProducts.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { type Circuit, type Register, SIGNED_BITS } from "../circuit.ts";
 import { cutLike, joined } from "./elements.ts";
 import { weightedBits } from "./inputBits.ts";

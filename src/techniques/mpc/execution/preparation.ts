@@ -3,7 +3,7 @@
  * shared. An honest majority opens the products under masks and verifies them in one batch. Two parties use
  * the protocols in pairs/.
  */
-import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
 import type { Register } from "../circuit.ts";
 import { cutLike, joined } from "./elements.ts";
 import { requireBits } from "./inputChecks.ts";

@@ -8,7 +8,7 @@
  * last fold, a random block masks the opened values. Messages have a few hundred elements, regardless of the
  * number of products.
  */
-import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
 import { joined } from "./elements.ts";
 import { cheating, type Exchange, type Openings, type Sharing } from "./openings.ts";
 

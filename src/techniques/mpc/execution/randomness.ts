@@ -4,24 +4,19 @@
  * each uses a private key.
  */
 
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../../crypto/error.ts";
-import { DealtSharing } from "../../../../crypto/mpc/fields/dealtSharing.ts";
-import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { hasCode } from "#crypto/error.ts";
+import { DealtSharing } from "#crypto/mpc/fields/dealtSharing.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
 import {
 	hiddenBits,
 	type KnownElements,
 	PseudorandomSharing,
-} from "../../../../crypto/mpc/fields/pseudorandomSharing.ts";
-import {
-	agreeOnKeys,
-	contributionTo,
-	type Parties,
-	type SetKeys,
-} from "../../../../crypto/mpc/fields/setKeys.ts";
-import type { ProductRing } from "../../../../crypto/mpc/products/encryptedProducts.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
+} from "#crypto/mpc/fields/pseudorandomSharing.ts";
+import { agreeOnKeys, contributionTo, type Parties, type SetKeys } from "#crypto/mpc/fields/setKeys.ts";
+import type { ProductRing } from "#crypto/mpc/products/encryptedProducts.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import type { Circuit, Register } from "../circuit.ts";
 import { demandOf, expandsKeys } from "./demand.ts";
 import { cutLike, joined } from "./elements.ts";

@@ -1,5 +1,5 @@
 /** Tests public field elements for quadratic residuosity. */
-import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
 
 /** Returns 1 for each public element that is a square and 0 otherwise, by Euler's criterion. */
 export function areSquares(field: Field, values: BigUint64Array): BigUint64Array {

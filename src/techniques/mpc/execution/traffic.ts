@@ -1,5 +1,5 @@
 /** Estimates a circuit's traffic and largest message from its schedule. */
-import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
 import type { Circuit } from "../circuit.ts";
 import { expandsKeys, sentForDealing } from "./demand.ts";
 import { allInputs, clientsOf, INPUT_BYTES_PER_TURN, sharedElements } from "./inputs.ts";

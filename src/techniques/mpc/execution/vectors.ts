@@ -2,7 +2,7 @@
  * A party's registers during circuit evaluation. Each is known + hidden: a public part, and a part that is
  * shared with degree `threshold`. A part that is zero is omitted.
  */
-import type { Field } from "../../../../crypto/mpc/fields/field.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
 import { type Circuit, type Instruction, type Register, SIGNED_BITS } from "../circuit.ts";
 import { gathered, joined } from "./elements.ts";
 import { type Factors, multiplied } from "./preparation.ts";

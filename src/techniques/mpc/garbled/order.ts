@@ -1,6 +1,6 @@
 /** Maximum and bitonic merge circuits over numbers that occupy one lane each. */
-import type { Bit, Bits, Row } from "../../../../crypto/mpc/circuits/circuit.ts";
-import { isLess, select } from "../../../../crypto/mpc/circuits/integers.ts";
+import type { Bit, Bits, Row } from "#crypto/mpc/circuits/circuit.ts";
+import { isLess, select } from "#crypto/mpc/circuits/integers.ts";
 import type { ProgramCircuit } from "./programCircuit.ts";
 
 /** Returns the number of lanes needed to order `numbers` values: the next power of two. */

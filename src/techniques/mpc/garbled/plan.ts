@@ -1,11 +1,11 @@
 /** Plans a garbled circuit job: checks the participants and computes the circuit's hash and cost. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { booleanCircuitHash } from "../../../../crypto/mpc/circuits/circuit.ts";
-import { LABEL_BYTES } from "../../../../crypto/mpc/circuits/labelHash.ts";
-import { scheduleOf } from "../../../../crypto/mpc/circuits/schedule.ts";
-import { howToAmend } from "../../../jobs/charterRule.ts";
-import type { Participation } from "../../../jobs/participation.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { booleanCircuitHash } from "#crypto/mpc/circuits/circuit.ts";
+import { LABEL_BYTES } from "#crypto/mpc/circuits/labelHash.ts";
+import { scheduleOf } from "#crypto/mpc/circuits/schedule.ts";
+import { howToAmend } from "#src/jobs/charterRule.ts";
+import type { Participation } from "#src/jobs/participation.ts";
 import { choiceOf, type JobWithProgram } from "../countedRows.ts";
 import type { ProgramChoice } from "../program.ts";
 import type { MpcPlan } from "../stagePlan.ts";

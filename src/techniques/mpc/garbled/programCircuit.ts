@@ -8,8 +8,8 @@ import {
 	type BooleanCircuit,
 	BooleanCircuitBuilder,
 	type Row,
-} from "../../../../crypto/mpc/circuits/circuit.ts";
-import { SUMS } from "../../../../crypto/mpc/circuits/garbling.ts";
+} from "#crypto/mpc/circuits/circuit.ts";
+import { SUMS } from "#crypto/mpc/circuits/garbling.ts";
 
 /** The garblers' indices among three parties. The third party evaluates. */
 export const GARBLERS = [0, 1] as const;

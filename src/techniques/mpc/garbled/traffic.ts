@@ -1,8 +1,8 @@
 /** Computes the message sizes of a garbled computation from its circuit. */
-import { pieceLengths } from "../../../../crypto/mpc/circuits/garbling.ts";
-import { LABEL_BYTES } from "../../../../crypto/mpc/circuits/labelHash.ts";
-import { COLUMNS, choicesBytes } from "../../../../crypto/mpc/circuits/transfer/correlatedTransfer.ts";
-import { ELEMENT_BYTES } from "../../../../crypto/primitives/ristretto255.ts";
+import { pieceLengths } from "#crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES } from "#crypto/mpc/circuits/labelHash.ts";
+import { COLUMNS, choicesBytes } from "#crypto/mpc/circuits/transfer/correlatedTransfer.ts";
+import { ELEMENT_BYTES } from "#crypto/primitives/ristretto255.ts";
 import { packedBytes } from "./execution/bits.ts";
 import { DIGEST_BYTES, heldNumbers, lanesIn, MASK_BYTES, VOUCHING_BYTES } from "./execution/messages.ts";
 import { EVALUATOR, GARBLERS, type WrittenCircuit } from "./programCircuit.ts";

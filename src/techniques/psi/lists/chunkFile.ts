@@ -4,8 +4,8 @@
  */
 import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../../crypto/primitives/hash.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
 
 const LENGTH_BYTES = 4;
 const HASH_BYTES = 16;

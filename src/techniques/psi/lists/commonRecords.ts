@@ -1,10 +1,10 @@
 /** Finds the records behind the keys of the intersection, and writes them to a CSV file. */
 import { join } from "node:path";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashKey } from "../../../../crypto/psi/keyHash.ts";
-import { csvLine } from "../../../csv.ts";
-import { comparedKeys, shownKey } from "../../../data/keys/keyForms.ts";
-import { passOf } from "../../../data/keys/passes.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashKey } from "#crypto/psi/keyHash.ts";
+import { csvLine } from "#src/csv.ts";
+import { comparedKeys, shownKey } from "#src/data/keys/keyForms.ts";
+import { passOf } from "#src/data/keys/passes.ts";
 import { IndexSet } from "./indexSet.ts";
 import { type KeyHashing, listedPairs, recordsByIndex } from "./keyList.ts";
 import { Partitions, wordsOf } from "./partitions.ts";

@@ -1,7 +1,7 @@
 /** The keys that represent a record in a count or a sum. */
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { hashKey } from "../../../../crypto/psi/keyHash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { hashKey } from "#crypto/psi/keyHash.ts";
 
 /** The number of keys that a count or sum remembers in order to list a repeated key only once. */
 const REMEMBERED_KEYS = 65_536;

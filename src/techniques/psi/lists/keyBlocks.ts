@@ -1,12 +1,12 @@
 /** Reads the records that a PSI job compares: the rows of its cohort, or one record for each person among them. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { chunksUntil } from "../../../data/cancellation.ts";
-import type { RecordSource } from "../../../data/columns.ts";
-import { ChunkDeriver } from "../../../data/derivation/deriveChunk.ts";
-import { isKeyedByPerson } from "../../../data/features/keyColumns.ts";
-import { personAt, personKey } from "../../../data/persons/personHash.ts";
-import { type DatasetSchema, isEffective } from "../../../data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { chunksUntil } from "#src/data/cancellation.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { ChunkDeriver } from "#src/data/derivation/deriveChunk.ts";
+import { isKeyedByPerson } from "#src/data/features/keyColumns.ts";
+import { personAt, personKey } from "#src/data/persons/personHash.ts";
+import { type DatasetSchema, isEffective } from "#src/data/schema.ts";
 
 /** Consecutive records. All lists have one entry per record, but `values` is empty unless a column is summed. */
 export interface KeyBlock {

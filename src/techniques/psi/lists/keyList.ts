@@ -6,10 +6,10 @@ import { type Cipheriv, createCipheriv, createDecipheriv, type Decipheriv } from
 import { closeSync, fsyncSync, openSync, writeSync } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { HASH_BYTES, hashKey } from "../../../../crypto/psi/keyHash.ts";
-import { type KeyForms, keysARecord, keysOfReadings, readKey } from "../../../data/keys/keyForms.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { HASH_BYTES, hashKey } from "#crypto/psi/keyHash.ts";
+import { type KeyForms, keysARecord, keysOfReadings, readKey } from "#src/data/keys/keyForms.ts";
 import { type CountNoise, commonDummies, drawDummies } from "../countNoise.ts";
 import { countedHashes, type SteppedKeys } from "./countedHashes.ts";
 import { compared, Partitions, type SortedPart, wordsOf } from "./partitions.ts";

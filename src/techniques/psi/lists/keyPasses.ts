@@ -1,9 +1,9 @@
 /** The streaming passes over a dataset's keys. */
 
-import { chunksUntil } from "../../../data/cancellation.ts";
-import type { RecordSource } from "../../../data/columns.ts";
-import type { KeyForms } from "../../../data/keys/keyForms.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
+import { chunksUntil } from "#src/data/cancellation.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import type { KeyForms } from "#src/data/keys/keyForms.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { type KeyReportRequest, reportOnKeys } from "../report/keyReport.ts";
 import { areUsable } from "../report/outcomes.ts";
 import type { KeyReport } from "../report/schema.ts";

@@ -1,6 +1,6 @@
 /** Matches two lists of tags that are too large for memory, by a partitioned sort-merge join. */
 import { join } from "node:path";
-import { TAG_BYTES } from "../../../../crypto/psi/commonTags.ts";
+import { TAG_BYTES } from "#crypto/psi/commonTags.ts";
 import { IndexSet } from "./indexSet.ts";
 import { compared, Partitions, wordsOf } from "./partitions.ts";
 

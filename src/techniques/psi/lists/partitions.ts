@@ -3,7 +3,7 @@
  * Partitions spill to files when their buffers fill.
  */
 import { appendFileSync, existsSync, readFileSync, rmSync } from "node:fs";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /** The expected entries per partition (a few MiB), if their leading bits are uniform. */
 const PART_ENTRIES = 2 ** 17;

@@ -1,6 +1,6 @@
 /** Keeps only match keys that identify one person in their own dataset, so that a common key links one to one. */
-import { hashKey } from "../../../../crypto/psi/keyHash.ts";
-import type { Reading } from "../../../data/keys/fields.ts";
+import { hashKey } from "#crypto/psi/keyHash.ts";
+import type { Reading } from "#src/data/keys/fields.ts";
 import { wordsOf } from "../lists/partitions.ts";
 import { IndexSet } from "./indexSet.ts";
 

@@ -1,8 +1,8 @@
 /** Builds the report on how a job reads an organization's keys, in one pass and in bounded memory. */
 
-import type { Reading } from "../../../data/keys/fields.ts";
-import { type KeyForms, readKey, shownKey, splitKey } from "../../../data/keys/keyForms.ts";
-import { fieldNames } from "../../../data/keys/passes.ts";
+import type { Reading } from "#src/data/keys/fields.ts";
+import { type KeyForms, readKey, shownKey, splitKey } from "#src/data/keys/keyForms.ts";
+import { fieldNames } from "#src/data/keys/passes.ts";
 import { Outcomes, outcomeOf } from "./outcomes.ts";
 import type { KeyReport, KeyShape } from "./schema.ts";
 import { KeyWarnings } from "./warnings.ts";

@@ -1,8 +1,8 @@
 /** Counts how keys and their fields were read, and decides whether a job on them is worth running. */
 
-import type { Reading } from "../../../data/keys/fields.ts";
-import { type KeyForms, readKey } from "../../../data/keys/keyForms.ts";
-import { matchKeysOf } from "../../../data/keys/passes.ts";
+import type { Reading } from "#src/data/keys/fields.ts";
+import { type KeyForms, readKey } from "#src/data/keys/keyForms.ts";
+import { matchKeysOf } from "#src/data/keys/passes.ts";
 import type { Outcome, OutcomeCounts } from "./schema.ts";
 
 /**

@@ -1,9 +1,9 @@
 /** Reasons why a job may miss records that both organizations have, each with its remedy. */
 
-import type { Reading } from "../../../data/keys/fields.ts";
-import type { KeyForms } from "../../../data/keys/keyForms.ts";
-import { fieldNames } from "../../../data/keys/passes.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { Reading } from "#src/data/keys/fields.ts";
+import type { KeyForms } from "#src/data/keys/keyForms.ts";
+import { fieldNames } from "#src/data/keys/passes.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import { expectedRecall } from "../defaultPasses.ts";
 import type { OutcomeCounts } from "./schema.ts";
 

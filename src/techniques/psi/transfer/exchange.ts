@@ -3,20 +3,20 @@
  * lists.ts in order, chunk by chunk, and delegates heavy work to {@link TransferWorkerTasks}.
  */
 
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { randomScalar } from "../../../../crypto/primitives/ristretto255.ts";
-import { CHOICES, HASH_WORDS } from "../../../../crypto/psi/transfer/bins.ts";
-import { type ClaimSide, claimedKeys } from "../../../../crypto/psi/transfer/matching.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { randomScalar } from "#crypto/primitives/ristretto255.ts";
+import { CHOICES, HASH_WORDS } from "#crypto/psi/transfer/bins.ts";
+import { type ClaimSide, claimedKeys } from "#crypto/psi/transfer/matching.ts";
 import {
 	CODE_KEY_BYTES,
 	COLUMNS,
 	KEY_BYTES,
 	type ReceiverSide,
 	type SenderSide,
-} from "../../../../crypto/psi/transfer/obliviousFunction.ts";
-import { VALUE_WORDS } from "../../../../crypto/psi/transfer/rowHash.ts";
-import { KeyOffer } from "../../../../crypto/transfer/baseTransfer.ts";
+} from "#crypto/psi/transfer/obliviousFunction.ts";
+import { VALUE_WORDS } from "#crypto/psi/transfer/rowHash.ts";
+import { KeyOffer } from "#crypto/transfer/baseTransfer.ts";
 import { IndexSet } from "../lists/indexSet.ts";
 import { TRANSFER_LISTS, type TransferList } from "./lists.ts";
 import type { TransferWorkerTasks } from "./workerTasks.ts";

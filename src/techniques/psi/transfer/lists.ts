@@ -1,9 +1,9 @@
 /** The lists that the parties exchange in PSI by oblivious transfer, and their chunk sizes. */
 
-import { ELEMENT_BYTES } from "../../../../crypto/primitives/ristretto255.ts";
-import { CHOICES } from "../../../../crypto/psi/transfer/bins.ts";
-import { CLAIM_BYTES, TAG_BYTES } from "../../../../crypto/psi/transfer/matching.ts";
-import { BIN_BYTES, CHUNK_BINS, COLUMNS } from "../../../../crypto/psi/transfer/obliviousFunction.ts";
+import { ELEMENT_BYTES } from "#crypto/primitives/ristretto255.ts";
+import { CHOICES } from "#crypto/psi/transfer/bins.ts";
+import { CLAIM_BYTES, TAG_BYTES } from "#crypto/psi/transfer/matching.ts";
+import { BIN_BYTES, CHUNK_BINS, COLUMNS } from "#crypto/psi/transfer/obliviousFunction.ts";
 
 /** The lists, in the order in which they are sent. */
 export const TRANSFER_LISTS = {

@@ -1,9 +1,9 @@
 /** Runs both sides of PSI by oblivious transfer on one thread, and measures what each side costs. */
 
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { binCount, HASH_WORDS } from "../../../../crypto/psi/transfer/bins.ts";
-import { COLUMNS } from "../../../../crypto/psi/transfer/obliviousFunction.ts";
-import { cpuSecondsOf } from "../../../jobs/effort.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { binCount, HASH_WORDS } from "#crypto/psi/transfer/bins.ts";
+import { COLUMNS } from "#crypto/psi/transfer/obliviousFunction.ts";
+import { cpuSecondsOf } from "#src/jobs/effort.ts";
 import type { IndexSet } from "../lists/indexSet.ts";
 import { wordsOf } from "../lists/partitions.ts";
 import { ReceiverExchange, SenderExchange, type TransferExchange, type TransferWorkers } from "./exchange.ts";

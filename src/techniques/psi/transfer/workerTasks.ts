@@ -1,9 +1,9 @@
 /** The worker tasks of PSI by oblivious transfer. Large arrays are stored in shared memory. */
 
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
-import type { Scalar } from "../../../../crypto/primitives/ristretto255.ts";
-import { binCount, entriesByChunk, placedKeys } from "../../../../crypto/psi/transfer/bins.ts";
-import { type ClaimSide, commonKeys } from "../../../../crypto/psi/transfer/matching.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { Scalar } from "#crypto/primitives/ristretto255.ts";
+import { binCount, entriesByChunk, placedKeys } from "#crypto/psi/transfer/bins.ts";
+import { type ClaimSide, commonKeys } from "#crypto/psi/transfer/matching.ts";
 import {
 	CHUNK_BINS,
 	COLUMNS,
@@ -12,9 +12,9 @@ import {
 	type ReceiverSide,
 	type SenderSide,
 	valuesInBins,
-} from "../../../../crypto/psi/transfer/obliviousFunction.ts";
-import { chooseKeys, KeyOffer, type KeyPair } from "../../../../crypto/transfer/baseTransfer.ts";
-import type { LocalOutcome } from "../../../jobs/localJob.ts";
+} from "#crypto/psi/transfer/obliviousFunction.ts";
+import { chooseKeys, KeyOffer, type KeyPair } from "#crypto/transfer/baseTransfer.ts";
+import type { LocalOutcome } from "#src/jobs/localJob.ts";
 
 export interface TransferWorkerTasks {
 	/** See {@link placedKeys}. */

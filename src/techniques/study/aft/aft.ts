@@ -1,5 +1,5 @@
 /** An exact accelerated failure time model: its guards, its fit, and the fit without terms. */
-import { chiSquaredTail } from "../../../statistics/distributions.ts";
+import { chiSquaredTail } from "#src/statistics/distributions.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { Fit, HypothesisTest } from "../contract/answer.ts";
 import { alongside, pastGuards } from "../contract/composition.ts";

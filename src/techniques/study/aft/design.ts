@@ -1,7 +1,7 @@
 /** What the formula of an accelerated failure time model means, and the guards of its records. */
 
-import { log } from "../../../statistics/elementary.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { refuseJob } from "../contract/addedKeys.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { Summed } from "../contract/summed.ts";

@@ -1,6 +1,6 @@
 /** The standard distributions of z = (log time − linear predictor) / scale (Kalbfleisch and Prentice, 2002). */
-import { exp, log } from "../../../statistics/elementary.ts";
-import { logNormalTail, normalQuantile } from "../../../statistics/normal.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
+import { logNormalTail, normalQuantile } from "#src/statistics/normal.ts";
 import { COUNT_FAMILIES, type Loss } from "../regression/families.ts";
 import type { Distribution } from "./keys.ts";
 

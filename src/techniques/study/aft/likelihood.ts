@@ -3,8 +3,8 @@
  * scale, γ, and in one over the scale, τ (Burridge, 1981). So the solver's parameters are these, for centered columns:
  * z = τ (log time − mean) − γ₀ − Σ γⱼ (xⱼ − meanⱼ). An exponential model has no τ among them, because it is 1.
  */
-import { log } from "../../../statistics/elementary.ts";
-import { dot } from "../../../statistics/matrices.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { isRefusal } from "../findings/table.ts";
 import { type RowModel, sumDerivatives } from "../regression/likelihood.ts";

@@ -1,6 +1,6 @@
 /** The section and the methods sentence of an accelerated failure time model. */
-import { capitalized } from "../../../jobs/results/presentation.ts";
-import { exp } from "../../../statistics/elementary.ts";
+import { capitalized } from "#src/jobs/results/presentation.ts";
+import { exp } from "#src/statistics/elementary.ts";
 import { sliceFit } from "../categorical/result.ts";
 import type { Estimate } from "../contract/estimates.ts";
 import type { KindPresentation } from "../contract/presentation.ts";

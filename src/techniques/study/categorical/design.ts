@@ -1,5 +1,5 @@
 /** What a formula with an outcome of three or more levels means under the public schema. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";

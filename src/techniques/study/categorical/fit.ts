@@ -1,7 +1,7 @@
 /** The maximum likelihood fit of an outcome with several levels, from its guards to its table of coefficients. */
-import { log } from "../../../statistics/elementary.ts";
-import { multiplyVector } from "../../../statistics/matrices.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { multiplyVector } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import { pastGuards } from "../contract/composition.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";

@@ -1,5 +1,5 @@
 /** The disclosure guards of an outcome with several levels. The fit's sums can be solved for each level's own totals. */
-import { hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "#crypto/error.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";

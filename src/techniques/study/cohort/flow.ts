@@ -1,6 +1,6 @@
 /** The last sum of an exact analysis. It counts the rows that were left out, by step and by cause. */
-import { addTerms } from "../../../statistics/exactSummation.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { addTerms } from "#src/statistics/exactSummation.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult, CohortFlow, DropReason } from "../contract/answer.ts";
 import type { Finding } from "../contract/finding.ts";

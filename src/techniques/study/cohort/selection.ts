@@ -1,11 +1,11 @@
 /** The rows that an analysis selects with `where` and `onePerPerson`. A unit's rows depend on no other unit. */
 import { hash } from "node:crypto";
 import { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { checkExpression } from "../../../data/expressions/check.ts";
-import { evaluate } from "../../../data/expressions/evaluate.ts";
-import type { ColumnType, Expression } from "../../../data/expressions/expression.ts";
-import { ListedValues, MAX_CHARACTERS } from "../../../data/expressions/limits.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { checkExpression } from "#src/data/expressions/check.ts";
+import { evaluate } from "#src/data/expressions/evaluate.ts";
+import type { ColumnType, Expression } from "#src/data/expressions/expression.ts";
+import { ListedValues, MAX_CHARACTERS } from "#src/data/expressions/limits.ts";
 import { cachedView, type View } from "../contract/composition.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";

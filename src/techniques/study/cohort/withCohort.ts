@@ -1,7 +1,7 @@
 /** Gives any kind of analysis the keys `where` and `onePerPerson`, and a cohort flow. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { isSameValue } from "../../../data/schemaDifferences.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { extendKeys } from "../contract/addedKeys.ts";
 import type { ExactAnalysis, ExactSum, NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";

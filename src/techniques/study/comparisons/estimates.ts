@@ -1,5 +1,5 @@
 /** Reads the crude effects and the subgroups' effects from the further models' fits. It takes no sums. */
-import { identity } from "../../../statistics/matrices.ts";
+import { identity } from "#src/statistics/matrices.ts";
 import type { Coefficient, Fit } from "../contract/answer.ts";
 import type { Cause } from "../contract/finding.ts";
 import { nameLevel } from "../formula/levelNames.ts";

@@ -1,6 +1,6 @@
 /** Derives the further models of an analysis from its formula. They depend on public facts only. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { refuseJob } from "../contract/addedKeys.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn, refuseUnknown, SITE } from "../formula/columns.ts";

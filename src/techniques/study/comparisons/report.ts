@@ -1,6 +1,6 @@
 /** The forest plot of subgroups, and the tidy rows of crude effects, counts and subgroups. */
-import { type Figure, pagedFigures } from "../../../charts/figure.ts";
-import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
+import { type Figure, pagedFigures } from "#src/charts/figure.ts";
+import { type ForestRow, forestPlots } from "#src/charts/forestPlot.ts";
 import type { Coefficient } from "../contract/answer.ts";
 import type { Context, KindReport, TidyRow } from "../contract/presentation.ts";
 import { testRows } from "../presentation/commonRows.ts";

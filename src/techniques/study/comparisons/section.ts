@@ -1,7 +1,7 @@
 /** The tables of crude and adjusted effects and of subgroups, with their notes and their methods. */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import { listText } from "../../../jobs/results/methods.ts";
-import type { PrintedTable } from "../../../jobs/results/presentation.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import type { PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { Coefficient, HypothesisTest } from "../contract/answer.ts";
 import type { Context, KindPresentation } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";

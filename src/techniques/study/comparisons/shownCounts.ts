@@ -1,5 +1,5 @@
 /** Applies the rules for small cells across a study's analyses to the counts of levels and subgroups. */
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Context, SmallCells } from "../contract/presentation.ts";
 import { parseExpression, parseFormula } from "../formula/parse.ts";
 import { columnsIn } from "../formula/variables.ts";

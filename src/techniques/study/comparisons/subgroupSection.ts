@@ -1,5 +1,5 @@
 /** Arranges the subgroups' effects for their table and their forest plot. */
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Coefficient } from "../contract/answer.ts";
 import { findColumn } from "../formula/columns.ts";
 import { type Context, findLabels, labelOf, levelLabel } from "../presentation/context.ts";

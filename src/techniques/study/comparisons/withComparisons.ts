@@ -1,6 +1,6 @@
 /** Gives a kind of regression the keys `crude`, `levelCounts` and `subgroups`. README.md has the method. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { extendKeys, refuseExactKey } from "../contract/addedKeys.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult, Fit } from "../contract/answer.ts";

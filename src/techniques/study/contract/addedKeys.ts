@@ -1,6 +1,6 @@
 /** Helpers for the code that adds keys to a kind of analysis, and that checks them. */
 import type { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /** Returns a kind's schema with further keys. It keeps its description and its checks. */
 export function extendKeys<Keys extends z.ZodType>(keys: Keys, added: z.ZodRawShape): Keys {

@@ -1,5 +1,5 @@
 /** A study's answer, as `job.show` returns it. Intervals are at 95 %, and values are on the columns' own scale. */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import type { Cause } from "./finding.ts";
 
 export type * from "./counts.ts";

@@ -1,7 +1,7 @@
 /** What a study needs to know about a kind of analysis. The kinds are listed in ../job/allKinds.ts. */
 import { z } from "zod";
-import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { PersonBounds } from "#src/jobs/keys/privacyUnit.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import type { ExactAnalysis, PrivateAnalysis, RowWeights } from "./analysis.ts";
 import type { AnalysisResult, DropReason } from "./answer.ts";
 import type { FindingTable } from "./finding.ts";

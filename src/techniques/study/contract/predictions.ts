@@ -3,11 +3,11 @@
  * participant computes the model's outputs while it reads its records, and the analyses see them as further columns.
  */
 import { z } from "zod";
-import { isPeerId } from "../../../../crypto/primitives/identity.ts";
-import { horizonsKey } from "../../../data/features/derivationKeys.ts";
-import { boundsSchema, columnsOf, type FeatureColumn } from "../../../data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { jobName } from "../../../jobs/keys/commonKeys.ts";
+import { isPeerId } from "#crypto/primitives/identity.ts";
+import { horizonsKey } from "#src/data/features/derivationKeys.ts";
+import { boundsSchema, columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { jobName } from "#src/jobs/keys/commonKeys.ts";
 
 export const MAX_PACKED_MODEL_BYTES = 2 ** 25;
 export const MAX_PREDICTED_CLASSES = 16;

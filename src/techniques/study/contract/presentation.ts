@@ -1,9 +1,9 @@
 /** How a kind of analysis shows its result. None of this is part of the certified state, so it may change freely. */
 
-import type { Figure } from "../../../charts/figure.ts";
-import type { CsvValue } from "../../../csv.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import type { JobOutcome, ResultSection } from "../../../jobs/results/presentation.ts";
+import type { Figure } from "#src/charts/figure.ts";
+import type { CsvValue } from "#src/csv.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import type { JobOutcome, ResultSection } from "#src/jobs/results/presentation.ts";
 import type { PrintedCounts, Rules } from "./printedCounts.ts";
 import type { Behaviors } from "./revisions.ts";
 import type { AnalysisSpec, ClusterUse } from "./spec.ts";

@@ -2,7 +2,7 @@
  * What each revision of a study does. All participants must compute the same sums and the same answer, bit for bit, so a
  * released revision never changes. Other code asks for a behavior by name, and never compares revision numbers.
  */
-import type { JobCapability } from "../../../jobs/capabilities.ts";
+import type { JobCapability } from "#src/jobs/capabilities.ts";
 
 /** The values of a job's key `revision`. A job without the key has revision 1, which is that of release 0.3. */
 export const REVISIONS = [2, 3, 4, 5] as const;

@@ -2,7 +2,7 @@
  * A scan reads one participant's records block by block into a tally of bounded size. Tallies merge exactly, so blocks
  * can be read in any order and on any machine. Nothing that a scan finds leaves the organization.
  */
-import { addTerms, emptyLayers, type Layers, roundedSums } from "../../../statistics/exactSummation.ts";
+import { addTerms, emptyLayers, type Layers, roundedSums } from "#src/statistics/exactSummation.ts";
 import type { StudyTable } from "./table.ts";
 
 export interface Scan {

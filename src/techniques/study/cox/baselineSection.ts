@@ -1,6 +1,6 @@
 /** Shows the baseline hazard that the answer of a Cox model has, so that a reader can compute absolute risks. */
-import type { PrintedTable } from "../../../jobs/results/presentation.ts";
-import { exp } from "../../../statistics/elementary.ts";
+import type { PrintedTable } from "#src/jobs/results/presentation.ts";
+import { exp } from "#src/statistics/elementary.ts";
 import type { FittedBaseline, StratumHazard } from "../contract/fits.ts";
 import { decimalsOf, fixed, timeText } from "../presentation/numbers.ts";
 

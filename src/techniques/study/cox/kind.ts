@@ -1,6 +1,6 @@
 /** The analysis `cox`. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
 import { withComparisons } from "../comparisons/withComparisons.ts";
 import type { CoxFit } from "../contract/answer.ts";

@@ -1,8 +1,8 @@
 /** The section and the methods sentence of a Cox model. */
 
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import { listText } from "../../../jobs/results/methods.ts";
-import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import { capitalized, type PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { CoxFit } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { type Context, levelClause } from "../presentation/context.ts";

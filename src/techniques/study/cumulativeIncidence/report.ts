@@ -1,6 +1,6 @@
 /** The figures and tidy rows of cumulative incidence curves. */
 
-import type { Figure } from "../../../charts/figure.ts";
+import type { Figure } from "#src/charts/figure.ts";
 import type { CumulativeIncidence } from "../contract/answer.ts";
 import type { KindReport, TidyRow } from "../contract/presentation.ts";
 import { curveFigures } from "../kaplanMeier/report.ts";

@@ -1,5 +1,5 @@
 /** Events per person-time in groups: a regression's guards, and then one sum. */
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import {
 	chooseHiddenGroups,
 	countGroups,

@@ -1,7 +1,7 @@
 /** Exact inference for Poisson rates, at 95 %. */
-import { chiSquaredQuantile, fQuantile } from "../../../statistics/distributions.ts";
-import { log } from "../../../statistics/elementary.ts";
-import { incompleteBeta, logGamma } from "../../../statistics/gamma.ts";
+import { chiSquaredQuantile, fQuantile } from "#src/statistics/distributions.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { incompleteBeta, logGamma } from "#src/statistics/gamma.ts";
 import type { Estimate } from "../contract/answer.ts";
 
 export const NO_ESTIMATE: Estimate = { estimate: null, lower: null, upper: null };

@@ -3,7 +3,7 @@
  * a code and a variant, such as `study.disclosive/few_events`.
  */
 import { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Finding, FindingTable, Writer } from "../contract/finding.ts";
 
 type Shapes = FindingTable["shapes"];

@@ -1,7 +1,7 @@
 /** The parts of a formula that name clusters within organizations: `cluster()`, and a cluster column in `strata()`. */
 
-import { formatOption } from "../../../shell.ts";
-import { describeMisspelling } from "../../../yaml/nearest.ts";
+import { formatOption } from "#src/shell.ts";
+import { describeMisspelling } from "#src/yaml/nearest.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { choicesFor, findClusterColumn, findColumn, SITE } from "./columns.ts";
 import { argumentsOf, invalid, isCall, type Syntax, textOf } from "./syntax.ts";

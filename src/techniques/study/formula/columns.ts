@@ -1,9 +1,9 @@
 /** Finds a study's columns by name, and views them as outcomes or groups. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { wordsOf } from "../../../data/features/featureColumns.ts";
-import { caseless, normalText } from "../../../data/features/text.ts";
-import { describeMisspelling, nearest } from "../../../yaml/nearest.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { wordsOf } from "#src/data/features/featureColumns.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
+import { describeMisspelling, nearest } from "#src/yaml/nearest.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { quotedName } from "./syntax.ts";
 

@@ -1,5 +1,5 @@
 /** Turns terms into the columns of R's `model.matrix`, with treatment contrasts. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Model } from "./model.ts";
 import type { BasisFunction } from "./splineBasis.ts";
 import { MAX_PARAMETERS } from "./terms.ts";

@@ -1,5 +1,5 @@
 /** A factor, and the ways to reorder, drop, rename and merge its levels. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyColumn } from "../contract/table.ts";
 import { type Grouping, refuseUnknown } from "./columns.ts";

@@ -1,5 +1,5 @@
 /** Interval arithmetic. A result contains every value, other than NaN, that operands within the bounds can give. */
-import { pow } from "../../../statistics/elementary.ts";
+import { pow } from "#src/statistics/elementary.ts";
 import type { Bounds } from "./types.ts";
 
 const UNBOUNDED: Bounds = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];

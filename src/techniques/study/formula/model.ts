@@ -1,6 +1,6 @@
 /** Resolves a formula and its options against the public schema. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findErrorClusters, findLocalStrata } from "./clusterCalls.ts";
 import { columnOf, findClusterColumn, findColumn, SITE } from "./columns.ts";

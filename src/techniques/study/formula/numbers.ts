@@ -1,9 +1,9 @@
 /** Compiles a formula's arithmetic and comparisons, with R's rules for missing values, which are NaN. */
 
-import { categoryLookup } from "../../../data/features/cellCodes.ts";
-import { dayOf, wordsOf } from "../../../data/features/featureColumns.ts";
-import { normalText } from "../../../data/features/text.ts";
-import { exp, log, log1p, log2, log10, pow } from "../../../statistics/elementary.ts";
+import { categoryLookup } from "#src/data/features/cellCodes.ts";
+import { dayOf, wordsOf } from "#src/data/features/featureColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
+import { exp, log, log1p, log2, log10, pow } from "#src/statistics/elementary.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { unsupported } from "./advice.ts";

@@ -1,5 +1,5 @@
 /** The basis of R's `splines::ns`: cubic B-splines, turned so that each is a straight line beyond the boundary knots. */
-import { dot } from "../../../statistics/matrices.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import type { Bounds } from "./types.ts";
 
 export interface BasisFunction {

@@ -1,5 +1,5 @@
 /** The syntax tree of an R formula, its text as R prints it, and the error that points into it. */
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 
 export interface Place {
 	/** The key of the job that holds the text. */

@@ -1,5 +1,5 @@
 /** Reads the expression that names a term, for its label in tables and figures. */
-import { hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "#crypto/error.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "./columns.ts";
 import { parseExpression } from "./parse.ts";

@@ -1,6 +1,6 @@
 /** Splits a formula into R's tokens. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { codePointName, HIDDEN, matchAt } from "../../../data/expressions/tokens.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { codePointName, HIDDEN, matchAt } from "#src/data/expressions/tokens.ts";
 import { invalid, type Place } from "./syntax.ts";
 
 /** Code points. It also bounds the height of the syntax tree. */

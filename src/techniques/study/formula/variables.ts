@@ -1,5 +1,5 @@
 /** Compiles the variables of a formula into numbers and factors. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { describeChoice, MISSING, readBranches } from "./branches.ts";
 import { findColumn, formsGroups, groupingOf, MAX_LEVELS } from "./columns.ts";

@@ -13,7 +13,7 @@ import {
 	packedLength,
 	transpose,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { contributionOf, overClusters, type Passes, type Rows } from "../mixed/clusters.ts";
 import type { Cluster } from "../mixed/clusterTerm.ts";

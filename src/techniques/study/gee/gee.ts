@@ -1,6 +1,6 @@
 /** A `glm` with the key `correlation`: what it can be combined with, its guards, and its result. */
 
-import { multiply, multiplyVector } from "../../../statistics/matrices.ts";
+import { multiply, multiplyVector } from "#src/statistics/matrices.ts";
 import { refuseJob } from "../contract/addedKeys.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { GlmFit } from "../contract/answer.ts";

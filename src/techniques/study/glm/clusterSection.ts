@@ -1,6 +1,6 @@
 /** What a GLM's section, methods and tidy rows say of its random intercepts or its strata. */
 
-import type { PrintedTable } from "../../../jobs/results/presentation.ts";
+import type { PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { GlmFit, RandomIntercepts } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { countedText } from "../presentation/fitSection.ts";

@@ -1,6 +1,6 @@
 /** What a GLM's section, methods and tidy rows say of its variance components and its clusters' own effects. */
-import { listText } from "../../../jobs/results/methods.ts";
-import type { PrintedTable } from "../../../jobs/results/presentation.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import type { PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { ClusterEffects, GlmFit, VarianceComponent } from "../contract/answer.ts";
 import type { Context, TidyRow } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";

@@ -1,5 +1,5 @@
 /** What the families with an estimated dispersion or theta cannot be combined with. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ClusterTerm } from "../mixed/clusterTerm.ts";
 import { hasScale } from "../regression/dispersedFamilies.ts";
 import type { BasicGlmSpec, GlmSpec, StatedGlm } from "../regression/keys.ts";

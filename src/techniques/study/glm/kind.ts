@@ -1,5 +1,5 @@
 /** The analysis `glm`. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
 import { withComparisons } from "../comparisons/withComparisons.ts";
 import type { GlmFit } from "../contract/answer.ts";

@@ -1,6 +1,6 @@
 /** The section and the methods sentence of a generalized linear model. */
 
-import { capitalized } from "../../../jobs/results/presentation.ts";
+import { capitalized } from "#src/jobs/results/presentation.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { levelClause } from "../presentation/context.ts";

@@ -1,5 +1,5 @@
 /** How a generalized linear model is standardized. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import { sharedPart } from "../mixed/clusteredGlm.ts";
 import { glmDesign } from "../regression/glm.ts";

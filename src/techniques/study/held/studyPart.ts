@@ -1,7 +1,7 @@
 /** The part of an exact study that runs while its other analyses wait for a person. Indices count from 0. */
 
-import { listText } from "../../../jobs/results/methods.ts";
-import type { Specification } from "../../../jobs/specification.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { findBehaviors } from "../contract/revisions.ts";
 import { kindOf } from "../job/analyses.ts";

@@ -2,8 +2,8 @@
  * Chained equations (van Buuren, 2007) from secure sums. Each incomplete variable is regressed on the others in all
  * copies at once. The coefficients are drawn publicly from their posterior, and the values at each participant.
  */
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { addOuterProduct, dot } from "../../../statistics/matrices.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { addOuterProduct, dot } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { afterScans, overView, together } from "../contract/composition.ts";
 import { type Scans, sumOverBlocks } from "../contract/scan.ts";

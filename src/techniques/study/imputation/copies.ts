@@ -1,6 +1,6 @@
 /** One participant's completed copies of its records. The imputed values never leave it. */
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { dot } from "../../../statistics/matrices.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import { Draws } from "./draws.ts";

@@ -3,7 +3,7 @@
  * the residual of a record with a similar one, which keeps skewness and unequal variances. Copying that record's value
  * instead would pull every prediction toward the donors', and columns that predict each other multiply this error.
  */
-import { countWhile } from "../../../statistics/countWhile.ts";
+import { countWhile } from "#src/statistics/countWhile.ts";
 import type { Draws } from "./draws.ts";
 
 const NEIGHBORS = 10;

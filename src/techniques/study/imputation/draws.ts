@@ -3,7 +3,7 @@
  * nothing, and are never privacy noise.
  */
 import { type Cipheriv, createCipheriv } from "node:crypto";
-import { log } from "../../../statistics/elementary.ts";
+import { log } from "#src/statistics/elementary.ts";
 
 const BLOCK_BYTES = 1024;
 

@@ -1,5 +1,5 @@
 /** How many sums a chain may take, and how long they are. The plan needs both before anyone knows which columns have gaps. */
-import { packedLength } from "../../../statistics/matrices.ts";
+import { packedLength } from "#src/statistics/matrices.ts";
 import type { StudyColumn } from "../contract/table.ts";
 import { predictorCount } from "./copies.ts";
 import { DEFAULT_MAX_SWEEPS, MIN_SWEEPS } from "./imputeKey.ts";

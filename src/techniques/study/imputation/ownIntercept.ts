@@ -3,8 +3,8 @@
  * did not, their differences would enter the imputed values as effects of the other columns. The intercept never leaves
  * the organization.
  */
-import { exp } from "../../../statistics/elementary.ts";
-import { addOuterProduct, dot } from "../../../statistics/matrices.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import { addOuterProduct, dot } from "#src/statistics/matrices.ts";
 
 /** That of a normal prior, in log odds or residual deviations. It leaves an organization without values near the others. */
 const PRECISION = 1;

@@ -1,5 +1,5 @@
 /** Fits one imputation model of one copy from its totals, and draws its parameters. */
-import { dot, invertLower, multiplyVector, transpose, unpackUpper } from "../../../statistics/matrices.ts";
+import { dot, invertLower, multiplyVector, transpose, unpackUpper } from "#src/statistics/matrices.ts";
 import { flooredCholesky } from "../regression/newton.ts";
 import type { Regression } from "./copies.ts";
 import type { Draws } from "./draws.ts";

@@ -2,7 +2,7 @@
  * The scale on which a number is imputed. It is the one on which the analysis uses it, because a model of x does not
  * preserve an effect of log(x) (von Hippel, 2009, "How to impute interactions, squares, and other transformed variables").
  */
-import { exp, log } from "../../../statistics/elementary.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { Design } from "../formula/types.ts";
 

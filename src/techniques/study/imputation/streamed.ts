@@ -2,9 +2,9 @@
  * What the blocks of a streamed dataset share: their organization's cumulative hazard and intercepts. A block's own would
  * bias the imputation, because a file may be sorted by time or by a column.
  */
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { log } from "../../../statistics/elementary.ts";
-import { addTerm, addTerms } from "../../../statistics/exactSummation.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { addTerm, addTerms } from "#src/statistics/exactSummation.ts";
 import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Link, Shifts, Streamed } from "./copies.ts";

@@ -1,14 +1,14 @@
 /** Checks a study's analyses against its schema, and builds them. Nothing here reads a record. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { readableColumns } from "../../../data/derivation/compile.ts";
-import { registeredSchemaOf } from "../../../data/derivation/effectiveSchema.ts";
-import { isClusterColumn, withClusterColumns } from "../../../data/features/clusterColumns.ts";
-import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
-import { dayBounds, type PlainColumn } from "../../../data/features/featureColumns.ts";
-import { cyclesOf } from "../../../data/features/timestamps.ts";
-import { unitContradiction } from "../../../jobs/keys/privacyUnit.ts";
-import { DEFAULT_SMALLEST_CELL } from "../../../jobs/traits.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { readableColumns } from "#src/data/derivation/compile.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { isClusterColumn, withClusterColumns } from "#src/data/features/clusterColumns.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { dayBounds, type PlainColumn } from "#src/data/features/featureColumns.ts";
+import { cyclesOf } from "#src/data/features/timestamps.ts";
+import { unitContradiction } from "#src/jobs/keys/privacyUnit.ts";
+import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
 import { type KindWithCohort, requireWithin } from "../cohort/withCohort.ts";
 import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";

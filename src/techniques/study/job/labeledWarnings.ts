@@ -1,5 +1,5 @@
 /** The list of warnings at the top of a study's answer, which repeats those of its analyses. */
-import { warningsField } from "../../../jobs/results/answerWarnings.ts";
+import { warningsField } from "#src/jobs/results/answerWarnings.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer, type StudyWarning } from "../contract/answer.ts";
 import { describeFinding } from "../findings/shared.ts";
 import { readAnalysisIndex } from "../released/readAnswer.ts";

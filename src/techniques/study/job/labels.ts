@@ -1,7 +1,7 @@
 /** The job's key `labels`: how tables and figures name columns and levels. The answer keeps the schema's names. */
 import { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { normalText } from "../../../data/features/text.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { normalText } from "#src/data/features/text.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { ColumnLabels } from "../contract/presentation.ts";
 import type { StudyColumn, StudySetting } from "../contract/table.ts";

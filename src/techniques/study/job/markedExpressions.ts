@@ -2,11 +2,11 @@
  * Lets `where` and `derive` take the expressions of formulas, inside `I()`. They are translated into SQL before the job is
  * signed. The marker keeps the two languages apart, because some texts mean other things in each, as `log(x)` does.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { effectiveSchema, registeredSchemaOf } from "../../../data/derivation/effectiveSchema.ts";
-import type { DerivedColumn } from "../../../data/features/derivationKeys.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { described } from "../../../jobs/keys/describedRecords.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { effectiveSchema, registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { DerivedColumn } from "#src/data/features/derivationKeys.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { described } from "#src/jobs/keys/describedRecords.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { describeCode } from "../formula/factors.ts";

@@ -1,8 +1,8 @@
 /** Finds the expressions that release 0.4.0 does not read, so that a member that runs it is named before the job starts. */
-import { hasCode } from "../../../../crypto/error.ts";
-import { readableColumns } from "../../../data/derivation/compile.ts";
-import { withClusterColumns } from "../../../data/features/clusterColumns.ts";
-import { normalText } from "../../../data/features/text.ts";
+import { hasCode } from "#crypto/error.ts";
+import { readableColumns } from "#src/data/derivation/compile.ts";
+import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
+import { normalText } from "#src/data/features/text.ts";
 import { parseExpression, parseFormula } from "../formula/parse.ts";
 import { FACTOR_FUNCTIONS } from "../formula/spellings.ts";
 import { isCall, type Syntax } from "../formula/syntax.ts";

@@ -1,5 +1,5 @@
 /** What a study computes, for an approver without statistics. */
-import { listText } from "../../../jobs/results/methods.ts";
+import { listText } from "#src/jobs/results/methods.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import { OUTCOME_COLUMN } from "../contract/predictions.ts";
 import type { StudySetting } from "../contract/table.ts";

@@ -1,6 +1,6 @@
 /** The studies that earlier releases read. One of these need not shut out a member that runs such a release. */
 
-import { hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "#crypto/error.ts";
 import { callsIn } from "../formula/clusterCalls.ts";
 import { SITE } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";

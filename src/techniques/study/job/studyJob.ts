@@ -1,23 +1,18 @@
 /** The job file of a study. */
 import { z } from "zod";
-import type { DatasetSchema } from "../../../data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import {
 	assumedCorrupt,
 	jobDescription,
 	jobName,
 	minimumSurvivors,
 	phaseTimeoutMs,
-} from "../../../jobs/keys/commonKeys.ts";
-import { statisticsData } from "../../../jobs/keys/describedRecords.ts";
-import {
-	type PersonBounds,
-	personBoundsOf,
-	rowsPerPerson,
-	unitKeys,
-} from "../../../jobs/keys/privacyUnit.ts";
-import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
-import { sumBits } from "../../../jobs/keys/sumBits.ts";
-import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
+} from "#src/jobs/keys/commonKeys.ts";
+import { statisticsData } from "#src/jobs/keys/describedRecords.ts";
+import { type PersonBounds, personBoundsOf, rowsPerPerson, unitKeys } from "#src/jobs/keys/privacyUnit.ts";
+import { recipientKey } from "#src/jobs/keys/recipientKey.ts";
+import { sumBits } from "#src/jobs/keys/sumBits.ts";
+import { waitingKeys } from "#src/jobs/keys/waitingKeys.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import { predictionsKey } from "../contract/predictions.ts";

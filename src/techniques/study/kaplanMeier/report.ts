@@ -1,7 +1,7 @@
 /** The figures and tidy rows of Kaplan-Meier curves. */
 
-import { type Figure, pagedFigures } from "../../../charts/figure.ts";
-import { findAxisFloor, survivalPlots } from "../../../charts/survivalPlot.ts";
+import { type Figure, pagedFigures } from "#src/charts/figure.ts";
+import { findAxisFloor, survivalPlots } from "#src/charts/survivalPlot.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
 import type { KindReport, TidyRow } from "../contract/presentation.ts";
 import { COUNTS, eventRows, fieldRows, pointRows, testRows } from "../presentation/commonRows.ts";

@@ -1,9 +1,9 @@
 /** The tables and the method of Kaplan-Meier curves, and what cumulative incidences share with them. */
 
-import { numberTicks } from "../../../charts/scales.ts";
-import { listText } from "../../../jobs/results/methods.ts";
-import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { numberTicks } from "#src/charts/scales.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import { capitalized, type PrintedTable } from "#src/jobs/results/presentation.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Curve, CurveAnalysis, Estimate, KaplanMeier } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { SITE } from "../formula/columns.ts";

@@ -1,5 +1,5 @@
 /** A two-stage meta-analysis: the sites agree on reference levels, each fits the model alone, and all pool the estimates. */
-import { hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "#crypto/error.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { FittedSite, MetaAnalysis, Pearson, SiteCounts } from "../contract/answer.ts";
 import type { Finding } from "../contract/finding.ts";

@@ -1,5 +1,5 @@
 /** One site's fit in a meta-analysis. It omits the terms that its records cannot support. None of its sums leaves the site. */
-import { hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "#crypto/error.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { CoxFit, GlmFit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";

@@ -1,7 +1,7 @@
 /** Inverse-variance pooling of one term's estimates, as `rma` and `predict` of R's metafor define it. */
-import { chiSquaredTail } from "../../../statistics/distributions.ts";
-import { estimateTauSquared, weighEffects } from "../../../statistics/randomEffects.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { chiSquaredTail } from "#src/statistics/distributions.ts";
+import { estimateTauSquared, weighEffects } from "#src/statistics/randomEffects.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Coefficient, PooledTerm } from "../contract/answer.ts";
 import { waldTable } from "../regression/wald.ts";
 

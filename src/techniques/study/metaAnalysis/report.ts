@@ -1,8 +1,8 @@
 /** The forest plots and tidy rows of a meta-analysis. */
 
-import { type Figure, pagedFigures } from "../../../charts/figure.ts";
-import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
-import { listText } from "../../../jobs/results/methods.ts";
+import { type Figure, pagedFigures } from "#src/charts/figure.ts";
+import { type ForestRow, forestPlots } from "#src/charts/forestPlot.ts";
+import { listText } from "#src/jobs/results/methods.ts";
 import type { Coefficient, Estimate, MetaAnalysis } from "../contract/answer.ts";
 import type { KindReport } from "../contract/presentation.ts";
 import type { Context } from "../presentation/context.ts";

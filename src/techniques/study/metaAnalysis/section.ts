@@ -1,6 +1,6 @@
 /** A meta-analysis as tables and a methods sentence. */
-import { listText } from "../../../jobs/results/methods.ts";
-import type { PrintedTable } from "../../../jobs/results/presentation.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import type { PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { Coefficient, FittedSite, MetaAnalysis, PooledTerm } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";

@@ -4,9 +4,9 @@
  * A hidden mode could follow from the others, so one small cluster withholds them all.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { multiplyVector } from "../../../statistics/matrices.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { multiplyVector } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { ClusterEffects, GlmFit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";

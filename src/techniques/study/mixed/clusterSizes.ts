@@ -1,6 +1,6 @@
 /** Measures one organization's clusters for the guards of random effects. Only counts over all of them leave it. */
-import { addTerms } from "../../../statistics/exactSummation.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { addTerms } from "#src/statistics/exactSummation.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { raiseMaximum, type Scans, sumOverBlocks } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { countUnitsWhere, isSmall, unitsByPart } from "../regression/smallCounts.ts";

@@ -1,7 +1,7 @@
 /** A GLM in which each cluster has an intercept: a random one, or except for persons a fixed one. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { log } from "../../../statistics/elementary.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { log } from "#src/statistics/elementary.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";

@@ -1,7 +1,7 @@
 /** The random effects of a linear model, and the coordinates in which one sum measures their variances. */
-import { symmetricEigen } from "../../../statistics/eigen.ts";
-import { identity, multiply, packedLength } from "../../../statistics/matrices.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { symmetricEigen } from "#src/statistics/eigen.ts";
+import { identity, multiply, packedLength } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import type { Moments } from "../regression/moments.ts";

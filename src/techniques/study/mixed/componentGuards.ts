@@ -1,7 +1,7 @@
 /** The guards of random slopes and nested levels, which take one sum of counts. README.md gives their reasons. */
 
-import { MAX_CLUSTERS } from "../../../data/features/clusterColumns.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { MAX_CLUSTERS } from "#src/data/features/clusterColumns.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Finding } from "../contract/finding.ts";
 import { splitByLengths } from "../contract/lists.ts";

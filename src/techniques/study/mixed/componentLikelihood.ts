@@ -2,7 +2,7 @@
  * The likelihood of a linear mixed model, profiled over the coefficients and the residual variance. One sum gives its
  * value and both derivatives in all variances and covariances.
  */
-import { log } from "../../../statistics/elementary.ts";
+import { log } from "#src/statistics/elementary.ts";
 import {
 	invertLower,
 	multiply,
@@ -10,7 +10,7 @@ import {
 	sandwich,
 	transpose,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";

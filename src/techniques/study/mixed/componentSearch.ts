@@ -1,6 +1,6 @@
 /** Maximizes the likelihood of a linear mixed model over its variances and covariances, with one sum for each step. */
-import { symmetricEigen } from "../../../statistics/eigen.ts";
-import { identity, sandwich, sizeOf } from "../../../statistics/matrices.ts";
+import { symmetricEigen } from "#src/statistics/eigen.ts";
+import { identity, sandwich, sizeOf } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Finding } from "../contract/finding.ts";
 import { createFinding, createRefusal } from "../findings/shared.ts";

@@ -2,15 +2,15 @@
  * Chooses the next covariance matrices from one evaluation, without a further sum. The step minimizes a quadratic model
  * over the positive semidefinite matrices, so it can land on a variance of 0 or a correlation of 1, and leave them again.
  */
-import { mapEigenvalues, symmetricEigen } from "../../../statistics/eigen.ts";
-import { cholesky, dot, identity, multiplyVector, sandwich } from "../../../statistics/matrices.ts";
+import { mapEigenvalues, symmetricEigen } from "#src/statistics/eigen.ts";
+import { cholesky, dot, identity, multiplyVector, sandwich } from "#src/statistics/matrices.ts";
 import {
 	expandFactors,
 	type Factors,
 	followCentralPath,
 	packMatrices,
 	type Quadratic,
-} from "../../../statistics/semidefinite.ts";
+} from "#src/statistics/semidefinite.ts";
 import type { Evaluation } from "./componentLikelihood.ts";
 
 /** One step lowers the residual variance to this share at the least. */

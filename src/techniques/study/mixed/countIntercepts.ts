@@ -11,7 +11,7 @@ import {
 	packedLength,
 	transpose,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import { flooredCholesky, type Point, type Solution, whiten } from "../regression/newton.ts";

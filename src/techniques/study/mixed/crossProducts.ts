@@ -13,7 +13,7 @@
  * Those of independent clusters add up. See Lindstrom and Bates (1988), "Newton-Raphson and EM algorithms for linear
  * mixed-effects models for repeated-measures data".
  */
-import { log } from "../../../statistics/elementary.ts";
+import { log } from "#src/statistics/elementary.ts";
 import {
 	cholesky,
 	dot,
@@ -22,7 +22,7 @@ import {
 	multiply,
 	packedLength,
 	transpose,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 
 /** The random effects of one cluster, in coordinates in which they are uncorrelated. */
 export interface Integration {

@@ -1,5 +1,5 @@
 /** Finds the clusters of a grouping among one organization's rows. Nothing that it finds leaves the organization. */
-import { MAX_CLUSTERS } from "../../../data/features/clusterColumns.ts";
+import { MAX_CLUSTERS } from "#src/data/features/clusterColumns.ts";
 import { addToSet, type Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";

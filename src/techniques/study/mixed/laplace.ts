@@ -3,8 +3,8 @@
  * mode, the log likelihood is that of the rows − u² / 2 − log(D) / 2, where D = 1 + σ²W and W sums the rows' variances.
  * The derivatives are exact for that function: they allow for the movement of the mode.
  */
-import { log } from "../../../statistics/elementary.ts";
-import { addOuterProduct, packedLength } from "../../../statistics/matrices.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { addOuterProduct, packedLength } from "#src/statistics/matrices.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import { whiten } from "../regression/newton.ts";
 import { contributionOf, modeFrom, type Passes, type Rows, sumsAt } from "./clusters.ts";

@@ -2,7 +2,7 @@
  * Generalized least squares, by the upper triangular basis that whitens A: the cross-products of the centered terms and
  * of the residuals of the fit without random effects.
  */
-import { multiply, transpose } from "../../../statistics/matrices.ts";
+import { multiply, transpose } from "#src/statistics/matrices.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import type { Solution } from "../regression/newton.ts";
 

@@ -2,8 +2,8 @@
  * Adds up one organization's cross-products over one or two nested levels of clusters, in one pass over its rows. A
  * person's rows are in one block, so a person's effects are integrated out there. Other clusters keep sums across blocks.
  */
-import { addTerms } from "../../../statistics/exactSummation.ts";
-import { addOuterProduct } from "../../../statistics/matrices.ts";
+import { addTerms } from "#src/statistics/exactSummation.ts";
+import { addOuterProduct } from "#src/statistics/matrices.ts";
 import { raiseMaximum, type Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Pool } from "../regression/valueGuards.ts";

@@ -1,5 +1,5 @@
 /** The linear model with random intercepts of revisions 1 to 4. Later ones use componentSearch.ts. */
-import { log, log1p } from "../../../statistics/elementary.ts";
+import { log, log1p } from "#src/statistics/elementary.ts";
 import {
 	addOuterProduct,
 	invertLower,
@@ -8,7 +8,7 @@ import {
 	sandwich,
 	transpose,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { createRefusal } from "../findings/shared.ts";
 import type { GlmModel } from "../regression/glmModel.ts";

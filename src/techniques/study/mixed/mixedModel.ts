@@ -1,8 +1,8 @@
 /** A linear model with random slopes, or with two nested levels of clusters. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { GlmFit, VarianceComponent } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";

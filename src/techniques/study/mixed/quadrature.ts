@@ -3,7 +3,7 @@
  * equally spaced around the mode, and reach as far as the integrand matters. The error of this rule falls exponentially
  * with the spacing even for a skewed integrand, such as that of a cluster without events (Trefethen and Weideman, 2014).
  */
-import { exp, log } from "../../../statistics/elementary.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import { type ClusterSums, contributionOf, modeFrom, type Passes, type Rows, sumsAt } from "./clusters.ts";
 

@@ -1,6 +1,6 @@
 /** The designs of a linear mixed model. All have the same rows: those with every value that the model needs. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { needsOf, valueIn } from "../cohort/needs.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { Need } from "../contract/kind.ts";

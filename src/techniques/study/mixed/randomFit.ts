@@ -1,6 +1,6 @@
 /** The first and the last steps of every model with random effects. */
-import { log } from "../../../statistics/elementary.ts";
-import { multiplyVector, sandwich } from "../../../statistics/matrices.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { multiplyVector, sandwich } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Fit, GlmFit } from "../contract/answer.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";

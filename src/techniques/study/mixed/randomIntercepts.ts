@@ -1,5 +1,5 @@
 /** A GLM with one random intercept for each cluster. */
-import { log1p } from "../../../statistics/elementary.ts";
+import { log1p } from "#src/statistics/elementary.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";

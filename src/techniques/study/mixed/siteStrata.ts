@@ -1,6 +1,6 @@
 /** A GLM with a fixed intercept for each organization or cluster, which its organization profiles out. */
 
-import { dot } from "../../../statistics/matrices.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";

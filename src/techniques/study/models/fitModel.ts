@@ -1,9 +1,9 @@
 /** Derives a model from a study's job and its certified answer. Nothing is stored, and no record is read. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { readableColumns } from "../../../data/derivation/compile.ts";
-import type { Step } from "../../../data/expressions/expression.ts";
-import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
-import type { EffectiveSchema } from "../../../data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { readableColumns } from "#src/data/derivation/compile.ts";
+import type { Step } from "#src/data/expressions/expression.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import type { EffectiveSchema } from "#src/data/schema.ts";
 import { conditionsOf } from "../cohort/selection.ts";
 import type { FitDescription, FitOutcome } from "../contract/model.ts";
 import type { Expression } from "../contract/modelTerms.ts";

@@ -1,20 +1,20 @@
 /** Exports a fit's model as an ONNX graph that takes the registered columns, as other exported models do. */
-import { featureComputation } from "../../../data/derivation/modelInputs.ts";
-import { columnsOf } from "../../../data/features/featureColumns.ts";
-import { DOUBLE, encodeOnnxModel, FLOAT, type OnnxValue } from "../../../learning/engine/onnxProtobuf.ts";
-import { recordMetadata } from "../../../learning/formats/describedRecords.ts";
-import { writeTextBuckets } from "../../../learning/formats/onnx/onnxBuckets.ts";
-import { writeDerivation } from "../../../learning/formats/onnx/onnxDerivation.ts";
-import { ExpressionWriter } from "../../../learning/formats/onnx/onnxExpressions.ts";
+import { featureComputation } from "#src/data/derivation/modelInputs.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { DOUBLE, encodeOnnxModel, FLOAT, type OnnxValue } from "#src/learning/engine/onnxProtobuf.ts";
+import { recordMetadata } from "#src/learning/formats/describedRecords.ts";
+import { writeTextBuckets } from "#src/learning/formats/onnx/onnxBuckets.ts";
+import { writeDerivation } from "#src/learning/formats/onnx/onnxDerivation.ts";
+import { ExpressionWriter } from "#src/learning/formats/onnx/onnxExpressions.ts";
 import {
 	graphColumns,
 	NAME_PREFIX,
 	operatorSetFor,
 	recordInputs,
-} from "../../../learning/formats/onnx/onnxRecords.ts";
-import { OnnxWriter } from "../../../learning/formats/onnx/onnxWriter.ts";
-import { writeRisks } from "../../../learning/survival/onnxRisks.ts";
-import { interpolateHazard, MAX_SCORE } from "../../../learning/survival/survivalForm.ts";
+} from "#src/learning/formats/onnx/onnxRecords.ts";
+import { OnnxWriter } from "#src/learning/formats/onnx/onnxWriter.ts";
+import { writeRisks } from "#src/learning/survival/onnxRisks.ts";
+import { interpolateHazard, MAX_SCORE } from "#src/learning/survival/survivalForm.ts";
 import type { StratumHazard } from "../contract/fits.ts";
 import type { FitModel } from "./fitModel.ts";
 import type { FitOutputs } from "./outputs.ts";

@@ -1,16 +1,16 @@
 /** What a fit's model outputs for a row, and under which names. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { evaluate } from "../../../data/expressions/evaluate.ts";
-import { columnsOf } from "../../../data/features/featureColumns.ts";
-import { nameProbability } from "../../../learning/formats/released/exportedText.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { evaluate } from "#src/data/expressions/evaluate.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { nameProbability } from "#src/learning/formats/released/exportedText.ts";
 import {
 	chooseHorizons,
 	findFollowUpEnd,
 	nameRisks,
 	predictRisks,
 	type SurvivalForm,
-} from "../../../learning/survival/survivalForm.ts";
-import { exp } from "../../../statistics/elementary.ts";
+} from "#src/learning/survival/survivalForm.ts";
+import { exp } from "#src/statistics/elementary.ts";
 import type { FitModel } from "./fitModel.ts";
 
 const RELATIVE_HAZARD = "relative hazard";

@@ -2,9 +2,9 @@
  * Translates a design's expressions into the steps of derived columns (src/data/expressions), which both the node and an
  * ONNX graph can compute. A step's result is null if an operand is missing, or if the result would be infinite.
  */
-import type { Step } from "../../../data/expressions/expression.ts";
-import { ListedValues } from "../../../data/expressions/limits.ts";
-import { StepList, type Term } from "../../../data/expressions/stepList.ts";
+import type { Step } from "#src/data/expressions/expression.ts";
+import { ListedValues } from "#src/data/expressions/limits.ts";
+import { StepList, type Term } from "#src/data/expressions/stepList.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import { findColumn, SITE } from "../formula/columns.ts";

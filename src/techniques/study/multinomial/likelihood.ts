@@ -2,9 +2,9 @@
  * The multinomial logistic model, log(P(Y = k) / P(Y = reference)) = xβₖ (Agresti, "Categorical Data Analysis",
  * chapter 8). The parameters are the coefficients of each level after the reference, one level after the other.
  */
-import { exp, log } from "../../../statistics/elementary.ts";
-import { identity } from "../../../statistics/matrices.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
+import { identity } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { LevelData, Likelihood } from "../categorical/likelihood.ts";
 
 export function buildMultinomialLikelihood(data: LevelData, levels: readonly string[]): Likelihood {

@@ -1,7 +1,7 @@
 /** Counts, shares, quantiles and tests from totals with Gaussian noise of a known size. */
-import { clamp } from "../../../statistics/clamp.ts";
-import { isotonic } from "../../../statistics/isotonic.ts";
-import { dot, invertPositiveDefinite, multiplyVector } from "../../../statistics/matrices.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { isotonic } from "#src/statistics/isotonic.ts";
+import { dot, invertPositiveDefinite, multiplyVector } from "#src/statistics/matrices.ts";
 import type { HypothesisTest } from "../contract/answer.ts";
 import { chiSquaredTest } from "../survival/curves.ts";
 

@@ -1,5 +1,5 @@
 /** Noised sums to which each row adds a bounded vector, and a person at most the weight of `rowsPerPerson` rows. */
-import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
+import type { PersonBounds } from "#src/jobs/keys/privacyUnit.ts";
 import type { NoisedSum, Steps } from "../contract/analysis.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { StudyTable } from "../contract/table.ts";

@@ -2,7 +2,7 @@
  * Decides whether the sums of a proportional odds model describe a few records of a group, such as one level of a factor.
  * `units` has the group's units in each level of the outcome. ../categorical/README.md derives the rules.
  */
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { isSmall } from "../regression/smallCounts.ts";
 
 /** The greatest share that a small level may have of a sum's squared weights. */

@@ -4,8 +4,8 @@
  * log likelihood is that of two binary outcomes plus a function of the thresholds' gap, and nothing cancels in it.
  * The parameters are the thresholds and then the slopes.
  */
-import { exp, log, log1p } from "../../../statistics/elementary.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { exp, log, log1p } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { LevelData, Likelihood } from "../categorical/likelihood.ts";
 import { COUNT_FAMILIES, type Contribution } from "../regression/families.ts";
 

@@ -2,15 +2,15 @@
  * The score test of proportional odds (Peterson and Harrell, 1990). The alternative gives a term its own slope at each
  * threshold. The test uses the expected information, which does not depend on any record's outcome.
  */
-import { chiSquaredTail } from "../../../statistics/distributions.ts";
-import { exp } from "../../../statistics/elementary.ts";
+import { chiSquaredTail } from "#src/statistics/distributions.ts";
+import { exp } from "#src/statistics/elementary.ts";
 import {
 	addOuterProduct,
 	multiplyVector,
 	packedLength,
 	sandwich,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import { type LevelData, readRows } from "../categorical/likelihood.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { HypothesisTest } from "../contract/answer.ts";

@@ -1,5 +1,5 @@
 /** An exact proportional odds model, and the order of its outcome's levels. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { buildDesign, compileOutcome, findOutcomeReference, type Outcome } from "../categorical/design.ts";
 import { categoricalFindings } from "../categorical/findings.ts";
 import { type CategoricalModel, fitLevels, planFit } from "../categorical/fit.ts";

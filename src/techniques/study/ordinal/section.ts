@@ -1,5 +1,5 @@
 /** The section and the methods sentence of a proportional odds model. */
-import type { PrintedTable } from "../../../jobs/results/presentation.ts";
+import type { PrintedTable } from "#src/jobs/results/presentation.ts";
 import { sliceFit } from "../categorical/result.ts";
 import { describeFit, labelLevels } from "../categorical/section.ts";
 import type { Context, KindPresentation } from "../contract/presentation.ts";

@@ -1,8 +1,8 @@
 /** Cuts a source's records into tables of bounded size. */
 
-import { chunksUntil } from "../../../data/cancellation.ts";
-import type { RecordSource } from "../../../data/columns.ts";
-import { type GroupingOptions, type PersonBlock, personGroups } from "../../../data/persons/personGroups.ts";
+import { chunksUntil } from "#src/data/cancellation.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { type GroupingOptions, type PersonBlock, personGroups } from "#src/data/persons/personGroups.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Study } from "../job/analyses.ts";
 import { codesIn, placeInRecord, type StudyRecords, studyTable } from "../rounds/studyTable.ts";

@@ -1,5 +1,5 @@
 /** What a study asks of a streamed dataset, as plain data. */
-import type { Passes } from "../../../jobs/passes.ts";
+import type { Passes } from "#src/jobs/passes.ts";
 import type { StudyPredictions } from "../contract/predictions.ts";
 import { type Findings, mergeTally, type Tally } from "../contract/scan.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";

@@ -1,7 +1,7 @@
 /** The two halves of a pass, both without state: the map step over some records, and what follows from all tallies. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { RecordSource } from "../../../data/columns.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { RecordSource } from "#src/data/columns.ts";
 import { emptyTally, findingsOf, type Scan } from "../contract/scan.ts";
 import { studyOf } from "../job/analyses.ts";
 import { scanUnits } from "../rounds/privateSums.ts";

@@ -1,6 +1,6 @@
 /** What the exact sums of a model's performance reveal, for approvers and for the local trial. */
-import type { ScoredRows } from "../../../learning/performance/localRows.ts";
-import type { PooledQuestion } from "../../../learning/performance/pooled/settings.ts";
+import type { ScoredRows } from "#src/learning/performance/localRows.ts";
+import type { PooledQuestion } from "#src/learning/performance/pooled/settings.ts";
 import type { SpecWithKind, SumsItem } from "../contract/kind.ts";
 import type { Quantity, Summed } from "../contract/summed.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";

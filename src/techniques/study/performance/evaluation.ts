@@ -1,14 +1,14 @@
 /** What an analysis measures, and on which rows. The exact and the private form both start from this. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	numberUnits,
 	type ScoredRows,
 	selectRows,
 	weighUnitsEqually,
-} from "../../../learning/performance/localRows.ts";
-import type { GuardedPerformance } from "../../../learning/performance/pooled/result.ts";
-import type { PooledQuestion } from "../../../learning/performance/pooled/settings.ts";
+} from "#src/learning/performance/localRows.ts";
+import type { GuardedPerformance } from "#src/learning/performance/pooled/result.ts";
+import type { PooledQuestion } from "#src/learning/performance/pooled/settings.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { columnOf, type Grouping, groupingOf, SITE } from "../formula/columns.ts";
 import type { PerformanceSpec } from "./keys.ts";

@@ -1,13 +1,13 @@
 /** A model's performance from exact sums. The method is that of src/learning/performance/pooled. */
-import { boundPooledSums, measurePooled } from "../../../learning/performance/pooled/index.ts";
+import { boundPooledSums, measurePooled } from "#src/learning/performance/pooled/index.ts";
 import type {
 	NoPerformance,
 	PooledGroup,
 	PooledPerformance,
-} from "../../../learning/performance/pooled/result.ts";
-import type { PooledSettings } from "../../../learning/performance/pooled/settings.ts";
-import { measureOwnSite, readSiteRows, siteRowLength } from "../../../learning/performance/pooled/sites.ts";
-import type { GroupedRows, PooledSteps } from "../../../learning/performance/pooled/sums.ts";
+} from "#src/learning/performance/pooled/result.ts";
+import type { PooledSettings } from "#src/learning/performance/pooled/settings.ts";
+import { measureOwnSite, readSiteRows, siteRowLength } from "#src/learning/performance/pooled/sites.ts";
+import type { GroupedRows, PooledSteps } from "#src/learning/performance/pooled/sums.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import { pastGuards } from "../contract/composition.ts";
 import type { Finding } from "../contract/finding.ts";

@@ -1,7 +1,7 @@
 /** The refusals and warnings of both forms. */
 import { z } from "zod";
-import { MEASURE_LABELS } from "../../../jobs/results/performance/shown.ts";
-import { MEASURES } from "../../../learning/performance/report.ts";
+import { MEASURE_LABELS } from "#src/jobs/results/performance/shown.ts";
+import { MEASURES } from "#src/learning/performance/report.ts";
 import { defineFindings } from "../findings/table.ts";
 
 const smallestCell = z.number();

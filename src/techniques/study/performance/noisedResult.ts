@@ -1,6 +1,6 @@
 /** Names the figures of the private form, and says which ones the noise has left undetermined. */
-import type { PooledQuestion } from "../../../learning/performance/pooled/settings.ts";
-import type { CountedPerformance, Measures } from "../../../learning/performance/report.ts";
+import type { PooledQuestion } from "#src/learning/performance/pooled/settings.ts";
+import type { CountedPerformance, Measures } from "#src/learning/performance/report.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { describeEvaluation, type Evaluation, nameFigures } from "./evaluation.ts";

@@ -1,10 +1,10 @@
 /** A model's performance with differential privacy. The method is that of src/learning/performance/noised. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import { measureWithNoise, planNoisedSums } from "../../../learning/performance/noised/index.ts";
-import { type NoisedPass, shareBudget, splitRows } from "../../../learning/performance/noised/passes.ts";
-import type { Row } from "../../../learning/performance/passes.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { measureWithNoise, planNoisedSums } from "#src/learning/performance/noised/index.ts";
+import { type NoisedPass, shareBudget, splitRows } from "#src/learning/performance/noised/passes.ts";
+import type { Row } from "#src/learning/performance/passes.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { HELD_OUT_FRACTION } from "../../training/local/localData.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { Prospect } from "../contract/kind.ts";

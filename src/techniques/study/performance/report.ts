@@ -1,7 +1,7 @@
 /** The tidy rows and the figures of a model's performance. */
-import { drawPerformance } from "../../../jobs/results/performance/figures.ts";
-import { describeWithheld } from "../../../learning/performance/pooled/withheldText.ts";
-import { type Estimate, MEASURES } from "../../../learning/performance/report.ts";
+import { drawPerformance } from "#src/jobs/results/performance/figures.ts";
+import { describeWithheld } from "#src/learning/performance/pooled/withheldText.ts";
+import { type Estimate, MEASURES } from "#src/learning/performance/report.ts";
 import type { Context, KindReport, TidyRow } from "../contract/presentation.ts";
 import type { Figures, ModelPerformance } from "./result.ts";
 import { hideCounts, nameGroup, showPerformance } from "./shown.ts";

@@ -3,8 +3,8 @@ import type {
 	GuardedPerformance,
 	SitePerformance,
 	Withheld,
-} from "../../../learning/performance/pooled/result.ts";
-import type { ClassPerformance } from "../../../learning/performance/report.ts";
+} from "#src/learning/performance/pooled/result.ts";
+import type { ClassPerformance } from "#src/learning/performance/report.ts";
 import type { Counted } from "../contract/counts.ts";
 import type { Source } from "./sources/source.ts";
 

@@ -1,6 +1,6 @@
 /** The tables and the methods sentence of a model's performance. */
-import { describeWeights, explainPerformance } from "../../../jobs/results/performance/notes.ts";
-import { printPerformance } from "../../../jobs/results/performance/tables.ts";
+import { describeWeights, explainPerformance } from "#src/jobs/results/performance/notes.ts";
+import { printPerformance } from "#src/jobs/results/performance/tables.ts";
 import type { Context, KindPresentation } from "../contract/presentation.ts";
 import { labelOf, levelClause } from "../presentation/context.ts";
 import { sortBySite } from "../presentation/siteOrder.ts";

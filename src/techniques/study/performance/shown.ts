@@ -1,8 +1,8 @@
 /** A result as the shared tables and figures take it, without the counts that other analyses of the study make small. */
-import { RANKS_ONLY } from "../../../jobs/results/performance/notes.ts";
-import type { ShownPart, ShownPerformance } from "../../../jobs/results/performance/shown.ts";
-import { describeWithheld } from "../../../learning/performance/pooled/withheldText.ts";
-import type { Measures } from "../../../learning/performance/report.ts";
+import { RANKS_ONLY } from "#src/jobs/results/performance/notes.ts";
+import type { ShownPart, ShownPerformance } from "#src/jobs/results/performance/shown.ts";
+import { describeWithheld } from "#src/learning/performance/pooled/withheldText.ts";
+import type { Measures } from "#src/learning/performance/report.ts";
 import type { Context, SmallCells } from "../contract/presentation.ts";
 import { SITE, SITE_SEPARATOR } from "../formula/columns.ts";
 import { labelOf, levelLabel } from "../presentation/context.ts";

@@ -1,5 +1,5 @@
 /** Tells the results that measure the stored model of a study's key `predictions` from all others. */
-import type { ShownPerformance } from "../../../jobs/results/performance/shown.ts";
+import type { ShownPerformance } from "#src/jobs/results/performance/shown.ts";
 import type { AnalysisAnswer } from "../contract/answer.ts";
 import type { Context } from "../contract/presentation.ts";
 import type { PerformanceSpec } from "./keys.ts";

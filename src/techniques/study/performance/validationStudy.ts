@@ -1,10 +1,10 @@
 /** A study that only validates models, and that may therefore read a file which each member names for it. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { columnsNamed, statesOrder } from "../../../data/columnOrder.ts";
-import { registeredSchemaOf } from "../../../data/derivation/effectiveSchema.ts";
-import { columnsOf, isLenient } from "../../../data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import type { Specification } from "../../../jobs/specification.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { columnsNamed, statesOrder } from "#src/data/columnOrder.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { columnsOf, isLenient } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 
 /** The keys of a resolved study that decide whether it may take files. */
 interface Study {

@@ -1,7 +1,7 @@
 /** The labels and counts that every analysis prints. */
 
-import { wordsOf } from "../../../data/features/featureColumns.ts";
-import { caseless, normalText } from "../../../data/features/text.ts";
+import { wordsOf } from "#src/data/features/featureColumns.ts";
+import { caseless, normalText } from "#src/data/features/text.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { ColumnLabels, Context, SectionBody } from "../contract/presentation.ts";
 import { findColumn, SITE, SITE_SEPARATOR } from "../formula/columns.ts";

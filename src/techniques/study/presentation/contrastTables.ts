@@ -1,5 +1,5 @@
 /** The tables and tidy rows of absolute effects: standardized predictions, restricted means and the risks of curves. */
-import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
+import { capitalized, type PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { GroupComparison, GroupContrast, GroupEstimate } from "../contract/contrasts.ts";
 import type { TidyRow } from "../contract/presentation.ts";
 import { decimalsOf, fixed, NO_VALUE, pText, timeText } from "./numbers.ts";

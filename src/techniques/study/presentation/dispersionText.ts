@@ -1,5 +1,5 @@
 /** What a result says about the dispersion of counts. The certified answer has only numbers, so any of this may change. */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import type { GlmFit, MetaAnalysis, ModelType, Pearson } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { Behaviors } from "../contract/revisions.ts";

@@ -1,7 +1,7 @@
 /** The forest plot and the spline curves of a regression. */
 
-import { type Figure, pagedFigures } from "../../../charts/figure.ts";
-import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
+import { type Figure, pagedFigures } from "#src/charts/figure.ts";
+import { type ForestRow, forestPlots } from "#src/charts/forestPlot.ts";
 import type { Coefficient, Fit } from "../contract/answer.ts";
 import type { Context } from "./context.ts";
 import {

@@ -1,7 +1,7 @@
 /** What the sections and the methods sentences of all regressions share. */
 
-import { listText } from "../../../jobs/results/methods.ts";
-import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import { capitalized, type PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { ClusterCount, Coefficient, Fit } from "../contract/answer.ts";
 import { describeFinding } from "../findings/shared.ts";
 import { SITE } from "../formula/columns.ts";

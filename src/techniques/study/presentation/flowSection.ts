@@ -1,8 +1,8 @@
 /** The cohort flow of an analysis, as a table, a figure, tidy rows and words. */
-import type { Figure } from "../../../charts/figure.ts";
-import { type FlowStage, flowChart } from "../../../charts/flowChart.ts";
-import { listText } from "../../../jobs/results/methods.ts";
-import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
+import type { Figure } from "#src/charts/figure.ts";
+import { type FlowStage, flowChart } from "#src/charts/flowChart.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import { capitalized, type PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { AnalysisAnswer, AnalysisResult, CohortFlow, DropReason } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import { type Context, labelOf } from "./context.ts";

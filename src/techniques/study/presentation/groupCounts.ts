@@ -1,6 +1,6 @@
 /** The counts of events, groups and sites, under keys by which those of two analyses can be matched. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AnalysisResult, Curve, CurveAnalysis } from "../contract/answer.ts";
 import type { EventTotal, PrintedCounts } from "../contract/printedCounts.ts";
 import type { Rules } from "./smallCells.ts";

@@ -1,6 +1,6 @@
 /** How a fit's notes and methods describe its imputation. */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import { listText } from "../../../jobs/results/methods.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { listText } from "#src/jobs/results/methods.ts";
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import { type Imputing, imputingOf } from "../imputation/imputeKey.ts";

@@ -1,6 +1,6 @@
 /** The warning about a private survival analysis that ran as release 0.3 runs it. */
 
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import type { Context } from "./context.ts";
 
 const LATE_EVENTS = {

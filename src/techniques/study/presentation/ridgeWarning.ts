@@ -1,5 +1,5 @@
 /** The warning about a ridge penalty. An exact Cox fit does not certify it, so it is derived from the job for display. */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import type { Warning } from "../contract/finding.ts";
 import { createFinding, describeFinding } from "../findings/shared.ts";
 

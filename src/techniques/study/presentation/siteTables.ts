@@ -1,7 +1,7 @@
 /** What the presentations of a meta-analysis and a validation share. */
 
-import type { ForestRow } from "../../../charts/forestPlot.ts";
-import { capitalized } from "../../../jobs/results/presentation.ts";
+import type { ForestRow } from "#src/charts/forestPlot.ts";
+import { capitalized } from "#src/jobs/results/presentation.ts";
 import type { Estimate, ExcludedSite, MetaAnalysis, SiteCounts, Validation } from "../contract/answer.ts";
 import { describeFinding } from "../findings/shared.ts";
 import { levelClause } from "./context.ts";

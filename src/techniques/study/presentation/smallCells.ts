@@ -1,6 +1,6 @@
 /** Decides which of an exact answer's counts are not printed. The answer itself keeps them. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AnalysisResult, CohortFlow, SiteCounts } from "../contract/answer.ts";
 import type { Rules } from "../contract/printedCounts.ts";
 import { isSmall } from "../regression/smallCounts.ts";

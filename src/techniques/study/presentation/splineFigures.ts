@@ -1,7 +1,7 @@
 /** The curve of each spline term of a fit. */
-import type { Figure } from "../../../charts/figure.ts";
-import { splinePlot } from "../../../charts/splinePlot.ts";
-import { capitalized } from "../../../jobs/results/presentation.ts";
+import type { Figure } from "#src/charts/figure.ts";
+import { splinePlot } from "#src/charts/splinePlot.ts";
+import { capitalized } from "#src/jobs/results/presentation.ts";
 import type { Fit } from "../contract/answer.ts";
 import { type Context, labelOf, withUnit } from "./context.ts";
 import { effectName } from "./fitSection.ts";

@@ -1,8 +1,8 @@
 /** What a result says about whole terms: joint tests, the knots of splines, and the test of proportional hazards. */
 
-import { dateText } from "../../../charts/scales.ts";
-import { listText } from "../../../jobs/results/methods.ts";
-import type { PrintedTable } from "../../../jobs/results/presentation.ts";
+import { dateText } from "#src/charts/scales.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import type { PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { AnalysisAnswer, CoxFit, HypothesisTest } from "../contract/answer.ts";
 import type { ModelTerms, SplineTerm, TermTest } from "../contract/modelTerms.ts";
 import { findColumn } from "../formula/columns.ts";

@@ -1,10 +1,10 @@
 /** The differentially private forms of the `glm` and `cox` analyses. README.md has the method and the proof. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
-import { exp } from "../../../statistics/elementary.ts";
-import { packedLength } from "../../../statistics/matrices.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PersonBounds } from "#src/jobs/keys/privacyUnit.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import { packedLength } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { PrivateAnalysis } from "../contract/analysis.ts";
 import type { CoxFit, Fit, GlmFit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";

@@ -2,8 +2,8 @@
  * The follow-up of a private survival model, and its baseline hazard before revision 5. That hazard is constant within
  * each interval on the scale time^power. An interval's coefficient is the logarithm of the hazard that accumulates over it.
  */
-import { exp, log, pow } from "../../../statistics/elementary.ts";
-import { sandwich } from "../../../statistics/matrices.ts";
+import { exp, log, pow } from "#src/statistics/elementary.ts";
+import { sandwich } from "#src/statistics/matrices.ts";
 import type { Frame } from "../formula/types.ts";
 import { isBeyond } from "../survival/timeGrid.ts";
 import type { Location } from "./locate.ts";

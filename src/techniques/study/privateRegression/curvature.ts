@@ -1,6 +1,6 @@
 /** What a noisy information matrix says about the true one, and the covariance that follows. It takes no sum. */
-import { type Eigen, mapEigenvalues, symmetricEigen } from "../../../statistics/eigen.ts";
-import { dot, multiply, packedLength, sandwich, sizeOf, transpose } from "../../../statistics/matrices.ts";
+import { type Eigen, mapEigenvalues, symmetricEigen } from "#src/statistics/eigen.ts";
+import { dot, multiply, packedLength, sandwich, sizeOf, transpose } from "#src/statistics/matrices.ts";
 import type { NoisyMatrix, Scatter } from "./stage.ts";
 
 export interface Curvature extends Eigen {

@@ -1,7 +1,7 @@
 /** Says from public facts alone, before any budget is spent, whether a private fit can have intervals. */
 
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import { pow } from "../../../statistics/elementary.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { pow } from "#src/statistics/elementary.ts";
 import type { Prospect } from "../contract/kind.ts";
 import type { Design } from "../formula/types.ts";
 import { MIN_INTERVALS, NEEDED_INTERVALS } from "./baseline.ts";

@@ -2,8 +2,8 @@
  * A generalized linear model with bounded derivatives. Each row is weighted so that its score fits the bound whatever its
  * outcome is. The weight never depends on the outcome, so the weighted score has mean zero at the true coefficients.
  */
-import { exp, log, log2, pow } from "../../../statistics/elementary.ts";
-import { addOuterProduct, sizeOf } from "../../../statistics/matrices.ts";
+import { exp, log, log2, pow } from "#src/statistics/elementary.ts";
+import { addOuterProduct, sizeOf } from "#src/statistics/matrices.ts";
 import type { BasicFamily } from "../contract/answer.ts";
 import type { Finding } from "../contract/finding.ts";
 import { createFinding } from "../findings/shared.ts";

@@ -3,8 +3,8 @@
  * interval in which an event occurs, and not its time, so the baseline hazard may have any shape. An interval's
  * coefficient is the logarithm of the hazard that accumulates over it. README.md derives the score.
  */
-import { exp, log } from "../../../statistics/elementary.ts";
-import { addOuterProduct, sizeOf, transpose } from "../../../statistics/matrices.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
+import { addOuterProduct, sizeOf, transpose } from "#src/statistics/matrices.ts";
 import type { FittedBaseline } from "../contract/fits.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import { type FollowUp, isEvent, timeOf } from "./baseline.ts";

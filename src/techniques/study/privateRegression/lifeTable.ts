@@ -2,8 +2,8 @@
  * A noisy life table of all rows. It divides the follow-up into the intervals of a private survival model, and shows how
  * the hazard is spread within each of them. It assumes no shape of the hazard.
  */
-import { pow } from "../../../statistics/elementary.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { pow } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { type FollowUp, intervalsFor, isEvent, MAX_TIME_BINS, quantileOf, timeOf } from "./baseline.ts";
 import type { Location } from "./locate.ts";
 import { clamp, type Meter, type Noised } from "./meter.ts";

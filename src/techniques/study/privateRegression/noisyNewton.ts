@@ -3,9 +3,9 @@
  * whitens the coordinates for the next. The last stage's scores, averaged, give the estimate and its privacy noise.
  */
 
-import { mapEigenvalues } from "../../../statistics/eigen.ts";
-import { pow } from "../../../statistics/elementary.ts";
-import { dot, multiplyVector, sandwich, transpose } from "../../../statistics/matrices.ts";
+import { mapEigenvalues } from "#src/statistics/eigen.ts";
+import { pow } from "#src/statistics/elementary.ts";
+import { dot, multiplyVector, sandwich, transpose } from "#src/statistics/matrices.ts";
 import {
 	type Curvature,
 	curvatureOf,

@@ -1,6 +1,6 @@
 /** Turns a solution into the fields of a fit, and decides which coefficients get no interval. It takes no sum. */
 
-import { pow } from "../../../statistics/elementary.ts";
+import { pow } from "#src/statistics/elementary.ts";
 import type { Fit } from "../contract/answer.ts";
 import type { Finding } from "../contract/finding.ts";
 import { createFinding } from "../findings/shared.ts";

@@ -1,5 +1,5 @@
 /** Tells from a noisy histogram whether a number has a long tail, which a private fit weights down. It takes no sum. */
-import { clamp } from "../../../statistics/clamp.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import type { Bounds } from "../formula/types.ts";
 
 /** Half of a symmetric variable lies below its mean, 63 % of an exponential one, and 58 % of a log-normal one at σ = 0.4. */

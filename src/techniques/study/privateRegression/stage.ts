@@ -1,5 +1,5 @@
 /** The sums of one stage of a private fit, in which the coordinates and the bounds are fixed. */
-import { exp, log } from "../../../statistics/elementary.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
 import {
 	addOuterProduct,
 	dot,
@@ -7,7 +7,7 @@ import {
 	packUpper,
 	sizeOf,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { Frame } from "../formula/types.ts";
 import { clamp, type Measured, type Meter, type Noised } from "./meter.ts";
 import type { Derivatives, Model, Sizes } from "./model.ts";

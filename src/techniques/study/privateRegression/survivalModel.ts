@@ -4,8 +4,8 @@
  * having survived so far. The score is therefore a martingale, with mean zero at the true coefficients.
  * That needs the right shape of the hazard, so revision 5 uses groupedModel.ts instead.
  */
-import { exp, log } from "../../../statistics/elementary.ts";
-import { addOuterProduct, sizeOf, transpose } from "../../../statistics/matrices.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
+import { addOuterProduct, sizeOf, transpose } from "#src/statistics/matrices.ts";
 import type { Frame } from "../formula/types.ts";
 import { exitsOf, type FollowUp, isEvent } from "./baseline.ts";
 import { coordinatesOf, type Derivatives, predictor, type Sizes, type Start } from "./model.ts";

@@ -1,7 +1,7 @@
 /** Measures how much the rows of one person agree, so that bands and the test do not treat them as independent. */
 
-import { clamp } from "../../../statistics/clamp.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { NoisedSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { designEffect, noisySum, rowsPerUnit, type Summing, weightedRows } from "../noisyCounts/rowSums.ts";

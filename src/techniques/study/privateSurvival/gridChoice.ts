@@ -1,7 +1,7 @@
 /** Chooses the time grid of private Kaplan-Meier curves, from a noised histogram of the follow-up times. */
 
-import { clamp } from "../../../statistics/clamp.ts";
-import { log2, log10, pow } from "../../../statistics/elementary.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { log2, log10, pow } from "#src/statistics/elementary.ts";
 import type { NoisedSum, Steps } from "../contract/analysis.ts";
 import { occupiedHistogram } from "../noisyCounts/estimates.ts";
 import { type Summing, sumOfRows } from "../noisyCounts/rowSums.ts";

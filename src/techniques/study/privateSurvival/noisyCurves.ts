@@ -1,10 +1,10 @@
 /** Kaplan-Meier curves and the log-rank test from counts with Gaussian noise, by the delta method. */
 
-import { clamp } from "../../../statistics/clamp.ts";
-import { log } from "../../../statistics/elementary.ts";
-import { isotonic } from "../../../statistics/isotonic.ts";
-import { addOuterProduct, dot, packedLength, unpackUpper } from "../../../statistics/matrices.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { isotonic } from "#src/statistics/isotonic.ts";
+import { addOuterProduct, dot, packedLength, unpackUpper } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Estimate, HypothesisTest, SurvivalCurve, SurvivalPoint } from "../contract/answer.ts";
 import { CLEAR, shareInterval, shownCount, waldTest } from "../noisyCounts/estimates.ts";
 import { TEST_NAMES } from "../released/testNames.ts";

@@ -1,7 +1,7 @@
 /** The balance plot and the tidy rows of a propensity model. */
 
-import { BALANCE_THRESHOLD, balancePlots } from "../../../charts/balancePlot.ts";
-import { type Figure, pagedFigures } from "../../../charts/figure.ts";
+import { BALANCE_THRESHOLD, balancePlots } from "#src/charts/balancePlot.ts";
+import { type Figure, pagedFigures } from "#src/charts/figure.ts";
 import type { Propensity } from "../contract/answer.ts";
 import type { KindReport } from "../contract/presentation.ts";
 import { eventRows, fieldRows, fitRows } from "../presentation/commonRows.ts";

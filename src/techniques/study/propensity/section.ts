@@ -1,6 +1,6 @@
 /** The section and the methods sentence of a propensity model. */
 
-import type { PrintedTable } from "../../../jobs/results/presentation.ts";
+import type { PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { Propensity } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { type Context, levelClause, levelLabel } from "../presentation/context.ts";

@@ -2,10 +2,10 @@
  * Finds how an analysis divides the levels of a registered column, by evaluating it on one made-up row for each level.
  * Nothing here reads a record.
  */
-import { type CompiledDerivation, withSources } from "../../../data/derivation/compile.ts";
-import { evaluate } from "../../../data/expressions/evaluate.ts";
-import type { Expression } from "../../../data/expressions/expression.ts";
-import { clamp } from "../../../statistics/clamp.ts";
+import { type CompiledDerivation, withSources } from "#src/data/derivation/compile.ts";
+import { evaluate } from "#src/data/expressions/evaluate.ts";
+import type { Expression } from "#src/data/expressions/expression.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import type { Input } from "../contract/summed.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn, formsGroups, groupingOf } from "../formula/columns.ts";

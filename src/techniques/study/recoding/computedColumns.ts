@@ -1,5 +1,5 @@
 /** Turns the expressions under `time`, `event`, `by` and `columns` into columns, with the compiler of formulas. */
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import { cachedView, type View } from "../contract/composition.ts";
 import type { Counted } from "../contract/counts.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";

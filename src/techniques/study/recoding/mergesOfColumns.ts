@@ -1,6 +1,6 @@
 /** Finds the levels of a tabulated column that the study merges elsewhere. Their total and one of them would give the other. */
-import { compileDerivation } from "../../../data/derivation/compile.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
+import { compileDerivation } from "#src/data/derivation/compile.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import type { Input } from "../contract/summed.ts";
 import type { StudySetting } from "../contract/table.ts";

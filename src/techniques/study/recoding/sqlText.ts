@@ -1,7 +1,7 @@
 /** Writes a compiled expression of a formula in the SQL of cohorts and derived columns, which is what a job signs. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { checkLength } from "../../../data/expressions/limits.ts";
-import { quotedName, quotedText } from "../../../data/expressions/syntax.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { checkLength } from "#src/data/expressions/limits.ts";
+import { quotedName, quotedText } from "#src/data/expressions/syntax.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";

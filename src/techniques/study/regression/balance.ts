@@ -1,6 +1,6 @@
 /** How well propensity weights balance the two treatment groups. */
 
-import { log } from "../../../statistics/elementary.ts";
+import { log } from "#src/statistics/elementary.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Propensity } from "../contract/answer.ts";
 import type { Finding } from "../contract/finding.ts";

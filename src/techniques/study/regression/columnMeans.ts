@@ -6,7 +6,7 @@ import {
 	multiply,
 	multiplyVector,
 	transpose,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import { distinctBy } from "../contract/lists.ts";
 import type { ColumnMean, Expression, ModelTerms } from "../contract/modelTerms.ts";
 import type { Guarded } from "./guards.ts";

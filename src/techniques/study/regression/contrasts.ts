@@ -1,7 +1,7 @@
 /** Wald intervals for a quantity in several groups, and for its differences and ratios by the delta method. */
-import { clamp } from "../../../statistics/clamp.ts";
-import { studentQuantile, studentTail } from "../../../statistics/distributions.ts";
-import { exp, log } from "../../../statistics/elementary.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { studentQuantile, studentTail } from "#src/statistics/distributions.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
 import type { GroupComparison, GroupContrast } from "../contract/contrasts.ts";
 
 /** An estimate that the data cannot support is NaN. */

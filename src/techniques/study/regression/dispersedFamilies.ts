@@ -1,6 +1,6 @@
 /** The families whose variance has a parameter of its own (McCullagh and Nelder, 1989, chapters 6, 8 and 9). */
-import { exp, log, log1p } from "../../../statistics/elementary.ts";
-import { stirlingError } from "../../../statistics/gamma.ts";
+import { exp, log, log1p } from "#src/statistics/elementary.ts";
+import { stirlingError } from "#src/statistics/gamma.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import { COUNT_FAMILIES, type GlmFamily, type Loss } from "./families.ts";
 

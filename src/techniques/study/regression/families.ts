@@ -1,6 +1,6 @@
 /** The GLM families with their canonical links (McCullagh and Nelder, 1989), for one record of weight 1. */
-import { exp, log, log1p } from "../../../statistics/elementary.ts";
-import { logGamma } from "../../../statistics/gamma.ts";
+import { exp, log, log1p } from "#src/statistics/elementary.ts";
+import { logGamma } from "#src/statistics/gamma.ts";
 
 /** Is overwritten for each record. */
 export interface Contribution {

@@ -1,6 +1,6 @@
 /** An exact GLM with its measures of fit, and what the keys of `glm` mean under the public schema. */
 
-import { log } from "../../../statistics/elementary.ts";
+import { log } from "#src/statistics/elementary.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import { alongside, pastGuards } from "../contract/composition.ts";

@@ -1,7 +1,7 @@
 /** An exact GLM from its guards to its table of coefficients. */
 
-import { log } from "../../../statistics/elementary.ts";
-import { identity, multiply, multiplyVector, transpose } from "../../../statistics/matrices.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { identity, multiply, multiplyVector, transpose } from "#src/statistics/matrices.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { Fit, GlmFit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";

@@ -1,5 +1,5 @@
 /** A GLM on centered columns and weights of mean 1, and its maximum likelihood estimate. */
-import { addOuterProduct, packedLength } from "../../../statistics/matrices.ts";
+import { addOuterProduct, packedLength } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { type LocalValues, type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";

@@ -3,7 +3,7 @@
  * that relates one column's values to another's. The guards stop accidents, not a member that attacks.
  */
 
-import { hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "#crypto/error.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { ClusterCount } from "../contract/fits.ts";

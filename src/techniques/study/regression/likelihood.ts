@@ -1,5 +1,5 @@
 /** The sums and the table of coefficients of a model that supplies each record's log likelihood and its derivatives. */
-import { addOuterProduct, multiply, packedLength, transpose } from "../../../statistics/matrices.ts";
+import { addOuterProduct, multiply, packedLength, transpose } from "#src/statistics/matrices.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { Fit } from "../contract/answer.ts";
 import { valuesFrom } from "../contract/scan.ts";

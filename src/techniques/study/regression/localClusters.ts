@@ -1,6 +1,6 @@
 /** Numbers one organization's clusters, and adds up values by cluster. Neither leaves the organization. */
-import { MAX_CLUSTERS } from "../../../data/features/clusterColumns.ts";
-import { addOuterProduct, packedLength } from "../../../statistics/matrices.ts";
+import { MAX_CLUSTERS } from "#src/data/features/clusterColumns.ts";
+import { addOuterProduct, packedLength } from "#src/statistics/matrices.ts";
 import { addToSet, type Scans, sumOverBlocks } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Pool } from "./valueGuards.ts";

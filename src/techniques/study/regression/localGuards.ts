@@ -1,7 +1,7 @@
 /** The guards of `cluster()`, and of intercepts and strata for a column of clusters. See ../mixed/README.md. */
-import { hasCode } from "../../../../crypto/error.ts";
-import { MAX_CLUSTERS } from "../../../data/features/clusterColumns.ts";
-import { packedLength } from "../../../statistics/matrices.ts";
+import { hasCode } from "#crypto/error.ts";
+import { MAX_CLUSTERS } from "#src/data/features/clusterColumns.ts";
+import { packedLength } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { ClusterCount } from "../contract/fits.ts";
 import { type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";

@@ -1,5 +1,5 @@
 /** Pooled means and standard deviations, to full precision however wide the public bounds are. */
-import { log10, pow } from "../../../statistics/elementary.ts";
+import { log10, pow } from "#src/statistics/elementary.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Bounds } from "../formula/types.ts";

@@ -12,7 +12,7 @@ import {
 	sizeOf,
 	transpose,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { LocalValues } from "../contract/scan.ts";
 import { createRefusal } from "../findings/shared.ts";

@@ -1,5 +1,5 @@
 /** Inverse-probability weights (Li, Morgan and Zaslavsky, 2018) from a logistic model. */
-import { exp } from "../../../statistics/elementary.ts";
+import { exp } from "#src/statistics/elementary.ts";
 import type { ExactAnalysis, RowWeights } from "../contract/analysis.ts";
 import type { Propensity } from "../contract/answer.ts";
 import type { WithWeights } from "../contract/kind.ts";

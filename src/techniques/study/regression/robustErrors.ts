@@ -10,7 +10,7 @@ import {
 	sandwich,
 	sizeOf,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { type LocalValues, type Scans, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";

@@ -2,10 +2,10 @@
  * Maximum likelihood for a negative binomial model (Lawless, 1987). From the Poisson fit, Newton's method moves the
  * coefficients and log theta together, with one sum for each step.
  */
-import { clamp } from "../../../statistics/clamp.ts";
-import { exp } from "../../../statistics/elementary.ts";
-import { digammaMinusLog, trigammaMinusInverse } from "../../../statistics/gamma.ts";
-import { dot, multiplyVector, transpose } from "../../../statistics/matrices.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import { digammaMinusLog, trigammaMinusInverse } from "#src/statistics/gamma.ts";
+import { dot, multiplyVector, transpose } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Theta } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";

@@ -1,7 +1,7 @@
 /** Wald intervals at 95 % and two-sided tests, from estimates and their covariance. */
 
-import { studentQuantile, studentTail } from "../../../statistics/distributions.ts";
-import { exp } from "../../../statistics/elementary.ts";
+import { studentQuantile, studentTail } from "#src/statistics/distributions.ts";
+import { exp } from "#src/statistics/elementary.ts";
 import type { Coefficient, Fit } from "../contract/answer.ts";
 import type { Remark } from "../contract/finding.ts";
 import { createFinding } from "../findings/shared.ts";

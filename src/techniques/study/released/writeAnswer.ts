@@ -1,5 +1,5 @@
 /** Writes an answer as revisions 1 to 4 certify it: with sentences instead of findings, byte for byte as they were released. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { AnalysisAnswer, StudyAnswer } from "../contract/answer.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { ReleasedRevision } from "../contract/revisions.ts";

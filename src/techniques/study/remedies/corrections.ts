@@ -2,10 +2,10 @@
  * Finds the step that ends a refusal before approval. Such a refusal depends on public values alone, so this tries small
  * changes until the check passes, and offers only a study that has passed it. A new refusal needs no entry here.
  */
-import type { AlthingError } from "../../../../crypto/error.ts";
-import { jobName } from "../../../jobs/keys/commonKeys.ts";
-import type { Misspelling } from "../../../yaml/nearest.ts";
-import { isMapping } from "../../../yaml/schemaForms.ts";
+import type { AlthingError } from "#crypto/error.ts";
+import { jobName } from "#src/jobs/keys/commonKeys.ts";
+import type { Misspelling } from "#src/yaml/nearest.ts";
+import { isMapping } from "#src/yaml/schemaForms.ts";
 import type { JobKeys, NextStep } from "../contract/finding.ts";
 import { MAX_ANALYSES } from "../job/limits.ts";
 import { listEdits, listKeys } from "./edits.ts";

@@ -1,5 +1,5 @@
 /** Rewrites a formula without some terms. */
-import { hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "#crypto/error.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { isCall, type Syntax, textOf } from "../formula/syntax.ts";
 import { expand } from "../formula/terms.ts";

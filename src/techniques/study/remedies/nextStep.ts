@@ -1,6 +1,6 @@
 /** Writes the step that ends a refusal. Its text is for a job file or a shell, and R and Python write their own from its fields. */
-import { listText } from "../../../jobs/results/methods.ts";
-import { quoteForShell } from "../../../shell.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import { quoteForShell } from "#src/shell.ts";
 import type { Cause, JobKeys, NextStep } from "../contract/finding.ts";
 import type { Effect } from "./effects.ts";
 import { compareFormulas } from "./repairFormula.ts";

@@ -2,8 +2,8 @@
  * Gives a refusal after approval its next step: the nearest analysis that avoids its cause, or else the command that shows
  * the dataset. It reads only the job and the refusal's facts, and is not certified.
  */
-import { PAIR } from "../../../../crypto/aggregation/limits.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { PAIR } from "#crypto/aggregation/limits.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Cause, Facts, JobKeys, NextStep } from "../contract/finding.ts";
 import { kindOf, settingOf, studyOf } from "../job/analyses.ts";
 import { findWeightSource } from "../job/kinds.ts";

@@ -1,5 +1,5 @@
 /** Proposes formulas that are close to a refused one. It knows no schema, so the caller must check each. */
-import { hasCode } from "../../../../crypto/error.ts";
+import { hasCode } from "#crypto/error.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { isCall, quotedName, type Syntax, type SyntaxOf, textOf } from "../formula/syntax.ts";
 import { listSummands } from "./dropTerms.ts";

@@ -1,7 +1,7 @@
 /** Corrects a misspelled column, level, key or keyword. */
 import type { z } from "zod";
-import { nearest } from "../../../yaml/nearest.ts";
-import { isMapping } from "../../../yaml/schemaForms.ts";
+import { nearest } from "#src/yaml/nearest.ts";
+import { isMapping } from "#src/yaml/schemaForms.ts";
 import type { JobKeys } from "../contract/finding.ts";
 import { quotedName } from "../formula/syntax.ts";
 import { studyJobSchema } from "../job/studyJob.ts";

@@ -1,6 +1,6 @@
 /** Decides, for all analyses of a study together, what each may print. */
 
-import type { JobOutcome } from "../../../jobs/results/presentation.ts";
+import type { JobOutcome } from "#src/jobs/results/presentation.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { kindOf, settingOf } from "../job/analyses.ts";
 import { findWeightSource } from "../job/kinds.ts";

@@ -1,7 +1,7 @@
 /** The figures of a study: those of each analysis's kind, and the cohort flows. */
 
-import type { Figure } from "../../../charts/figure.ts";
-import type { Answered } from "../../../jobs/results/reporting.ts";
+import type { Figure } from "#src/charts/figure.ts";
+import type { Answered } from "#src/jobs/results/reporting.ts";
 import type { AnalysisResult, StudyAnswer } from "../contract/answer.ts";
 import type { KindReport } from "../contract/presentation.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";

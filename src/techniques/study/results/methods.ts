@@ -1,9 +1,9 @@
 /** The methods paragraphs of a study: what was computed from which records, and what that revealed. */
 
-import { PAIR } from "../../../../crypto/aggregation/limits.ts";
-import { derivationFacts } from "../../../data/derivation/derivationText.ts";
-import type { Disclosure } from "../../../jobs/disclosure.ts";
-import { dataSentences } from "../../../jobs/results/methods.ts";
+import { PAIR } from "#crypto/aggregation/limits.ts";
+import { derivationFacts } from "#src/data/derivation/derivationText.ts";
+import type { Disclosure } from "#src/jobs/disclosure.ts";
+import { dataSentences } from "#src/jobs/results/methods.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { kindOf } from "../job/analyses.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";

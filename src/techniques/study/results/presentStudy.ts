@@ -6,7 +6,7 @@ import {
 	type Presentation,
 	type ResultSection,
 	type ResultView,
-} from "../../../jobs/results/presentation.ts";
+} from "#src/jobs/results/presentation.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { studyDisclosure } from "../disclosure.ts";
 import { describeFinding } from "../findings/shared.ts";

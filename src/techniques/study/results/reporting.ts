@@ -1,5 +1,5 @@
 /** Loads what the reports of studies need. A node does not need it to start. */
-import type { Reporting } from "../../../jobs/results/reporting.ts";
+import type { Reporting } from "#src/jobs/results/reporting.ts";
 import { KINDS } from "../job/kinds.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { studyFigures } from "./figures.ts";

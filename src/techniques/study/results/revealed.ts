@@ -1,7 +1,7 @@
 /** Restates a study's disclosure statement for a paper, without the details of its items. */
-import type { Disclosure } from "../../../jobs/disclosure.ts";
-import { disclosureParagraph } from "../../../jobs/results/methods.ts";
-import type { JobOutcome } from "../../../jobs/results/presentation.ts";
+import type { Disclosure } from "#src/jobs/disclosure.ts";
+import { disclosureParagraph } from "#src/jobs/results/methods.ts";
+import type { JobOutcome } from "#src/jobs/results/presentation.ts";
 
 /** The statement addresses an approver here. */
 const COHORT_MINIMUM = "whether an organization's cohort was below the charter's minimum size";

@@ -1,4 +1,4 @@
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import type { AnalysisAnswer, AnalysisResult } from "../contract/answer.ts";
 import { describeFinding } from "../findings/shared.ts";

@@ -1,5 +1,5 @@
 /** The results in which a completed study measured the stored model of its key `predictions`. */
-import type { Answered } from "../../../jobs/results/reporting.ts";
+import type { Answered } from "#src/jobs/results/reporting.ts";
 import type { StudyAnswer } from "../contract/answer.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { type StoredModelResult, showStoredModel } from "../performance/storedModel.ts";

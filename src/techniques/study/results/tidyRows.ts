@@ -1,7 +1,7 @@
 /** A study's answer as one tidy table: a row for each quantity, with all digits. */
 
-import type { CsvValue } from "../../../csv.ts";
-import type { Answered } from "../../../jobs/results/reporting.ts";
+import type { CsvValue } from "#src/csv.ts";
+import type { Answered } from "#src/jobs/results/reporting.ts";
 import type { AnalysisAnswer, AnalysisResult, StudyAnswer } from "../contract/answer.ts";
 import { type KindReport, TIDY_COLUMNS, type TidyRow } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";

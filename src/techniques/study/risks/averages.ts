@@ -1,5 +1,5 @@
 /** The sums from which a fit's mean predictions and their delta-method variances follow. README.md has the method. */
-import { dot } from "../../../statistics/matrices.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { afterScans } from "../contract/composition.ts";
 import type { Standardized } from "../contract/contrasts.ts";

@@ -1,6 +1,6 @@
 /** Standardized risks of a Cox model, with the variance of the coefficients and of the baseline (Gail and Byar, 1986). */
-import { exp, log } from "../../../statistics/elementary.ts";
-import { dot, identity, multiplyVector } from "../../../statistics/matrices.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
+import { dot, identity, multiplyVector } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { CoxFit, FittedBaseline } from "../contract/answer.ts";
 import type { Scans } from "../contract/scan.ts";

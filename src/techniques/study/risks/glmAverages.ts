@@ -1,6 +1,6 @@
 /** Standardized means of a generalized linear model (Lane and Nelder, 1982). */
-import { exp } from "../../../statistics/elementary.ts";
-import { dot, multiplyVector } from "../../../statistics/matrices.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import { dot, multiplyVector } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Fit } from "../contract/answer.ts";
 import type { FitOutcome } from "../contract/model.ts";

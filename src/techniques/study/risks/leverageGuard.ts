@@ -15,7 +15,7 @@ import {
 	sizeOf,
 	transpose,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { preciseSum } from "../regression/preciseSum.ts";

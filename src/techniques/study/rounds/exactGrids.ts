@@ -1,6 +1,6 @@
 /** The encodings of exact sums. None of them lets a total wrap around unnoticed. */
-import { toWide } from "../../../../crypto/masking/wideRing.ts";
-import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
+import { toWide } from "#crypto/masking/wideRing.ts";
+import type { FillWords } from "#src/privacy/samplers/randomWords.ts";
 
 export interface Grid {
 	/** Writes the words of one participant's values, and returns whether all of them fit. */

@@ -6,9 +6,9 @@
  * one overflowed, but not which or how many. An overflow goes unnoticed with probability 2^-32.
  */
 
-import { hasCode } from "../../../../crypto/error.ts";
-import { WIDE_BITS, wordCount } from "../../../../crypto/masking/wideRing.ts";
-import { systemWords } from "../../../privacy/samplers/randomWords.ts";
+import { hasCode } from "#crypto/error.ts";
+import { WIDE_BITS, wordCount } from "#crypto/masking/wideRing.ts";
+import { systemWords } from "#src/privacy/samplers/randomWords.ts";
 import type { ExactAnalysis, ExactSum, RowWeights } from "../contract/analysis.ts";
 import { type Scans, scansOf } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";

@@ -3,16 +3,16 @@
  * multipliers of Gaussian mechanisms add up exactly (Dong, Roth, Su 2022, Cor. 3.3).
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { recordCap } from "../../../jobs/keys/recordCap.ts";
-import { knownShares, type Participation } from "../../../jobs/participation.ts";
-import { calibrateNoiseMultiplier } from "../../../privacy/accounting/calibration.ts";
-import { MAX_SIGMA } from "../../../privacy/integerNoise.ts";
-import { MAX_COORDINATE, sensitivityOf } from "../../../privacy/kernel/unitSums.ts";
-import { planNoiseShares } from "../../../privacy/noiseShares.ts";
-import { type SitesChoice, sitesOf } from "../../../privacy/planning/severalSites.ts";
-import { accountedDelta } from "../../../privacy/slack.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { recordCap } from "#src/jobs/keys/recordCap.ts";
+import { knownShares, type Participation } from "#src/jobs/participation.ts";
+import { calibrateNoiseMultiplier } from "#src/privacy/accounting/calibration.ts";
+import { MAX_SIGMA } from "#src/privacy/integerNoise.ts";
+import { MAX_COORDINATE, sensitivityOf } from "#src/privacy/kernel/unitSums.ts";
+import { planNoiseShares } from "#src/privacy/noiseShares.ts";
+import { type SitesChoice, sitesOf } from "#src/privacy/planning/severalSites.ts";
+import { accountedDelta } from "#src/privacy/slack.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AnalysisNoise } from "./noisedSums.ts";
 import type { StudyBits } from "./request.ts";
 

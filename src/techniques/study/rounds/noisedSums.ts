@@ -1,9 +1,9 @@
 /** The sums of a differentially private analysis, which the kernel clips, encodes and noises. */
 
-import { wordCount } from "../../../../crypto/masking/wideRing.ts";
-import type { UnitShare } from "../../../jobs/kernel/unitShares.ts";
-import { canClip, type UnitGrid } from "../../../privacy/kernel/unitSums.ts";
-import { signedSums } from "../../../privacy/signedSums.ts";
+import { wordCount } from "#crypto/masking/wideRing.ts";
+import type { UnitShare } from "#src/jobs/kernel/unitShares.ts";
+import { canClip, type UnitGrid } from "#src/privacy/kernel/unitSums.ts";
+import { signedSums } from "#src/privacy/signedSums.ts";
 import type { NoisedSum, PrivateAnalysis } from "../contract/analysis.ts";
 import { type Request, requirePlanned, type StudyBits, unusableTotals } from "./request.ts";
 

@@ -1,12 +1,12 @@
 /** Passes the tables of a private study to the kernel. No analysis, plan or run sees a sum before its noise. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { encodeUnitShare } from "../../../jobs/kernel/unitShares.ts";
-import type { RoundOutput } from "../../../jobs/sumRounds.ts";
-import { Noise } from "../../../privacy/kernel/noise.ts";
-import type { Noised } from "../../../privacy/kernel/opaque.ts";
-import { seal } from "../../../privacy/kernel/sealing.ts";
-import { addUnits, type WriteUnit } from "../../../privacy/kernel/unitSums.ts";
-import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { encodeUnitShare } from "#src/jobs/kernel/unitShares.ts";
+import type { RoundOutput } from "#src/jobs/sumRounds.ts";
+import { Noise } from "#src/privacy/kernel/noise.ts";
+import type { Noised } from "#src/privacy/kernel/opaque.ts";
+import { seal } from "#src/privacy/kernel/sealing.ts";
+import { addUnits, type WriteUnit } from "#src/privacy/kernel/unitSums.ts";
+import type { FillWords } from "#src/privacy/samplers/randomWords.ts";
 import type { NoisedSum } from "../contract/analysis.ts";
 import { type Scan, type Scans, scanTable } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";

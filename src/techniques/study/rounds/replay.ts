@@ -1,7 +1,7 @@
 /** Rebuilds a study's run from its global state, and derives the next state. */
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { AppliedSum } from "../../../jobs/sumRounds.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { AppliedSum } from "#src/jobs/sumRounds.ts";
 import type { Study } from "../job/analyses.ts";
 import { type Encoding, StudyRun } from "./studyRun.ts";
 import {

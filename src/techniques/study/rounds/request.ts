@@ -1,6 +1,6 @@
 /** An analysis as the ring sees it: a generator of requests for words, whichever encoding is behind them. */
 
-import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
+import type { FillWords } from "#src/privacy/samplers/randomWords.ts";
 import type { ExactSum, NoisedSum } from "../contract/analysis.ts";
 import type { Scans } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";

@@ -1,14 +1,14 @@
 /** The size, noise and charges of a study's rounds, as a pure function of the job and its participants. */
 
-import { hasCode } from "../../../../crypto/error.ts";
-import { WIDE_BITS, wordCount } from "../../../../crypto/masking/wideRing.ts";
-import type { ContributionFacts, RoundCharge, TotalCharge } from "../../../jobs/charges.ts";
-import type { Participation } from "../../../jobs/participation.ts";
-import { composed } from "../../../privacy/accounting/events.ts";
-import { PARTITIONS } from "../../../privacy/budget/records.ts";
-import { slackDelta } from "../../../privacy/noiseShares.ts";
-import { releaseEvent } from "../../../privacy/planning/severalSites.ts";
-import { MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "../../../privacy/slack.ts";
+import { hasCode } from "#crypto/error.ts";
+import { WIDE_BITS, wordCount } from "#crypto/masking/wideRing.ts";
+import type { ContributionFacts, RoundCharge, TotalCharge } from "#src/jobs/charges.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { composed } from "#src/privacy/accounting/events.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import { slackDelta } from "#src/privacy/noiseShares.ts";
+import { releaseEvent } from "#src/privacy/planning/severalSites.ts";
+import { MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "#src/privacy/slack.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { buildTermsDesign } from "../formula/design.ts";

@@ -3,7 +3,7 @@
  * and then zeros. The run is a function of the job and the revealed totals, and keeps nothing about the records.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { AnalysisAnswer, AnalysisResult, Refusal, StudyAnswer } from "../contract/answer.ts";
 import type { Finding } from "../contract/finding.ts";

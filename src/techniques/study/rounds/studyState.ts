@@ -1,7 +1,7 @@
 /** The global state of a study: the totals revealed so far, and finally the answer. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { StudyAnswer } from "../contract/answer.ts";
 import type { ReleasedRevision } from "../contract/revisions.ts";
 import { writeReleasedAnswer } from "../released/writeAnswer.ts";

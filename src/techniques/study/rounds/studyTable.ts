@@ -1,6 +1,6 @@
 /** A participant's records as the analyses see them. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Dataset, Floats } from "../../../data/dataset.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Dataset, Floats } from "#src/data/dataset.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 
 /** One participant's records in the codes of src/data/features/featureEncoder.ts. */

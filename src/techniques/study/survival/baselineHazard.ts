@@ -1,8 +1,8 @@
 /** The baseline hazard with which an exact Cox model predicts, pooled over the organizations. README.md has the method. */
-import { interpolateHazard } from "../../../learning/survival/survivalForm.ts";
-import { exp } from "../../../statistics/elementary.ts";
-import { dot } from "../../../statistics/matrices.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { interpolateHazard } from "#src/learning/survival/survivalForm.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import { dot } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { FittedBaseline, StratumHazard } from "../contract/fits.ts";
 import { isRefusal } from "../findings/table.ts";

@@ -1,5 +1,5 @@
 /** A curve's values at the times of the key `times`. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Curve, TimedEstimate } from "../contract/answer.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
 import { isBeyond, isMultiple } from "./timeGrid.ts";

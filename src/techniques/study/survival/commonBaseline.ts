@@ -1,4 +1,4 @@
-import { addTerms } from "../../../statistics/exactSummation.ts";
+import { addTerms } from "#src/statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StratumHazard } from "../contract/fits.ts";
 import type { Tally } from "../contract/scan.ts";

@@ -1,8 +1,8 @@
 /** The exact Cox model: the guards, Newton's method on the partial likelihood, and a last sum for errors and tests. */
 
-import { hasCode } from "../../../../crypto/error.ts";
-import { log } from "../../../statistics/elementary.ts";
-import { packedLength, unpackUpper } from "../../../statistics/matrices.ts";
+import { hasCode } from "#crypto/error.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { packedLength, unpackUpper } from "#src/statistics/matrices.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { CoxFit } from "../contract/answer.ts";
 import { alongside, pastGuards } from "../contract/composition.ts";

@@ -1,13 +1,7 @@
 /** The answer of an exact Cox model, from its totals. */
 
-import { log } from "../../../statistics/elementary.ts";
-import {
-	dot,
-	identity,
-	invertPositiveDefinite,
-	multiplyVector,
-	sandwich,
-} from "../../../statistics/matrices.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { dot, identity, invertPositiveDefinite, multiplyVector, sandwich } from "#src/statistics/matrices.ts";
 import type { CoxFit, HypothesisTest } from "../contract/answer.ts";
 import { createFinding } from "../findings/shared.ts";
 import { describeMeans } from "../regression/columnMeans.ts";

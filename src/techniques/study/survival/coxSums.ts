@@ -1,6 +1,6 @@
 /** One participant's values in the sums of a Cox model, from records in memory or streamed. */
 
-import { packedLength } from "../../../statistics/matrices.ts";
+import { packedLength } from "#src/statistics/matrices.ts";
 import { type LocalValues, type Scans, scanTable, sumOverBlocks } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Guarded } from "../regression/guards.ts";

@@ -1,5 +1,5 @@
 /** Restricted means and risk differences of Kaplan-Meier curves. They follow from the curves' sums, and take no others. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { GroupComparison, GroupContrast } from "../contract/contrasts.ts";
 import { compareGroups, type Measured } from "../regression/contrasts.ts";
 import type { GroupExits } from "./exits.ts";

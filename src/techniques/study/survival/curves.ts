@@ -1,10 +1,10 @@
 /** Kaplan-Meier curves and the log-rank test, from the numbers of events and censorings on a time grid. */
 
-import { chiSquaredTail } from "../../../statistics/distributions.ts";
-import { symmetricEigen } from "../../../statistics/eigen.ts";
-import { exp, log, pow } from "../../../statistics/elementary.ts";
-import { dot } from "../../../statistics/matrices.ts";
-import { normalQuantile } from "../../../statistics/normal.ts";
+import { chiSquaredTail } from "#src/statistics/distributions.ts";
+import { symmetricEigen } from "#src/statistics/eigen.ts";
+import { exp, log, pow } from "#src/statistics/elementary.ts";
+import { dot } from "#src/statistics/matrices.ts";
+import { normalQuantile } from "#src/statistics/normal.ts";
 import type {
 	CurveAnalysis,
 	Estimate,

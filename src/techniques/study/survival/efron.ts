@@ -4,7 +4,7 @@
  *
  * A cell is one time in one stratum. Group 2c holds the events of cell c, and group 2c + 1 its censored records.
  */
-import { log } from "../../../statistics/elementary.ts";
+import { log } from "#src/statistics/elementary.ts";
 import { forTiedEvents } from "./tiedEvents.ts";
 
 /** The records of all organizations that share the baseline hazard. */

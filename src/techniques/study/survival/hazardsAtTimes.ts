@@ -1,7 +1,7 @@
 /** The pooled baseline hazard at the times of the key `times`, with what its variance needs. README.md has the method. */
-import { clamp } from "../../../statistics/clamp.ts";
-import { exp, log1p } from "../../../statistics/elementary.ts";
-import { dot } from "../../../statistics/matrices.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { exp, log1p } from "#src/statistics/elementary.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { CoxFit, TimedHazard } from "../contract/fits.ts";
 import type { StudyTable } from "../contract/table.ts";

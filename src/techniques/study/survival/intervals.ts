@@ -3,8 +3,8 @@
  * share of the interval that it was followed. Shares are measured in Nelson and Aalen's pooled cumulative hazard, and not
  * in time, so the hazard need not be constant within an interval.
  */
-import { clamp } from "../../../statistics/clamp.ts";
-import { log1p } from "../../../statistics/elementary.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { log1p } from "#src/statistics/elementary.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";

@@ -2,7 +2,7 @@
  * Weighted Kaplan-Meier curves and Aalen-Johansen estimates, with the infinitesimal jackknife's variance as in R's
  * `survfit`. A record's influence depends only on its group, cell, exit and weight, so sums of squared weights suffice.
  */
-import { addOuterProduct, packedLength, unpackUpper } from "../../../statistics/matrices.ts";
+import { addOuterProduct, packedLength, unpackUpper } from "#src/statistics/matrices.ts";
 import type { Curve, Estimate, HypothesisTest, SurvivalCurve } from "../contract/answer.ts";
 import { TEST_NAMES } from "../released/testNames.ts";
 import { computeInterval, type IntervalScale, medianOf, scoreTest } from "./curves.ts";

@@ -2,9 +2,9 @@
  * One participant's risk sets, with a cell for each distinct time of each stratum. The same scans serve records in memory
  * and streamed ones. Unlike in riskSets.ts, all cells of a stratum measure their risks on one scale.
  */
-import { clamp } from "../../../statistics/clamp.ts";
-import { exp } from "../../../statistics/elementary.ts";
-import { addTerm } from "../../../statistics/exactSummation.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import { addTerm } from "#src/statistics/exactSummation.ts";
 import { addToSet, type Scans, type Tally } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";

@@ -2,8 +2,8 @@
  * One participant's part of Cox's partial likelihood and its derivatives, in O(n p²). They are taken in the coordinates
  * z = x × basis of Newton's method.
  */
-import { exp } from "../../../statistics/elementary.ts";
-import { addOuterProduct, multiply, packedLength } from "../../../statistics/matrices.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import { addOuterProduct, multiply, packedLength } from "#src/statistics/matrices.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { type Baseline, type CellTotals, efronBaseline } from "./efron.ts";
 import type { RiskRows, RiskSets } from "./riskSets.ts";

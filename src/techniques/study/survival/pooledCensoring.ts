@@ -5,7 +5,7 @@
  * Segment 2b is the gap before bin b, and segment 2b + 1 is the bin. The order of the exits within a segment is not
  * revealed, so they count as evenly mixed. In a bin of tied events, the censored rows leave last, as in R's `finegray`.
  */
-import { exp, log } from "../../../statistics/elementary.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";

@@ -3,7 +3,7 @@
  * the fit, for adding each term times a function g of time. With a baseline for each organization, every risk set is
  * local, so the score and the information are exact sums.
  */
-import { log } from "../../../statistics/elementary.ts";
+import { log } from "#src/statistics/elementary.ts";
 import {
 	invertLower,
 	multiply,
@@ -12,7 +12,7 @@ import {
 	sandwich,
 	transpose,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { ProportionalHazards } from "../contract/modelTerms.ts";

@@ -2,7 +2,7 @@
  * Splits each row's follow-up into periods, in each of which some terms have a coefficient of their own. The periods are
  * strata, which gives the risk sets of R's `survSplit` without start times.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { CoxFit } from "../contract/fits.ts";
 import type { TermTest } from "../contract/modelTerms.ts";

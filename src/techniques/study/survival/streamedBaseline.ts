@@ -1,6 +1,6 @@
-import { countWhile } from "../../../statistics/countWhile.ts";
-import { exp } from "../../../statistics/elementary.ts";
-import { addTerm } from "../../../statistics/exactSummation.ts";
+import { countWhile } from "#src/statistics/countWhile.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import { addTerm } from "#src/statistics/exactSummation.ts";
 import { addToSet, raiseMaximum, type Scans, type Tally } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";

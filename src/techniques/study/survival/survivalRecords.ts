@@ -1,5 +1,5 @@
 /** The columns of an analysis of survival curves, and each row's place in it. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { refuseJob } from "../contract/addedKeys.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";

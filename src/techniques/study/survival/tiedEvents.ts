@@ -3,7 +3,7 @@
  * k = d. Gauss's quadrature for sums, on panels no longer than their distance from d, therefore gives them to about
  * 1e-15 in O(log d) steps.
  */
-import { symmetricEigen } from "../../../statistics/eigen.ts";
+import { symmetricEigen } from "#src/statistics/eigen.ts";
 
 /** The error of a panel falls by (3 + √8)² with each node. */
 const NODES = 11;

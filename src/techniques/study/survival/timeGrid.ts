@@ -3,8 +3,8 @@
  * rounded up. Within a cell, events come before censorings.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { log10 } from "../../../statistics/elementary.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { log10 } from "#src/statistics/elementary.ts";
 import type { Finding } from "../contract/finding.ts";
 import { createFinding } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";

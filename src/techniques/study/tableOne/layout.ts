@@ -1,5 +1,5 @@
 /** The public shape of a Table 1: its groups and its columns. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { columnOf, type Grouping, groupingOf, groupsBy } from "../formula/columns.ts";
 

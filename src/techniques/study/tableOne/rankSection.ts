@@ -1,5 +1,5 @@
 /** What a Table 1 says about rank tests that are approximate or missing. */
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import type { TableOne, TableOneRow, TableTest } from "../contract/answer.ts";
 import { type Context, labelOf } from "../presentation/context.ts";
 import { pText } from "../presentation/numbers.ts";

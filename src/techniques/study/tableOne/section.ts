@@ -1,6 +1,6 @@
 /** Table 1 as a paper prints it. */
-import { dateText } from "../../../charts/scales.ts";
-import { listText } from "../../../jobs/results/methods.ts";
+import { dateText } from "#src/charts/scales.ts";
+import { listText } from "#src/jobs/results/methods.ts";
 import type { LevelSummary, NumberSummary, TableOne, TableOneRow } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { KindPresentation } from "../contract/presentation.ts";

@@ -2,8 +2,8 @@
  * Tells when a column's bounds, rather than its records, make the means of a private Table 1 imprecise. It reads only the
  * released answer, and is not part of it, because members with different builds must compute the same one.
  */
-import { quotedName } from "../../../data/expressions/syntax.ts";
-import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import { quotedName } from "#src/data/expressions/syntax.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import { WIDE_DEVIATIONS } from "../../queries/caveats.ts";
 import type { NumberSummary, TableOne } from "../contract/answer.ts";
 import { Z_95 } from "../noisyCounts/estimates.ts";

@@ -1,5 +1,5 @@
 /** Derives from a fit's coefficients what its answer says about whole terms. It takes no sums. */
-import { studentQuantile } from "../../../statistics/distributions.ts";
+import { studentQuantile } from "#src/statistics/distributions.ts";
 import type { Fit } from "../contract/answer.ts";
 import type { ModelTerms, SplineTerm } from "../contract/modelTerms.ts";
 import type { Spline } from "../formula/splines.ts";

@@ -1,12 +1,6 @@
 /** Wald tests of several coefficients at once, from a fit's covariance alone. */
-import { chiSquaredTail, fTail } from "../../../statistics/distributions.ts";
-import {
-	dot,
-	identity,
-	invertPositiveDefinite,
-	multiplyVector,
-	sandwich,
-} from "../../../statistics/matrices.ts";
+import { chiSquaredTail, fTail } from "#src/statistics/distributions.ts";
+import { dot, identity, invertPositiveDefinite, multiplyVector, sandwich } from "#src/statistics/matrices.ts";
 import type { Fit, HypothesisTest } from "../contract/answer.ts";
 import type { TermTest } from "../contract/modelTerms.ts";
 import type { Design } from "../formula/types.ts";

@@ -1,5 +1,5 @@
-import { clamp } from "../../../statistics/clamp.ts";
-import { log10 } from "../../../statistics/elementary.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { log10 } from "#src/statistics/elementary.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";

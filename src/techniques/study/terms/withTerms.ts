@@ -1,6 +1,6 @@
 /** Gives every kind of analysis that has a formula its splines' knots beforehand, and its terms' tests afterward. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";

@@ -1,5 +1,5 @@
 /** Runs all checks on some analyses of a study. */
-import type { RegisteredSchema } from "../../../data/schema.ts";
+import type { RegisteredSchema } from "#src/data/schema.ts";
 import { Census } from "./census.ts";
 import { type Exposure, type Finding, isAccepted } from "./findings.ts";
 import { findGroupCopies } from "./groupCopies.ts";

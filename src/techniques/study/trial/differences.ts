@@ -1,6 +1,6 @@
 /** Tells the differences that a study would reveal from those that accepted jobs already reveal among themselves. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Part } from "./parts.ts";
 
 /** A few units that remain when some sums are subtracted from others. */

@@ -1,5 +1,5 @@
 /** Finds the sums and differences of sets that cancel given rows, by Gauss and Jordan's elimination. */
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import { requireRoom } from "./limits.ts";
 
 /** Weights are ratios of small integers, so anything less is rounding. */

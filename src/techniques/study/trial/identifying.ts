@@ -1,8 +1,8 @@
 /** Finds out how a study uses identifying columns, by changing their values and evaluating it again. */
-import { dayOf } from "../../../data/features/featureColumns.ts";
-import type { Bins } from "../../../data/features/identifyingColumns.ts";
-import type { RegisteredSchema } from "../../../data/schema.ts";
-import { listText } from "../../../jobs/results/methods.ts";
+import { dayOf } from "#src/data/features/featureColumns.ts";
+import type { Bins } from "#src/data/features/identifyingColumns.ts";
+import type { RegisteredSchema } from "#src/data/schema.ts";
+import { listText } from "#src/jobs/results/methods.ts";
 import type { StudyColumn } from "../contract/table.ts";
 import type { Census } from "./census.ts";
 import { type Part, type Readings, type Rows, settingFor, type TriedJob, type Value } from "./parts.ts";

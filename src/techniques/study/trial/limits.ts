@@ -1,5 +1,5 @@
 /** Where a trial gives up, before it fills the memory. The study then counts as flagged. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /** The distinct values of one slice, which take 160 MB. */
 export const MAX_VALUES = 20_000;

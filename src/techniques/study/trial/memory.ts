@@ -1,6 +1,6 @@
 /** What the trials of one dataset keep for the next. It changes their cost, and never their outcome. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { RegisteredSchema } from "../../../data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { RegisteredSchema } from "#src/data/schema.ts";
 import { digestOf } from "./digest.ts";
 import type { Exposure } from "./findings.ts";
 import { MAX_VALUES } from "./limits.ts";

@@ -1,8 +1,8 @@
 /** Traces a job's columns to the registered ones. */
-import { compileDerivation, withSources } from "../../../data/derivation/compile.ts";
-import { labelName } from "../../../data/derivation/effectiveSchema.ts";
-import type { Expression } from "../../../data/expressions/expression.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
+import { compileDerivation, withSources } from "#src/data/derivation/compile.ts";
+import { labelName } from "#src/data/derivation/effectiveSchema.ts";
+import type { Expression } from "#src/data/expressions/expression.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { Coder, type Coding } from "../recoding/codings.ts";
 import { digestOf } from "./digest.ts";

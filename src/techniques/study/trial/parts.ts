@@ -1,14 +1,14 @@
 /** Evaluates a study and other jobs side by side, on the rows of the registered dataset. */
-import { readableColumns } from "../../../data/derivation/compile.ts";
-import { ChunkDeriver } from "../../../data/derivation/deriveChunk.ts";
+import { readableColumns } from "#src/data/derivation/compile.ts";
+import { ChunkDeriver } from "#src/data/derivation/deriveChunk.ts";
 import {
 	derivationKeysOf,
 	effectiveSchema,
 	registeredSchemaOf,
-} from "../../../data/derivation/effectiveSchema.ts";
-import type { Expression } from "../../../data/expressions/expression.ts";
-import { withClusterColumns } from "../../../data/features/clusterColumns.ts";
-import { type DatasetSchema, isEffective, type RegisteredSchema } from "../../../data/schema.ts";
+} from "#src/data/derivation/effectiveSchema.ts";
+import type { Expression } from "#src/data/expressions/expression.ts";
+import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
+import { type DatasetSchema, isEffective, type RegisteredSchema } from "#src/data/schema.ts";
 import { conditionsOf, type Selection } from "../cohort/selection.ts";
 import type { Quantity, Summed, SummedScenarios } from "../contract/summed.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";

@@ -1,6 +1,6 @@
 /** What a node asks of the local trial of an exact study, and what it finds. Both are plain data. */
-import type { DatasetSchema } from "../../../data/schema.ts";
-import type { Specification } from "../../../jobs/specification.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { Specification } from "#src/jobs/specification.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import type { AppliedModel } from "../passes/question.ts";
 

@@ -1,5 +1,5 @@
 /** Makes passes over one edition of a dataset, from memory if it is small enough. */
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import type { StudyColumn, StudyTable } from "../contract/table.ts";
 import { addPrints, mixed, Slice } from "./slice.ts";
 

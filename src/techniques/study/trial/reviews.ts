@@ -1,5 +1,5 @@
 /** Finds the units that persons have accepted, by repeating the trials that they read. So no record is ever stored. */
-import { encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
 import { findBehaviors } from "../contract/revisions.ts";
 import { checkStudy, type TriedDataset } from "./checks.ts";
 import { digestOf } from "./digest.ts";

@@ -10,7 +10,7 @@ import {
 	multiplyVector,
 	packedLength,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { Census } from "./census.ts";
 import type { Finding } from "./findings.ts";
 import { HIGH_LEVERAGE } from "./leverage.ts";

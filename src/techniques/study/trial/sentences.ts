@@ -1,5 +1,5 @@
 /** The sentences in which approvers read the trial's findings. They are for display only, and you may reword them. */
-import { listText } from "../../../jobs/results/methods.ts";
+import { listText } from "#src/jobs/results/methods.ts";
 import { analysisTitle, oneLine } from "../job/analysisText.ts";
 import type { AnalysisName, FindingFacts, PartName, UnitCount, ValueName } from "./facts.ts";
 

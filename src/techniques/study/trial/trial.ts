@@ -1,7 +1,7 @@
 /** Tries an exact study on this organization's records. README.md says what it finds, and what it cannot. */
-import { hasCode } from "../../../../crypto/error.ts";
-import type { RecordSource } from "../../../data/columns.ts";
-import { registeredSchemaOf } from "../../../data/derivation/effectiveSchema.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
 import { findBehaviors } from "../contract/revisions.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { blocksOf, type Reading } from "../passes/blocks.ts";

@@ -1,8 +1,8 @@
 /** The measures and tests of two-by-two tables, alone and over strata. Intervals are at 95 %. */
-import { chiSquaredTail } from "../../../statistics/distributions.ts";
-import { exp } from "../../../statistics/elementary.ts";
-import { normalQuantile } from "../../../statistics/normal.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { chiSquaredTail } from "#src/statistics/distributions.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import { normalQuantile } from "#src/statistics/normal.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Estimate, HypothesisTest } from "../contract/answer.ts";
 
 /** The exposed with and without the event, and then the reference group with and without it. Neither group is empty. */

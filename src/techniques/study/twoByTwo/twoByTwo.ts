@@ -1,5 +1,5 @@
 /** An outcome with two values by exposure, crude and within strata: a regression's guards, and then one sum of counts. */
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import {
 	chooseHiddenGroups,
 	countGroups,

@@ -1,7 +1,7 @@
 /** Observed against predicted outcomes, in groups of records with similar scores. */
-import { studentQuantile } from "../../../statistics/distributions.ts";
-import { normalQuantile } from "../../../statistics/normal.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { studentQuantile } from "#src/statistics/distributions.ts";
+import { normalQuantile } from "#src/statistics/normal.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { CalibrationGroup, Estimate, Performance } from "../contract/answer.ts";
 import { type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";

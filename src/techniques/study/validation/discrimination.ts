@@ -1,9 +1,9 @@
 /** How well scores rank the outcomes: the AUC with DeLong's variance, and Harrell's C with the infinitesimal jackknife's. */
-import { clamp } from "../../../statistics/clamp.ts";
-import { addTerm } from "../../../statistics/exactSummation.ts";
-import { dot } from "../../../statistics/matrices.ts";
-import { normalQuantile } from "../../../statistics/normal.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { addTerm } from "#src/statistics/exactSummation.ts";
+import { dot } from "#src/statistics/matrices.ts";
+import { normalQuantile } from "#src/statistics/normal.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Estimate } from "../contract/answer.ts";
 import { addToSet, raiseMaximum, type Scans, type Tally, valuesFrom } from "../contract/scan.ts";

@@ -3,7 +3,7 @@
  * its predictions instead, and reveals only rounded measures.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Estimate, Fit, Performance } from "../contract/answer.ts";
 import { overView, type View } from "../contract/composition.ts";

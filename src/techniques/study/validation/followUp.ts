@@ -1,6 +1,6 @@
 /** What a site derives from its own times up to the horizon: its baseline hazard, and weights that undo censoring. */
-import { exp, log } from "../../../statistics/elementary.ts";
-import { addTerm } from "../../../statistics/exactSummation.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
+import { addTerm } from "#src/statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { raiseMaximum, type Scans, type Tally, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";

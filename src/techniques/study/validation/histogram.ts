@@ -1,7 +1,7 @@
 /** Histograms of the scores by class, which describe only groups of at least the smallest cell. */
-import { clamp } from "../../../statistics/clamp.ts";
-import { normalCdf } from "../../../statistics/normal.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { normalCdf } from "#src/statistics/normal.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";

@@ -1,6 +1,6 @@
 /** Measures the predictions in scored tables: those of all sites by secure sums, or those of one site alone. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { Estimate, Fit, Performance } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";

@@ -1,8 +1,8 @@
 /** The curves, forest plots and tidy rows of a validation. */
 
-import { type Figure, pagedFigures } from "../../../charts/figure.ts";
-import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
-import { qualityCurves } from "../../../charts/qualityCurves.ts";
+import { type Figure, pagedFigures } from "#src/charts/figure.ts";
+import { type ForestRow, forestPlots } from "#src/charts/forestPlot.ts";
+import { qualityCurves } from "#src/charts/qualityCurves.ts";
 import type { Performance, Validation } from "../contract/answer.ts";
 import type { KindReport } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";

@@ -1,6 +1,6 @@
 /** Scored tables: a site's complete records, reduced to the columns `score`, `outcome` and `time`. */
-import { exp } from "../../../statistics/elementary.ts";
-import { dot } from "../../../statistics/matrices.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import type { ModelType } from "../contract/answer.ts";
 import type { View } from "../contract/composition.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";

@@ -1,8 +1,8 @@
 /** A validation as tables and a methods sentence. */
 
-import { listText } from "../../../jobs/results/methods.ts";
-import type { PrintedTable } from "../../../jobs/results/presentation.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { listText } from "#src/jobs/results/methods.ts";
+import type { PrintedTable } from "#src/jobs/results/presentation.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Estimate, Performance, Validation } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";

@@ -1,7 +1,7 @@
 /** A round of an additive model: a participant's sum, and the public step from the total to the next state. */
 
-import { isEdition5 } from "../../../jobs/edition.ts";
-import type { RowStatistic } from "../../../jobs/kernel/statistic.ts";
+import { isEdition5 } from "#src/jobs/edition.ts";
+import type { RowStatistic } from "#src/jobs/kernel/statistic.ts";
 import { countsAfter, exampleNorm, examplesIn, type Total } from "../automatic/counts.ts";
 import { type AdditiveKeys, PHASES, type Phase, phaseOf, scheduleOf } from "../job/additiveChoice.ts";
 import {

@@ -1,11 +1,11 @@
 /** An additive model's part of the global state. All of it follows from revealed sums. */
 
 import { z } from "zod";
-import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { RowStatistic } from "../../../jobs/kernel/statistic.ts";
-import { allFinite } from "../../../learning/finite.ts";
-import { float64ToBytes } from "../../../learning/littleEndian.ts";
+import type { Encodable } from "#crypto/encoding/cborWriter.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { RowStatistic } from "#src/jobs/kernel/statistic.ts";
+import { allFinite } from "#src/learning/finite.ts";
+import { float64ToBytes } from "#src/learning/littleEndian.ts";
 import { calibrationSchema, initialCalibration } from "../automatic/calibration.ts";
 import type { UnitMeans } from "../automatic/measuring.ts";
 import { finiteVector } from "../automatic/storedVectors.ts";

@@ -2,7 +2,7 @@
  * The last phase, which removes most of the bias of clipping. A classifier is calibrated as in ../automatic/calibration.ts. A
  * regression refits its slope and intercept with loose clipping, because tight clipping follows a skewed label's median.
  */
-import { clamp } from "../../../statistics/clamp.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { calibrated, calibrationLength, calibrationWriter } from "../automatic/calibration.ts";
 import type { PhaseRound, PhaseRules } from "./additiveState.ts";
 import { estimateScoreMoments } from "./scoreMoments.ts";

@@ -2,7 +2,7 @@
  * Writes the groups of cells into the network. The first layer passes on the bits of codes, and has a unit for each level of
  * a table's axis that its hinges do not give. The second has a unit that is 1 in each cell.
  */
-import { BUCKET_BITS } from "../../../data/features/buckets.ts";
+import { BUCKET_BITS } from "#src/data/features/buckets.ts";
 import { BENDS, MAX_PAIRS } from "../job/additiveChoice.ts";
 import type { AdditiveState } from "./additiveState.ts";
 import { type Axis, levelCount } from "./cells/axes.ts";

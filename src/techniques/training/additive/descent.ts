@@ -3,7 +3,7 @@
  * and the learning rate follows from the noise. The constants were chosen on the development tables of
  * `npm run bench -- tables`.
  */
-import { clamp } from "../../../statistics/clamp.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { type AdditiveState, coordinateCount, type PhaseRound, type PhaseRules } from "./additiveState.ts";
 import { candidatesOf } from "./pairs.ts";
 import { createGradientWriter } from "./rows/products.ts";

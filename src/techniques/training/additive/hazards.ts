@@ -8,8 +8,8 @@
  * magnitude, however high the hazard is, so calibration needs no clipping.
  */
 import { z } from "zod";
-import { decodeTime, isEvent } from "../../../data/survivalLabel.ts";
-import { type BaselineHazard, interpolateHazard } from "../../../learning/survival/survivalForm.ts";
+import { decodeTime, isEvent } from "#src/data/survivalLabel.ts";
+import { type BaselineHazard, interpolateHazard } from "#src/learning/survival/survivalForm.ts";
 import { finiteVector } from "../automatic/storedVectors.ts";
 
 export const hazardsSchema = z.strictObject({

@@ -1,9 +1,9 @@
 /** Measures the terms' means, and then their covariances. */
 
-import type { Row } from "../../../jobs/kernel/statistic.ts";
-import { clamp } from "../../../statistics/clamp.ts";
-import { mapEigenvalues, symmetricEigen } from "../../../statistics/eigen.ts";
-import { dot, packedLength, packUpper, unpackUpper } from "../../../statistics/matrices.ts";
+import type { Row } from "#src/jobs/kernel/statistic.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { mapEigenvalues, symmetricEigen } from "#src/statistics/eigen.ts";
+import { dot, packedLength, packUpper, unpackUpper } from "#src/statistics/matrices.ts";
 import { diagonalAt } from "../automatic/columns.ts";
 import { COUNT_UNIT, intoUnitBall } from "../automatic/measuring.ts";
 import { type PhaseRound, type PhaseRules, pooledNoise } from "./additiveState.ts";

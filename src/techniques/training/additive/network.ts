@@ -9,8 +9,8 @@
  *
  * A stored model of edition 5 is only its state, and is known by the hash of this network. So its bits must never change.
  */
-import { type Model, parameterCount, parameterLayout } from "../../../learning/model.ts";
-import { dot } from "../../../statistics/matrices.ts";
+import { type Model, parameterCount, parameterLayout } from "#src/learning/model.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import { BENDS, KNOTS } from "../job/additiveChoice.ts";
 import { type AdditiveState, requireFinite } from "./additiveState.ts";
 import { type Dense, writeCells } from "./cellUnits.ts";

@@ -2,9 +2,9 @@
  * Finds the quantiles of each number, however loose its bounds are. A round counts the rows between the current estimates.
  * The next estimates come from all counts so far, made monotone, so one noisy round cannot lose a part of the range.
  */
-import { decodeTime } from "../../../data/survivalLabel.ts";
-import { clamp } from "../../../statistics/clamp.ts";
-import { isotonic } from "../../../statistics/isotonic.ts";
+import { decodeTime } from "#src/data/survivalLabel.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { isotonic } from "#src/statistics/isotonic.ts";
 import { COUNT_UNIT, STATISTICS_NORM } from "../automatic/measuring.ts";
 import { KNOTS } from "../job/additiveChoice.ts";
 import { type AdditiveState, NO_VALUES, type PhaseRules, pooledWith } from "./additiveState.ts";

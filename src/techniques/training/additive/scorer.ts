@@ -1,5 +1,5 @@
 /** Computes the model's outputs and residuals for a row, and what its gradient is made of. */
-import type { Row } from "../../../jobs/kernel/statistic.ts";
+import type { Row } from "#src/jobs/kernel/statistic.ts";
 import { softmaxInPlace } from "../automatic/calibration.ts";
 import { type AdditiveState, coordinateCount, NO_VALUES } from "./additiveState.ts";
 import { createLocator, type Locator } from "./cells/locator.ts";

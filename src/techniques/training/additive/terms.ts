@@ -1,10 +1,10 @@
 /** The terms of an additive model: the functions of one column each, whose weighted sum is the model without interactions. */
 
-import { FeatureEncoder, rangeOf, scaledLabel } from "../../../data/features/featureEncoder.ts";
-import type { CycleName } from "../../../data/features/timestamps.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import type { Row } from "../../../jobs/kernel/statistic.ts";
-import { clamp } from "../../../statistics/clamp.ts";
+import { FeatureEncoder, rangeOf, scaledLabel } from "#src/data/features/featureEncoder.ts";
+import type { CycleName } from "#src/data/features/timestamps.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { Row } from "#src/jobs/kernel/statistic.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { type Blocks, blocksOf } from "../automatic/columns.ts";
 import { curvedAmong, KNOTS } from "../job/additiveChoice.ts";
 

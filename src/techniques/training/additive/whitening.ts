@@ -9,7 +9,7 @@ import {
 	packedLength,
 	transpose,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { Block } from "../automatic/columns.ts";
 import type { AdditiveState } from "./additiveState.ts";
 import type { Terms } from "./terms.ts";

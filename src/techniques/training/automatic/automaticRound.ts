@@ -1,11 +1,11 @@
 /** A round of the automatic optimizer: a participant's sum, and the public step from the total to the next state. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Statistic, WriteRow } from "../../../jobs/kernel/statistic.ts";
-import { allFinite } from "../../../learning/finite.ts";
-import type { Model } from "../../../learning/model.ts";
-import { applyGradient, type OptimizerState } from "../../../learning/optimizer.ts";
-import { valuesOf } from "../../../privacy/values.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Statistic, WriteRow } from "#src/jobs/kernel/statistic.ts";
+import { allFinite } from "#src/learning/finite.ts";
+import type { Model } from "#src/learning/model.ts";
+import { applyGradient, type OptimizerState } from "#src/learning/optimizer.ts";
+import { valuesOf } from "#src/privacy/values.ts";
 import { MEASURING_ROUNDS, ROUNDS_PER_COVARIANCE, SCALING_ROUNDS } from "../job/automaticChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clientMomentumOf } from "../robustness/robustnessChoice.ts";

@@ -1,7 +1,7 @@
 /** The automatic optimizer's part of the global state. All of it follows from revealed sums. */
 
 import { z } from "zod";
-import type { Model } from "../../../learning/model.ts";
+import type { Model } from "#src/learning/model.ts";
 import { MEASURING_ROUNDS } from "../job/automaticChoice.ts";
 import { type Calibration, calibrationSchema } from "./calibration.ts";
 import type { Columns } from "./columns.ts";

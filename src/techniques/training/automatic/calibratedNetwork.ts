@@ -1,7 +1,7 @@
 /** Calibrates a linear model or a perceptron of two classes, in its own last rounds. */
-import type { WriteRow } from "../../../jobs/kernel/statistic.ts";
-import type { ActivationFunction } from "../../../learning/layers.ts";
-import { type Model, outputUnits, parameterCount, parameterLayout } from "../../../learning/model.ts";
+import type { WriteRow } from "#src/jobs/kernel/statistic.ts";
+import type { ActivationFunction } from "#src/learning/layers.ts";
+import { type Model, outputUnits, parameterCount, parameterLayout } from "#src/learning/model.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { type Calibration, calibrationLength, calibrationWriter } from "./calibration.ts";
 

@@ -4,7 +4,7 @@
  * Newton steps on unclipped residuals. A Kalman filter shortens each step as far as its noise demands.
  */
 import { z } from "zod";
-import { clamp } from "../../../statistics/clamp.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import type { UnitMeans } from "./measuring.ts";
 import { finiteVector } from "./storedVectors.ts";
 

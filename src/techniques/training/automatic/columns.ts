@@ -1,9 +1,9 @@
 /** What the schema says about a model's inputs before any record is measured. */
 
-import { BUCKET_BITS } from "../../../data/features/buckets.ts";
-import { FeatureEncoder, rangeOf, scaledLabel } from "../../../data/features/featureEncoder.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { packedLength } from "../../../statistics/matrices.ts";
+import { BUCKET_BITS } from "#src/data/features/buckets.ts";
+import { FeatureEncoder, rangeOf, scaledLabel } from "#src/data/features/featureEncoder.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { packedLength } from "#src/statistics/matrices.ts";
 import type { JobSpec } from "../job/jobSchema.ts";
 import { CALIBRATION_LENGTH } from "./calibratedNetwork.ts";
 

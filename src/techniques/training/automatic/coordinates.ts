@@ -1,7 +1,7 @@
 /** Converts records to the standardized coordinates that a job trains in, and its weights back to an ordinary model. */
-import type { WriteRow } from "../../../jobs/kernel/statistic.ts";
-import { type Model, parameterLayout } from "../../../learning/model.ts";
-import { multiply } from "../../../statistics/matrices.ts";
+import type { WriteRow } from "#src/jobs/kernel/statistic.ts";
+import { type Model, parameterLayout } from "#src/learning/model.ts";
+import { multiply } from "#src/statistics/matrices.ts";
 import type { Columns } from "./columns.ts";
 import type { Scaling } from "./scaling.ts";
 import { type Whitening, whitenRow } from "./whitening.ts";

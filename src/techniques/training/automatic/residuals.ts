@@ -2,7 +2,7 @@
  * Follows the training loss of a regression under noise. Gradients shrink with the residuals, so a good fit can clip at a
  * smaller norm, which adds less noise. The loss takes a small part of each example's norm bound.
  */
-import type { Model } from "../../../learning/model.ts";
+import type { Model } from "#src/learning/model.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 
 /** The bound on an example's squared error, in squared scales of the label. */

@@ -3,8 +3,8 @@
  * mean absolute value around the current center, and narrows the scale, much as CoinPress does (Biswas et al. 2020).
  */
 
-import type { WriteRow } from "../../../jobs/kernel/statistic.ts";
-import { clamp } from "../../../statistics/clamp.ts";
+import type { WriteRow } from "#src/jobs/kernel/statistic.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import type { Columns } from "./columns.ts";
 import { COUNT_UNIT, intoUnitBall, type Means, STATISTICS_NORM } from "./measuring.ts";
 

@@ -2,7 +2,7 @@
  * The clipping norm, learning rate and initial weights of training in standardized coordinates. The constants were chosen
  * on the development tables of `npm run bench -- untuned`.
  */
-import { type Model, parameterCount, parameterLayout } from "../../../learning/model.ts";
+import { type Model, parameterCount, parameterLayout } from "#src/learning/model.ts";
 import { USUAL_MOMENTUM } from "../job/automaticChoice.ts";
 import { tightening } from "./residuals.ts";
 import type { Whitening } from "./whitening.ts";

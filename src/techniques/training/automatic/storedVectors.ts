@@ -1,12 +1,12 @@
 /** Codecs between the finite vectors of a global state and their bytes. */
 import { z } from "zod";
-import { allFinite } from "../../../learning/finite.ts";
+import { allFinite } from "#src/learning/finite.ts";
 import {
 	float32FromBytes,
 	float32ToBytes,
 	float64FromBytes,
 	float64ToBytes,
-} from "../../../learning/littleEndian.ts";
+} from "#src/learning/littleEndian.ts";
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
 

@@ -3,8 +3,8 @@
  * whose variance the noise hides are treated alike, and are not stretched further.
  */
 
-import type { MomentStatistic } from "../../../jobs/kernel/statistic.ts";
-import { mapEigenvalues, symmetricEigen } from "../../../statistics/eigen.ts";
+import type { MomentStatistic } from "#src/jobs/kernel/statistic.ts";
+import { mapEigenvalues, symmetricEigen } from "#src/statistics/eigen.ts";
 import {
 	cholesky,
 	dot,
@@ -15,7 +15,7 @@ import {
 	packedLength,
 	transpose,
 	unpackUpper,
-} from "../../../statistics/matrices.ts";
+} from "#src/statistics/matrices.ts";
 import type { Block, Columns } from "./columns.ts";
 import { COUNT_UNIT, type Means, STATISTICS_NORM } from "./measuring.ts";
 import type { Scaling } from "./scaling.ts";

@@ -4,14 +4,14 @@
  * single participant that adds all the noise.
  */
 import { z } from "zod";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { summedOver } from "../../../jobs/commonDisclosures.ts";
-import { ASSUMPTIONS, type Audience } from "../../../jobs/disclosure.ts";
-import { described } from "../../../jobs/keys/describedRecords.ts";
-import type { Specification } from "../../../jobs/specification.ts";
-import type { Technique } from "../../../jobs/technique.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { summedOver } from "#src/jobs/commonDisclosures.ts";
+import { ASSUMPTIONS, type Audience } from "#src/jobs/disclosure.ts";
+import { described } from "#src/jobs/keys/describedRecords.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import type { Technique } from "#src/jobs/technique.ts";
 import { jobSpecSchema } from "../job/jobSchema.ts";
 import { withUntunedSettings } from "../job/untunedJob.ts";
 import { training } from "../technique.ts";

@@ -1,7 +1,7 @@
 /** The parts of a quality tally's shape that jobs of version 0.4.0 lack. */
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { isEdition5, type WithEdition } from "../../../jobs/edition.ts";
-import type { QualityShape } from "../../../learning/measures/quality/qualityTally.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { isEdition5, type WithEdition } from "#src/jobs/edition.ts";
+import type { QualityShape } from "#src/learning/measures/quality/qualityTally.ts";
 
 /** The log loss of a probability of 2^-52, to which scikit-learn also raises smaller ones. */
 const MAX_EXACT_LOG_LOSS = 52 * Math.LN2;

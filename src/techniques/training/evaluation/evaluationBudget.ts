@@ -6,7 +6,7 @@
  * leaves epsilon unchanged.
  */
 import { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 const DEFAULT_SHARE = 0.8;
 

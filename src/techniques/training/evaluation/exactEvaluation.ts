@@ -2,7 +2,7 @@
  * The grid of trees' losses and scores, on which plain sums are exact in any order. A job must use it on every path or on
  * none: the exact size of a dataset can decide the path.
  */
-import type { Evaluation } from "../../../learning/trainer.ts";
+import type { Evaluation } from "#src/learning/trainer.ts";
 import { LOSS_BOUND } from "./metrics.ts";
 
 /** The steps from 0 to the largest loss or score. */

@@ -3,12 +3,12 @@
  * of the noise.
  */
 
-import { toWide } from "../../../../crypto/masking/wideRing.ts";
-import { VALUE_STEPS } from "../../../privacy/kernel/cells.ts";
-import { misuse } from "../../../privacy/kernel/custody.ts";
-import { encodeCells } from "../../../privacy/kernel/encodeCells.ts";
-import type { Noise } from "../../../privacy/kernel/noise.ts";
-import type { CellSum } from "../../../privacy/kernel/sumCells.ts";
+import { toWide } from "#crypto/masking/wideRing.ts";
+import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
+import { misuse } from "#src/privacy/kernel/custody.ts";
+import { encodeCells } from "#src/privacy/kernel/encodeCells.ts";
+import type { Noise } from "#src/privacy/kernel/noise.ts";
+import type { CellSum } from "#src/privacy/kernel/sumCells.ts";
 import {
 	COARSE_STEP,
 	type FinalEvaluationPlan,

@@ -21,20 +21,20 @@
  * edition.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { fromWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import type { RoundCharge } from "../../../jobs/charges.ts";
-import { isEdition5, type WithEdition } from "../../../jobs/edition.ts";
-import { knownShares, type Participation } from "../../../jobs/participation.ts";
-import { unitOf } from "../../../learning/formats/describedRecords.ts";
-import { type QualityShape, QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
-import { type SurvivalGrid, SurvivalTally } from "../../../learning/survival/survivalTally.ts";
-import type { Evaluation } from "../../../learning/trainer.ts";
-import { organizationCosts } from "../../../privacy/budget/units.ts";
-import { planNoiseShares, slackDelta } from "../../../privacy/noiseShares.ts";
-import { releaseEvent, releasesPerPerson, type SitesChoice } from "../../../privacy/planning/severalSites.ts";
-import { slackEpsilon } from "../../../privacy/slack.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { fromWide, WIDE_BITS } from "#crypto/masking/wideRing.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { RoundCharge } from "#src/jobs/charges.ts";
+import { isEdition5, type WithEdition } from "#src/jobs/edition.ts";
+import { knownShares, type Participation } from "#src/jobs/participation.ts";
+import { unitOf } from "#src/learning/formats/describedRecords.ts";
+import { type QualityShape, QualityTally } from "#src/learning/measures/quality/qualityTally.ts";
+import { type SurvivalGrid, SurvivalTally } from "#src/learning/survival/survivalTally.ts";
+import type { Evaluation } from "#src/learning/trainer.ts";
+import { organizationCosts } from "#src/privacy/budget/units.ts";
+import { planNoiseShares, slackDelta } from "#src/privacy/noiseShares.ts";
+import { releaseEvent, releasesPerPerson, type SitesChoice } from "#src/privacy/planning/severalSites.ts";
+import { slackEpsilon } from "#src/privacy/slack.ts";
 import { describeEdition } from "./editionShape.ts";
 import { type EvaluationKeys, hasFullMetrics, isFinalEvaluation, MAXIMUM_ROOM } from "./evaluationBudget.ts";
 import { MAX_TEST_RECORDS, STEPS, WIDE_MARGIN } from "./exactEvaluation.ts";

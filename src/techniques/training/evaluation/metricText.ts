@@ -1,6 +1,6 @@
 /** A model's metrics as text. The CLI, model cards and the dashboard share this file, so it imports little. */
 
-import { isRareOutcome } from "../../../learning/performance/rareOutcome.ts";
+import { isRareOutcome } from "#src/learning/performance/rareOutcome.ts";
 import {
 	chooseDecimals,
 	formatFixed,
@@ -8,7 +8,7 @@ import {
 	intervalText,
 	roundedInterval,
 	roundedValue,
-} from "../../../statistics/presentation/digits.ts";
+} from "#src/statistics/presentation/digits.ts";
 
 /** The metrics of a round or a model, as the RPC returns them. */
 export interface ShownMetrics {

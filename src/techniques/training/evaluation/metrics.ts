@@ -3,8 +3,8 @@
  * only the noise, so they are for the true value on the held-out records, not for the population. Only +, -, *, / and square roots are used: the metrics are part
  * of a round's certified result, and every node must compute the same bits.
  */
-import { LOSS_BOUND } from "../../../learning/measures/quality/qualityTally.ts";
-import { Z_95 } from "../../../learning/measures/shares.ts";
+import { LOSS_BOUND } from "#src/learning/measures/quality/qualityTally.ts";
+import { Z_95 } from "#src/learning/measures/shares.ts";
 import { metricEntries, type NamedMetric } from "./namedMetrics.ts";
 
 /**

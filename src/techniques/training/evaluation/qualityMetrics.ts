@@ -2,15 +2,15 @@
  * Converts the summed quality tally of a final evaluation to a round's metrics. They are certified, so a change to these
  * numbers needs a new edition (src/jobs/edition.ts).
  */
-import { classQualityOf, outcomesOf } from "../../../learning/measures/quality/classQuality.ts";
-import type { QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
-import { deriveCappedQuality } from "../../../learning/measures/quality/released/cappedQuality.ts";
-import type { ScoreCurves } from "../../../learning/measures/quality/scoreCurves.ts";
-import { countValueRecords, estimateValueQuality } from "../../../learning/measures/quality/valueQuality.ts";
-import { type Estimated, mapped, Z_95 } from "../../../learning/measures/shares.ts";
-import { measureKnotHistograms } from "../../../learning/performance/noised/releasedTallies.ts";
-import type { DecisionPoint, Measures, ThresholdRow } from "../../../learning/performance/report.ts";
-import { clamp } from "../../../statistics/clamp.ts";
+import { classQualityOf, outcomesOf } from "#src/learning/measures/quality/classQuality.ts";
+import type { QualityTally } from "#src/learning/measures/quality/qualityTally.ts";
+import { deriveCappedQuality } from "#src/learning/measures/quality/released/cappedQuality.ts";
+import type { ScoreCurves } from "#src/learning/measures/quality/scoreCurves.ts";
+import { countValueRecords, estimateValueQuality } from "#src/learning/measures/quality/valueQuality.ts";
+import { type Estimated, mapped, Z_95 } from "#src/learning/measures/shares.ts";
+import { measureKnotHistograms } from "#src/learning/performance/noised/releasedTallies.ts";
+import type { DecisionPoint, Measures, ThresholdRow } from "#src/learning/performance/report.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { MAX_LOSS_WIDTH, MAX_SCORE_WIDTH, type RoundMetrics } from "./metrics.ts";
 
 type Metrics = Record<string, number | undefined>;

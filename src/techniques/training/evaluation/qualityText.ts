@@ -1,7 +1,7 @@
 /** A final model's quality in words: each measure beside its baseline, what the intervals cover, and warnings. */
 
-import { MAX_RANKED_CLASSES } from "../../../learning/measures/quality/qualityTally.ts";
-import type { Interval } from "../../../statistics/presentation/digits.ts";
+import { MAX_RANKED_CLASSES } from "#src/learning/measures/quality/qualityTally.ts";
+import type { Interval } from "#src/statistics/presentation/digits.ts";
 import {
 	accuracyText,
 	basicIntervalNote,

@@ -1,5 +1,5 @@
 /** Smooths a noisy learning curve for people. Programs get each round's own figures. */
-import type { Interval } from "../../../statistics/presentation/digits.ts";
+import type { Interval } from "#src/statistics/presentation/digits.ts";
 import { informative, type ShownMetrics } from "./metricText.ts";
 
 /** The most that noise may move a shown figure: in points of accuracy, or as a share of a mean error. */

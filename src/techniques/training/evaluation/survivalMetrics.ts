@@ -1,6 +1,6 @@
 /** Converts the summed tally of a survival model to a round's metrics. They are certified, as those of qualityMetrics.ts are. */
-import type { SurvivalGrid, SurvivalTally } from "../../../learning/survival/survivalTally.ts";
-import { estimateSurvivalQuality } from "../../../learning/survival/tallyQuality.ts";
+import type { SurvivalGrid, SurvivalTally } from "#src/learning/survival/survivalTally.ts";
+import { estimateSurvivalQuality } from "#src/learning/survival/tallyQuality.ts";
 import type { RoundMetrics } from "./metrics.ts";
 import { keepFinite, withBounds } from "./qualityMetrics.ts";
 

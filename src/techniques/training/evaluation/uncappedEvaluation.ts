@@ -4,9 +4,9 @@
  *
  * The metrics are certified, so only +, -, *, / and square roots are used.
  */
-import { NOT_FINITE_FROM } from "../../../learning/loss.ts";
-import { Z_95 } from "../../../learning/measures/shares.ts";
-import type { Evaluation } from "../../../learning/trainer.ts";
+import { NOT_FINITE_FROM } from "#src/learning/loss.ts";
+import { Z_95 } from "#src/learning/measures/shares.ts";
+import type { Evaluation } from "#src/learning/trainer.ts";
 import { estimateShare, type RoundMetrics } from "./metrics.ts";
 import { metricEntries, type NamedMetric, notFiniteKey, notMeasuredKey } from "./namedMetrics.ts";
 import { countCoordinates, decodeRealSums, encodeRealSums, type RealSum } from "./realSums.ts";

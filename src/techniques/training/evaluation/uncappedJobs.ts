@@ -1,5 +1,5 @@
 /** Which jobs evaluate their models without a cap, and what that reveals. uncappedEvaluation.ts has the sums. */
-import { isEdition5, type WithEdition } from "../../../jobs/edition.ts";
+import { isEdition5, type WithEdition } from "#src/jobs/edition.ts";
 
 interface Job extends WithEdition {
 	readonly privacy: { readonly mechanism: string };

@@ -1,7 +1,7 @@
 /** The averaging step at the end of a gossip exchange, on the bytes that the protocol carries. */
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { allFinite } from "../../../learning/finite.ts";
-import { float32FromBytes } from "../../../learning/littleEndian.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { allFinite } from "#src/learning/finite.ts";
+import { float32FromBytes } from "#src/learning/littleEndian.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";

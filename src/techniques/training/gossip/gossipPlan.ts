@@ -5,8 +5,8 @@
  * This folder gets fixes only, no new features.
  */
 
-import type { JobPlan } from "../../../jobs/jobPlan.ts";
-import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import type { LocalJob, LocalOutcome } from "#src/jobs/localJob.ts";
 import type { OwnModelTasks } from "../local/ownModel.ts";
 import type { Exchange, Exchanged } from "./exchange.ts";
 

@@ -1,6 +1,6 @@
 /** Gossip averaging with clipping: a step of bounded length toward each neighbor's model. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { allFinite } from "../../../learning/finite.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { allFinite } from "#src/learning/finite.ts";
 
 export interface Received {
 	readonly weight: number;

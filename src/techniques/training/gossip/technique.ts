@@ -1,6 +1,6 @@
 /** Extends training with `training.schedule: gossip`. */
-import type { LocalJob } from "../../../jobs/localJob.ts";
-import type { Participation } from "../../../jobs/participation.ts";
+import type { LocalJob } from "#src/jobs/localJob.ts";
+import type { Participation } from "#src/jobs/participation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { commonPlan, type TrainingTechnique } from "../technique.ts";

@@ -6,8 +6,8 @@
  * (Friedman, A proof of Alon's second eigenvalue conjecture, 2003; Law and Siu, INFOCOM 2003). Small graphs
  * can be unlucky, so the fastest-mixing of several draws is used.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 import { shuffled } from "../selection/publicDraw.ts";
 import { secondEigenvalue } from "./spectralGap.ts";
 

@@ -1,6 +1,6 @@
 /** `model.adapter`: how the tensors of a trainer's model form a PEFT adapter. It changes only the export. */
-import { type PeftAdapter, peftAdapterSchema } from "../../../learning/formats/peftAdapter.ts";
-import type { Model } from "../../../learning/model.ts";
+import { type PeftAdapter, peftAdapterSchema } from "#src/learning/formats/peftAdapter.ts";
+import type { Model } from "#src/learning/model.ts";
 
 export const adapterSchema = peftAdapterSchema
 	.optional()

@@ -1,9 +1,9 @@
 /** The rules, phases and network of `model.kind: additive` (../additive). */
 
-import { BUCKET_BITS } from "../../../data/features/buckets.ts";
-import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { isEdition5, type WithEdition } from "../../../jobs/edition.ts";
+import { BUCKET_BITS } from "#src/data/features/buckets.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { isEdition5, type WithEdition } from "#src/jobs/edition.ts";
 
 /** The quantiles between which a numeric column's curve is straight. */
 export const KNOTS = 7;

@@ -1,6 +1,6 @@
 /** Chooses the backend that computes a job's network. */
-import { isEffective } from "../../../data/schema.ts";
-import type { BackendName, EngineName } from "../../../learning/trainer.ts";
+import { isEffective } from "#src/data/schema.ts";
+import type { BackendName, EngineName } from "#src/learning/trainer.ts";
 import { isAdditive } from "./additiveChoice.ts";
 import type { ResolvedJobSpec } from "./jobSpec.ts";
 

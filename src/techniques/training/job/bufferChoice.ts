@@ -1,7 +1,7 @@
 /** `model.buffers`: the tensors of a trainer's model that training sets without gradients, such as running means. */
-import { type Model, tensorsSchema } from "../../../learning/model.ts";
-import { sizeOf } from "../../../learning/shapes.ts";
-import { isMapping } from "../../../yaml/schemaForms.ts";
+import { type Model, tensorsSchema } from "#src/learning/model.ts";
+import { sizeOf } from "#src/learning/shapes.ts";
+import { isMapping } from "#src/yaml/schemaForms.ts";
 
 type Tensors = NonNullable<Model["tensors"]>;
 

@@ -1,6 +1,6 @@
 /** The `compression` section of a job: how updates are shrunk before they are masked. */
 import { z } from "zod";
-import { MAX_COORDINATES } from "../../../learning/compression/sharedCoordinates.ts";
+import { MAX_COORDINATES } from "#src/learning/compression/sharedCoordinates.ts";
 import type { Personalization } from "./personalizationChoice.ts";
 import type { PrivacyChoice } from "./privacyChoice.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";

@@ -1,5 +1,5 @@
 /** What a job with correlated noise needs from the members' builds and datasets. */
-import type { OwnRecords, Unfit } from "../../../jobs/ownRecords.ts";
+import type { OwnRecords, Unfit } from "#src/jobs/ownRecords.ts";
 import type { JobSpec } from "./jobSchema.ts";
 
 /** Fills in `fillVoidRounds` for a new job. A signed job without the key keeps its states, and earlier builds refuse any value. */

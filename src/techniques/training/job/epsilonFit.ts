@@ -11,18 +11,14 @@
  *   sampling rates, whose Renyi curves are loose, the sum of the epsilons is lower, and valid too.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { composed, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
-import type { FilterLimits } from "../../../privacy/accounting/filter.ts";
-import { rdpOf } from "../../../privacy/accounting/rdp.ts";
-import { decimal } from "../../../privacy/budget/account.ts";
-import { filterFor } from "../../../privacy/budget/statement.ts";
-import {
-	calibrateEvaluations,
-	calibrateSteps,
-	releaseEvent,
-} from "../../../privacy/planning/severalSites.ts";
-import { DELTA_RESERVE } from "../../../privacy/slack.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { composed, type PrivacyEvent, selfComposed } from "#src/privacy/accounting/events.ts";
+import type { FilterLimits } from "#src/privacy/accounting/filter.ts";
+import { rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { decimal } from "#src/privacy/budget/account.ts";
+import { filterFor } from "#src/privacy/budget/statement.ts";
+import { calibrateEvaluations, calibrateSteps, releaseEvent } from "#src/privacy/planning/severalSites.ts";
+import { DELTA_RESERVE } from "#src/privacy/slack.ts";
 
 /** A release from every record, whose cost was fixed before any record was read. */
 export interface Release {

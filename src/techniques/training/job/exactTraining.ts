@@ -1,13 +1,13 @@
 /** A training job without noise and without `model`. It has one plan, because its model has nothing to tune. */
 import { z } from "zod";
-import { derivationKeysOf } from "../../../data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { jobDescription, trainingName } from "../../../jobs/keys/commonKeys.ts";
-import { describedData } from "../../../jobs/keys/describedRecords.ts";
-import { proposedRangesSchema } from "../../../jobs/keys/proposedRanges.ts";
-import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
-import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
-import { isMapping } from "../../../yaml/schemaForms.ts";
+import { derivationKeysOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { jobDescription, trainingName } from "#src/jobs/keys/commonKeys.ts";
+import { describedData } from "#src/jobs/keys/describedRecords.ts";
+import { proposedRangesSchema } from "#src/jobs/keys/proposedRanges.ts";
+import { recipientKey } from "#src/jobs/keys/recipientKey.ts";
+import { waitingKeys } from "#src/jobs/keys/waitingKeys.ts";
+import { isMapping } from "#src/yaml/schemaForms.ts";
 
 type Keys = Readonly<Record<string, unknown>>;
 

@@ -1,4 +1,4 @@
-import type { JobCapability } from "../../../jobs/capabilities.ts";
+import type { JobCapability } from "#src/jobs/capabilities.ts";
 import { withNeutralGaps } from "./additiveChoice.ts";
 import { withDefaultCalibration } from "./automaticChoice.ts";
 import type { JobSpec } from "./jobSchema.ts";

@@ -1,7 +1,7 @@
 /** The shape of a record, for a convolutional or recurrent network whose job leaves out `model.inputShape`. */
-import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import type { ImageShape } from "../../../learning/architectures.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { ImageShape } from "#src/learning/architectures.ts";
 
 const GRAY_OR_COLOR = [1, 3];
 /** Smaller squares, such as 4 or 9 measurements, are more likely a table than an image. */

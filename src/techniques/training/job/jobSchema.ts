@@ -1,7 +1,7 @@
 /** The keys of a training job's file, with their defaults. Unknown keys are refused. */
 
 import { z } from "zod";
-import { editionField } from "../../../jobs/edition.ts";
+import { editionField } from "#src/jobs/edition.ts";
 import {
 	assumedCorrupt,
 	cohortSize,
@@ -9,11 +9,11 @@ import {
 	minimumSurvivors,
 	phaseTimeoutMs,
 	trainingName,
-} from "../../../jobs/keys/commonKeys.ts";
-import { describedData } from "../../../jobs/keys/describedRecords.ts";
-import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
-import { selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
-import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
+} from "#src/jobs/keys/commonKeys.ts";
+import { describedData } from "#src/jobs/keys/describedRecords.ts";
+import { recipientKey } from "#src/jobs/keys/recipientKey.ts";
+import { selectionSchema } from "#src/jobs/keys/selectionChoice.ts";
+import { waitingKeys } from "#src/jobs/keys/waitingKeys.ts";
 import { robustnessSchema } from "../robustness/robustnessChoice.ts";
 import { compressionSchema } from "./compressionChoice.ts";
 import { modelChoiceSchema } from "./modelChoice.ts";

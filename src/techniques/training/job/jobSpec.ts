@@ -3,14 +3,14 @@
  * is what every organization signs.
  */
 
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { withMiddles } from "../../../data/features/middles.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { described } from "../../../jobs/keys/describedRecords.ts";
-import { selectionContradiction } from "../../../jobs/keys/selectionChoice.ts";
-import { checkSpecification, readSpecification } from "../../../jobs/specification.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { withMiddles } from "#src/data/features/middles.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { described } from "#src/jobs/keys/describedRecords.ts";
+import { selectionContradiction } from "#src/jobs/keys/selectionChoice.ts";
+import { checkSpecification, readSpecification } from "#src/jobs/specification.ts";
 import { metricsContradiction } from "../evaluation/namedMetrics.ts";
 import { clientMomentumOf, robustnessContradiction, weighsAlike } from "../robustness/robustnessChoice.ts";
 import { findAdapterContradiction } from "./adapterChoice.ts";

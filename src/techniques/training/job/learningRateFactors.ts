@@ -1,7 +1,7 @@
 /** `training.learningRateFactors`: smaller steps for the pretrained parts of a trainer's model. */
 import { z } from "zod";
-import type { RateFactor } from "../../../learning/optimizer.ts";
-import { sizeOf } from "../../../learning/shapes.ts";
+import type { RateFactor } from "#src/learning/optimizer.ts";
+import { sizeOf } from "#src/learning/shapes.ts";
 
 export const learningRateFactors = z
 	.record(z.string().min(1).max(256), z.number().positive().max(1))

@@ -1,7 +1,7 @@
 /** Jobs whose trainer owns its training loop: PyTorch's `epoch=`, a Flower app, or a script for FLARE's Client API. */
-import { isEdition5 } from "../../../jobs/edition.ts";
-import { reportsLosses, selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
-import { isMapping } from "../../../yaml/schemaForms.ts";
+import { isEdition5 } from "#src/jobs/edition.ts";
+import { reportsLosses, selectionSchema } from "#src/jobs/keys/selectionChoice.ts";
+import { isMapping } from "#src/yaml/schemaForms.ts";
 import type { Keys } from "./automaticChoice.ts";
 import type { FlowerChoice } from "./flowerConfig.ts";
 import type { JobSpec } from "./jobSchema.ts";

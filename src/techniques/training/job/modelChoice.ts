@@ -1,15 +1,11 @@
 /** The `model` section of a job, and the network that each kind of model builds. */
 
 import { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { FeatureEncoder, inputCount, rangeOf } from "../../../data/features/featureEncoder.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import {
-	compactTanhNetwork,
-	convolutionalNetwork,
-	recurrentNetwork,
-} from "../../../learning/architectures.ts";
-import { layerSchema, MODEL_LIMITS } from "../../../learning/layers.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { FeatureEncoder, inputCount, rangeOf } from "#src/data/features/featureEncoder.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { compactTanhNetwork, convolutionalNetwork, recurrentNetwork } from "#src/learning/architectures.ts";
+import { layerSchema, MODEL_LIMITS } from "#src/learning/layers.ts";
 import {
 	linearRegression,
 	logisticRegression,
@@ -18,8 +14,8 @@ import {
 	parseModel,
 	softmaxRegression,
 	tensorsSchema,
-} from "../../../learning/model.ts";
-import { TREE_KINDS } from "../../../learning/treeKinds.ts";
+} from "#src/learning/model.ts";
+import { TREE_KINDS } from "#src/learning/treeKinds.ts";
 import { adapterSchema } from "./adapterChoice.ts";
 import {
 	additiveLayers,

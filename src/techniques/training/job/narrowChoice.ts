@@ -1,7 +1,7 @@
 /** `aggregation.narrowRing`: which jobs may sum their updates in a narrow ring. release/narrow/README.md describes it. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { isEdition5 } from "../../../jobs/edition.ts";
-import { parameterCount } from "../../../learning/model.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isEdition5 } from "#src/jobs/edition.ts";
+import { parameterCount } from "#src/learning/model.ts";
 import { isAdditive } from "./additiveChoice.ts";
 import type { JobSpec } from "./jobSchema.ts";
 import type { ResolvedJobSpec } from "./jobSpec.ts";

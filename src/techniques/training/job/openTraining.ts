@@ -1,14 +1,14 @@
 /** A training job without `model`, which the submitting node gives the plan of plannedJob.ts or exactTraining.ts. */
 import { z } from "zod";
-import { encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { derivationKeys } from "../../../data/features/derivationKeys.ts";
-import { jobDescription, trainingName } from "../../../jobs/keys/commonKeys.ts";
-import { describedData } from "../../../jobs/keys/describedRecords.ts";
-import { unitKeys } from "../../../jobs/keys/privacyUnit.ts";
-import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
-import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
-import { isMapping } from "../../../yaml/schemaForms.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { derivationKeys } from "#src/data/features/derivationKeys.ts";
+import { jobDescription, trainingName } from "#src/jobs/keys/commonKeys.ts";
+import { describedData } from "#src/jobs/keys/describedRecords.ts";
+import { unitKeys } from "#src/jobs/keys/privacyUnit.ts";
+import { recipientKey } from "#src/jobs/keys/recipientKey.ts";
+import { waitingKeys } from "#src/jobs/keys/waitingKeys.ts";
+import { isMapping } from "#src/yaml/schemaForms.ts";
 import { exactTrainingSchema, isExactTraining } from "./exactTraining.ts";
 import type { PlannedJob } from "./plannedJob.ts";
 

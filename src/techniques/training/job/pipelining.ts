@@ -1,10 +1,10 @@
 /** Fills in `aggregation.pipelined` for a new job with a large model. */
 
-import { MIN_SCATTERED_LENGTH } from "../../../../crypto/aggregation/fastSums.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import type { Specification } from "../../../jobs/specification.ts";
-import { parameterCount } from "../../../learning/model.ts";
+import { MIN_SCATTERED_LENGTH } from "#crypto/aggregation/fastSums.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { parameterCount } from "#src/learning/model.ts";
 import type { JobSpec } from "./jobSchema.ts";
 import { resolveJobSpec } from "./jobSpec.ts";
 import { modelFor } from "./modelChoice.ts";

@@ -2,12 +2,12 @@
  * The planner: the one place that chooses a training job for a user who gives only a dataset and an epsilon. It is a
  * pure function of public or already noised values, so every client gets the same job.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { derivationKeysOf } from "../../../data/derivation/effectiveSchema.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import type { JobCapability } from "../../../jobs/capabilities.ts";
-import { DEFAULT_SAMPLED_ROWS } from "../../../jobs/keys/personLimits.ts";
-import { TREE_KINDS } from "../../../learning/treeKinds.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { derivationKeysOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { JobCapability } from "#src/jobs/capabilities.ts";
+import { DEFAULT_SAMPLED_ROWS } from "#src/jobs/keys/personLimits.ts";
+import { TREE_KINDS } from "#src/learning/treeKinds.ts";
 import { cellsFor, curveCount, MAX_CURVES } from "./additiveChoice.ts";
 import { type Allowance, fittedCost, type TrainingCost, tryFirstGuess } from "./epsilonFit.ts";
 import { checkJobSpec } from "./jobSpec.ts";

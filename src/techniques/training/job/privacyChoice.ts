@@ -1,14 +1,14 @@
 /** The `privacy` section of a training job, and the rules between its keys. */
 
 import { z } from "zod";
-import { DEFAULT_SAMPLED_ROWS } from "../../../jobs/keys/personLimits.ts";
+import { DEFAULT_SAMPLED_ROWS } from "#src/jobs/keys/personLimits.ts";
 import {
 	type PersonBounds,
 	personBoundsOf,
 	type UnitChoice,
 	unitContradiction,
 	unitKeys,
-} from "../../../jobs/keys/privacyUnit.ts";
+} from "#src/jobs/keys/privacyUnit.ts";
 import { TRAINER_SAMPLING_RATE } from "./trainerDefaults.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
 

@@ -4,11 +4,11 @@
  * a notice. A signed job keeps its keys and its hash, so it can be loaded and shown, but it never runs another round.
  */
 
-import { MIN_PROJECTED_COORDINATES } from "../../../../crypto/aggregation/leakageBound.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { catalog } from "../../../data/catalog.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import type { Replaced } from "../../../jobs/technique.ts";
+import { MIN_PROJECTED_COORDINATES } from "#crypto/aggregation/leakageBound.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { catalog } from "#src/data/catalog.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { Replaced } from "#src/jobs/technique.ts";
 import type { BucketedChoice, RobustnessChoice, StrictChoice } from "../robustness/robustnessChoice.ts";
 import type { CompressionChoice } from "./compressionChoice.ts";
 import { type ModelChoice, modelFor } from "./modelChoice.ts";

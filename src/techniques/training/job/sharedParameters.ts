@@ -1,9 +1,9 @@
 /**
  * The parameters of a model that an update covers. The rest are personal layers that each participant keeps, and buffers.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { type Model, type ParameterSlot, parameterCount, parameterLayout } from "../../../learning/model.ts";
-import { concatenated, part, type Values, type Vector } from "../../../privacy/values.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { type Model, type ParameterSlot, parameterCount, parameterLayout } from "#src/learning/model.ts";
+import { concatenated, part, type Values, type Vector } from "#src/privacy/values.ts";
 import type { Personalization } from "../job/personalizationChoice.ts";
 
 /** A set of coordinates of a model's flat parameter vector. */

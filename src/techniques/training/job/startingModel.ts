@@ -3,12 +3,12 @@
  * the same parameters.
  */
 
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { StartingModel } from "../../../jobs/traits.ts";
-import { allFinite } from "../../../learning/finite.ts";
-import type { TrainedModel } from "../../../learning/formats/trainedModel.ts";
-import { float32InBytes } from "../../../learning/littleEndian.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { StartingModel } from "#src/jobs/traits.ts";
+import { allFinite } from "#src/learning/finite.ts";
+import type { TrainedModel } from "#src/learning/formats/trainedModel.ts";
+import { float32InBytes } from "#src/learning/littleEndian.ts";
 import {
 	type Model,
 	outputUnits,
@@ -16,7 +16,7 @@ import {
 	parameterLayout,
 	parametersHash,
 	parseModel,
-} from "../../../learning/model.ts";
+} from "#src/learning/model.ts";
 import type { ResolvedJobSpec } from "./jobSpec.ts";
 import { type ModelChoice, modelFor } from "./modelChoice.ts";
 

@@ -1,5 +1,5 @@
 /** Rules for the keys with which a trainer fits a statistical model: `training.records: all` and `optimizer: append`. */
-import { reportsLosses } from "../../../jobs/keys/selectionChoice.ts";
+import { reportsLosses } from "#src/jobs/keys/selectionChoice.ts";
 import { robustnessOf } from "./defaultRobustness.ts";
 import type { JobSpec } from "./jobSchema.ts";
 

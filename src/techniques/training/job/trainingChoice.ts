@@ -1,8 +1,8 @@
 /** The `training` section of a job: the algorithm, the server optimizer and the local steps. */
 
 import { z } from "zod";
-import type { LocalTrainingPlan } from "../../../learning/localTraining.ts";
-import type { OptimizerSettings } from "../../../learning/optimizer.ts";
+import type { LocalTrainingPlan } from "#src/learning/localTraining.ts";
+import type { OptimizerSettings } from "#src/learning/optimizer.ts";
 import { finalEvaluationShare, finalMetrics, testRecordsPerSite } from "../evaluation/evaluationBudget.ts";
 import { namedMetrics } from "../evaluation/namedMetrics.ts";
 import { gossipSchema } from "./gossipChoice.ts";

@@ -4,7 +4,7 @@
  */
 
 import { z } from "zod";
-import { isMapping } from "../../../yaml/schemaForms.ts";
+import { isMapping } from "#src/yaml/schemaForms.ts";
 import { ADDITIVE_MOMENTUM, isAdditive } from "./additiveChoice.ts";
 import { automaticNeeds, isAutomatic, type JobKeys, type Keys, USUAL_MOMENTUM } from "./automaticChoice.ts";
 import type { LearningRateFactors } from "./learningRateFactors.ts";

@@ -1,5 +1,5 @@
 /** What the node and an app say to each other. An app is a Flower app or a FLARE script. */
-import type { Vector } from "../../../privacy/values.ts";
+import type { Vector } from "#src/privacy/values.ts";
 import type { FlowerChoice } from "../job/flowerConfig.ts";
 import type { LoggedRound } from "../release/serverState.ts";
 

@@ -15,15 +15,15 @@
  * has no contribution, whatever the unit, and other participants see that.
  */
 
-import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Batch } from "../../../learning/batch.ts";
-import { type Clipping, contributionBound } from "../../../learning/clipping.ts";
-import { diverged, type LocalTrainingPlan, type LocalUpdate } from "../../../learning/localTraining.ts";
-import { NO_LOSS_CAP } from "../../../learning/loss.ts";
-import { layerNameOf, type Model, parameterCount, parameterLayout } from "../../../learning/model.ts";
-import type { ClippedGradientSum, GradientSum, Trainer } from "../../../learning/trainer.ts";
-import { normOf, valuesOf } from "../../../privacy/values.ts";
+import { releaseBuffer } from "#crypto/encoding/releaseMemory.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Batch } from "#src/learning/batch.ts";
+import { type Clipping, contributionBound } from "#src/learning/clipping.ts";
+import { diverged, type LocalTrainingPlan, type LocalUpdate } from "#src/learning/localTraining.ts";
+import { NO_LOSS_CAP } from "#src/learning/loss.ts";
+import { layerNameOf, type Model, parameterCount, parameterLayout } from "#src/learning/model.ts";
+import type { ClippedGradientSum, GradientSum, Trainer } from "#src/learning/trainer.ts";
+import { normOf, valuesOf } from "#src/privacy/values.ts";
 import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
 import { type NamedMetric, namedMetricsOf } from "../evaluation/namedMetrics.ts";
 import { isUncapped } from "../evaluation/uncappedJobs.ts";

@@ -2,10 +2,10 @@
  * Detects a diverged global model. The model and the probe records are public, so every participant reaches
  * the same verdict before it spends budget on another round.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Features } from "../../../data/features/featureColumns.ts";
-import { codeAt, FeatureEncoder } from "../../../data/features/featureEncoder.ts";
-import type { Trainer } from "../../../learning/trainer.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Features } from "#src/data/features/featureColumns.ts";
+import { codeAt, FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import type { Trainer } from "#src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 
 /** The number of probe records between the bounds, in addition to the two at the bounds. */

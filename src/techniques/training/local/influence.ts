@@ -4,8 +4,8 @@
  * its bound.
  */
 
-import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { releaseBuffer } from "#crypto/encoding/releaseMemory.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { Ask, TrainerMessage } from "./trainerMessage.ts";
 
 /** The tests use only the first records. */

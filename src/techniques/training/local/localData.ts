@@ -1,7 +1,7 @@
 /**
  * An organization's records for a job, encoded for the model and split into a training set and a test set.
  */
-import type { SplitDataset } from "../../../data/split/partition.ts";
+import type { SplitDataset } from "#src/data/split/partition.ts";
 
 export type LocalData = SplitDataset;
 

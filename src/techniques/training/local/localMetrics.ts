@@ -1,5 +1,5 @@
 /** The metrics of an evaluation that stays at one organization: of its model in gossip, or of its personal model. */
-import { NO_LOSS_CAP } from "../../../learning/loss.ts";
+import { NO_LOSS_CAP } from "#src/learning/loss.ts";
 import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
 import type { RoundMetrics } from "../evaluation/metrics.ts";
 import { collectSums, uncappedMetrics } from "../evaluation/uncappedEvaluation.ts";

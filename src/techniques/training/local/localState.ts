@@ -7,15 +7,15 @@
  * one, and layers from DP-SGD steps that were never charged must not influence a later vector.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { allFinite } from "../../../learning/finite.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { allFinite } from "#src/learning/finite.ts";
 import {
 	float32FromBytes,
 	float32ToBytes,
 	float64FromBytes,
 	float64ToBytes,
-} from "../../../learning/littleEndian.ts";
+} from "#src/learning/littleEndian.ts";
 
 /** Exact metrics on the participant's own test set, visible only to its organization. */
 interface LocalTestMetrics {

@@ -4,11 +4,11 @@
  * inside DP-SGD steps.
  */
 
-import { AlthingError, hasCode } from "../../../../crypto/error.ts";
-import type { Dataset } from "../../../data/dataset.ts";
-import type { StreamedRound } from "../../../jobs/passes.ts";
-import { allFinite } from "../../../learning/finite.ts";
-import { accumulatedSteps, type DescentRule } from "../../../learning/localDescent.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import type { StreamedRound } from "#src/jobs/passes.ts";
+import { allFinite } from "#src/learning/finite.ts";
+import { accumulatedSteps, type DescentRule } from "#src/learning/localDescent.ts";
 import {
 	difference,
 	diverged,
@@ -17,10 +17,10 @@ import {
 	type LocalUpdate,
 	lazyDescent,
 	trainLocally,
-} from "../../../learning/localTraining.ts";
-import { trainByProximalModels } from "../../../learning/proximalTraining.ts";
-import type { GradientSum, Trainer } from "../../../learning/trainer.ts";
-import { divided, scaled, type Values, type Vector, valuesOf } from "../../../privacy/values.ts";
+} from "#src/learning/localTraining.ts";
+import { trainByProximalModels } from "#src/learning/proximalTraining.ts";
+import type { GradientSum, Trainer } from "#src/learning/trainer.ts";
+import { divided, scaled, type Values, type Vector, valuesOf } from "#src/privacy/values.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clusterPhase, keepsOwnLayers } from "../job/personalizationChoice.ts";

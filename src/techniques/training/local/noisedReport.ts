@@ -1,7 +1,7 @@
 /** A participant's loss report (../plan/lossReports.ts). */
 
-import { noiseLosses } from "../../../jobs/kernel/testSums.ts";
-import type { Noise } from "../../../privacy/kernel/noise.ts";
+import { noiseLosses } from "#src/jobs/kernel/testSums.ts";
+import type { Noise } from "#src/privacy/kernel/noise.ts";
 import { REPORT_UNIT, type ReportPlan, reportOf } from "../plan/lossReports.ts";
 
 /** @param losses the sum of the test examples' losses, each from 0 to 1 */

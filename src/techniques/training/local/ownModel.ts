@@ -1,6 +1,6 @@
 /** The task that releases a participant's whole model instead of its part of a sum. */
-import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
-import type { Noised } from "../../../privacy/kernel/opaque.ts";
+import type { LocalJob, LocalOutcome } from "#src/jobs/localJob.ts";
+import type { Noised } from "#src/privacy/kernel/opaque.ts";
 
 export interface OwnModelTasks {
 	/** Trains locally for one round and returns the model to send. */

@@ -4,9 +4,9 @@
  * records.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Dataset } from "../../../data/dataset.ts";
-import { unlessFailed } from "../../../privacy/kernel/failures.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { unlessFailed } from "#src/privacy/kernel/failures.ts";
 import { keepsOwnLayers, type Personalization } from "../job/personalizationChoice.ts";
 import { type SharedParameters, withOwn } from "../job/sharedParameters.ts";
 import type { GlobalState } from "../release/globalState.ts";

@@ -1,14 +1,14 @@
 /** Pads a private job's work on a cohort to the time that it would take on the whole dataset. */
 
-import { batchOfExamples } from "../../../data/batches/exampleBatches.ts";
-import { poissonSample } from "../../../data/batches/poissonSampling.ts";
-import { type BlankSizes, blankLike, blankRows } from "../../../data/blankRecords.ts";
-import { maxSampleSize } from "../../../jobs/kernel/recordReach.ts";
-import type { StreamedRound } from "../../../jobs/passes.ts";
-import type { Trainer } from "../../../learning/trainer.ts";
-import { warming } from "../../../learning/warmUp.ts";
-import { Padding, padded } from "../../../privacy/kernel/padding.ts";
-import { discard } from "../../../privacy/values.ts";
+import { batchOfExamples } from "#src/data/batches/exampleBatches.ts";
+import { poissonSample } from "#src/data/batches/poissonSampling.ts";
+import { type BlankSizes, blankLike, blankRows } from "#src/data/blankRecords.ts";
+import { maxSampleSize } from "#src/jobs/kernel/recordReach.ts";
+import type { StreamedRound } from "#src/jobs/passes.ts";
+import type { Trainer } from "#src/learning/trainer.ts";
+import { warming } from "#src/learning/warmUp.ts";
+import { Padding, padded } from "#src/privacy/kernel/padding.ts";
+import { discard } from "#src/privacy/values.ts";
 import { workOf } from "../additive/additiveRound.ts";
 import { calibrationRounds } from "../automatic/calibratedNetwork.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";

@@ -1,7 +1,7 @@
 /** Tells the privacy kernel what a round of a job that protects records or persons sums. Nothing here sees a record. */
-import type { GradientStatistic, Statistic } from "../../../jobs/kernel/statistic.ts";
-import { type Clipping, equalLayerNorms } from "../../../learning/clipping.ts";
-import type { Model } from "../../../learning/model.ts";
+import type { GradientStatistic, Statistic } from "#src/jobs/kernel/statistic.ts";
+import { type Clipping, equalLayerNorms } from "#src/learning/clipping.ts";
+import type { Model } from "#src/learning/model.ts";
 import { additiveStatistic } from "../additive/additiveRound.ts";
 import { automaticStatistic } from "../automatic/automaticRound.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";

@@ -2,14 +2,14 @@
  * A plug-in of the privacy kernel, for updates whose sensitivity the plan states: client-level, compressed, correlated and
  * buffered ones.
  */
-import { reachOfRecord } from "../../../jobs/kernel/recordReach.ts";
-import { PARTITIONS } from "../../../privacy/budget/records.ts";
-import { cycleOf } from "../../../privacy/correlatedNoise/strategy.ts";
-import { padSum } from "../../../privacy/kernel/boundedSums.ts";
-import { misuse, takeSum } from "../../../privacy/kernel/custody.ts";
-import type { GaussianMechanism } from "../../../privacy/kernel/draws.ts";
-import type { BoundedSum } from "../../../privacy/kernel/opaque.ts";
-import { concatenated, part, type Values, valuesOf, whole } from "../../../privacy/values.ts";
+import { reachOfRecord } from "#src/jobs/kernel/recordReach.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import { cycleOf } from "#src/privacy/correlatedNoise/strategy.ts";
+import { padSum } from "#src/privacy/kernel/boundedSums.ts";
+import { misuse, takeSum } from "#src/privacy/kernel/custody.ts";
+import type { GaussianMechanism } from "#src/privacy/kernel/draws.ts";
+import type { BoundedSum } from "#src/privacy/kernel/opaque.ts";
+import { concatenated, part, type Values, valuesOf, whole } from "#src/privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { SharedNoise } from "../job/privacyChoice.ts";
 import { expectedBatchOf } from "../plan/declaredBatch.ts";

@@ -3,10 +3,10 @@
  * data collected, instead of the records.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { CHOSEN_PERSON_BYTES } from "../../../data/batches/personBatches.ts";
-import type { StepSampling } from "../../../data/batches/streamedPass.ts";
-import { maxSampleSize } from "../../../jobs/kernel/recordReach.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { CHOSEN_PERSON_BYTES } from "#src/data/batches/personBatches.ts";
+import type { StepSampling } from "#src/data/batches/streamedPass.ts";
+import { maxSampleSize } from "#src/jobs/kernel/recordReach.ts";
 import { exactSamplingRate } from "../automatic/automaticRound.ts";
 import { isAutomatic } from "../job/automaticChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";

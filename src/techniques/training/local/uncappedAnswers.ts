@@ -10,7 +10,7 @@
  * zeros for a score that it does not measure. A second request shows whether it has clamped anything. If so, the metric is
  * left out.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { NamedMetric } from "../evaluation/namedMetrics.ts";
 import type { RealSum } from "../evaluation/realSums.ts";
 import { measuresQuality, readScoreKind } from "../evaluation/scoreKind.ts";

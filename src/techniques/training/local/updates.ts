@@ -1,14 +1,14 @@
 /** Computes a participant's update from its local steps, before encoding and distributed noise. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { sampleExamples } from "../../../data/batches/exampleBatches.ts";
-import { gather } from "../../../data/dataset.ts";
-import { personCount } from "../../../data/persons/drawRows.ts";
-import { sumExactly } from "../../../jobs/kernel/sampleSums.ts";
-import { type PrivateLocalTrainingPlan, trainLocallyInPrivate } from "../../../learning/localTraining.ts";
-import { addTo } from "../../../learning/vectors/passes.ts";
-import { unlessFailed } from "../../../privacy/kernel/failures.ts";
-import { divided, normOf, scaled, type Values, valuesOf, whole, withLast } from "../../../privacy/values.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sampleExamples } from "#src/data/batches/exampleBatches.ts";
+import { gather } from "#src/data/dataset.ts";
+import { personCount } from "#src/data/persons/drawRows.ts";
+import { sumExactly } from "#src/jobs/kernel/sampleSums.ts";
+import { type PrivateLocalTrainingPlan, trainLocallyInPrivate } from "#src/learning/localTraining.ts";
+import { addTo } from "#src/learning/vectors/passes.ts";
+import { unlessFailed } from "#src/privacy/kernel/failures.ts";
+import { divided, normOf, scaled, type Values, valuesOf, whole, withLast } from "#src/privacy/values.ts";
 import { automaticStatistic, exactSamplingRate } from "../automatic/automaticRound.ts";
 import { automaticLength } from "../automatic/columns.ts";
 import type { SharedNoise } from "../job/privacyChoice.ts";

@@ -5,7 +5,7 @@
  * In a job of an earlier edition, they are [ test set's sums | for each metric: weight x value, weight ], and all values are
  * clamped to their bounds. Only an `epoch=` loop has the node's test set.
  */
-import { fromWide } from "../../../../crypto/masking/wideRing.ts";
+import { fromWide } from "#crypto/masking/wideRing.ts";
 import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
 import { metricsOf } from "../evaluation/metrics.ts";
 import { metricEntries, namedMetricsOf } from "../evaluation/namedMetrics.ts";

@@ -7,9 +7,9 @@
  * In a narrow ring, the large tensors leave this vector and are rounded (narrowLoop.ts).
  */
 
-import { toWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
-import type { OpenedSum } from "../../../jobs/sumRounds.ts";
-import { applyGradient, integerPower, type OptimizerSettings } from "../../../learning/optimizer.ts";
+import { toWide, WIDE_BITS } from "#crypto/masking/wideRing.ts";
+import type { OpenedSum } from "#src/jobs/sumRounds.ts";
+import { applyGradient, integerPower, type OptimizerSettings } from "#src/learning/optimizer.ts";
 import {
 	concatenated,
 	divided,
@@ -19,7 +19,7 @@ import {
 	type Values,
 	valuesOf,
 	whole,
-} from "../../../privacy/values.ts";
+} from "#src/privacy/values.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import { bufferCount } from "../job/bufferChoice.ts";

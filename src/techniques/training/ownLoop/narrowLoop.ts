@@ -2,7 +2,7 @@
  * Divides a loop's update for the narrow ring. Each large tensor is a segment with its own scale. The small ones are summed
  * exactly, because they include the statistics and counters of normalization layers, which an app does not mark as buffers.
  */
-import { concatenated, part, type Values } from "../../../privacy/values.ts";
+import { concatenated, part, type Values } from "#src/privacy/values.ts";
 import type { ScaledRing } from "../plan/trainingPlan.ts";
 
 /** Returns the values outside the ring's segments, in order. */

@@ -9,11 +9,11 @@
  * their float32 values, so their mean is exact if all participants agree. The checks show whether they do. Machines
  * round differently, so equal hashes would be too much to ask.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { fromWide, toWide } from "../../../../crypto/masking/wideRing.ts";
-import { allFinite } from "../../../learning/finite.ts";
-import { diverged } from "../../../learning/localTraining.ts";
-import { forEachBlock, normOf, valuesOf } from "../../../privacy/values.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { fromWide, toWide } from "#crypto/masking/wideRing.ts";
+import { allFinite } from "#src/learning/finite.ts";
+import { diverged } from "#src/learning/localTraining.ts";
+import { forEachBlock, normOf, valuesOf } from "#src/privacy/values.ts";
 import { namedMetricsOf } from "../evaluation/namedMetrics.ts";
 import { countCoordinates, decodeRealSums, encodeRealSums } from "../evaluation/realSums.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";

@@ -1,7 +1,7 @@
 /** The fixed-point form in which a loop's weight and weighted update are summed (loopRound.ts). */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { fromWide, toWide } from "../../../../crypto/masking/wideRing.ts";
-import { divided, forEachBlock, part, type Values, type Vector, valueAt } from "../../../privacy/values.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { fromWide, toWide } from "#crypto/masking/wideRing.ts";
+import { divided, forEachBlock, part, type Values, type Vector, valueAt } from "#src/privacy/values.ts";
 import { LOOP_SCALE } from "../plan/loopLayout.ts";
 
 /** Half of the ring's positive range. */

@@ -10,13 +10,13 @@
  */
 
 import { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { SAMPLE_TAIL } from "../../../jobs/kernel/recordReach.ts";
-import { roundEvent } from "../../../privacy/accounting/calibration.ts";
-import { composed, selfComposed } from "../../../privacy/accounting/events.ts";
-import { RdpFilter } from "../../../privacy/accounting/filter.ts";
-import { rdpOf } from "../../../privacy/accounting/rdp.ts";
-import { ROUNDING_TAIL } from "../../../privacy/stochasticRounding.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { SAMPLE_TAIL } from "#src/jobs/kernel/recordReach.ts";
+import { roundEvent } from "#src/privacy/accounting/calibration.ts";
+import { composed, selfComposed } from "#src/privacy/accounting/events.ts";
+import { RdpFilter } from "#src/privacy/accounting/filter.ts";
+import { rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { ROUNDING_TAIL } from "#src/privacy/stochasticRounding.ts";
 import { type ScheduledLevel, scheduledLevels } from "../job/noiseSchedule.ts";
 import type { SharedNoise } from "../job/privacyChoice.ts";
 

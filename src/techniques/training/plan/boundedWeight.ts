@@ -8,7 +8,7 @@
  * sum of weights by at most 2. The divisor is at least an eighth of the survivors, so canceling weights
  * cannot blow up the step.
  */
-import { normOf, scaled, type Values, withLast } from "../../../privacy/values.ts";
+import { normOf, scaled, type Values, withLast } from "#src/privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 
 /** The fraction of the bound that a full weight takes up. */

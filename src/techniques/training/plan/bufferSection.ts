@@ -1,5 +1,5 @@
 /** Plans the end of the aggregated vector, which holds the buffers. release/bufferMeans.ts describes it. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { TrainingPlan } from "./trainingPlan.ts";
 
 export const FRACTION_BITS = 40;

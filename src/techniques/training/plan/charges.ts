@@ -3,23 +3,23 @@
  * slack that is charged to delta. src/privacy/README.md derives each.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { ContributionFacts, RoundCharge, TotalCharge } from "../../../jobs/charges.ts";
-import { sampleTailOver } from "../../../jobs/kernel/recordReach.ts";
-import { sampleSlack } from "../../../jobs/kernel/sampleSlack.ts";
-import type { Participation } from "../../../jobs/participation.ts";
-import { composed, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
-import { eventKey } from "../../../privacy/budget/spending.ts";
-import { organizationCosts } from "../../../privacy/budget/units.ts";
-import { slackDelta } from "../../../privacy/noiseShares.ts";
-import { releaseEvent, sitesOf } from "../../../privacy/planning/severalSites.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { ContributionFacts, RoundCharge, TotalCharge } from "#src/jobs/charges.ts";
+import { sampleTailOver } from "#src/jobs/kernel/recordReach.ts";
+import { sampleSlack } from "#src/jobs/kernel/sampleSlack.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { composed, type PrivacyEvent, selfComposed } from "#src/privacy/accounting/events.ts";
+import { eventKey } from "#src/privacy/budget/spending.ts";
+import { organizationCosts } from "#src/privacy/budget/units.ts";
+import { slackDelta } from "#src/privacy/noiseShares.ts";
+import { releaseEvent, sitesOf } from "#src/privacy/planning/severalSites.ts";
 import {
 	DELTA_RESERVE,
 	MAX_SAMPLER_DISTANCE,
 	slackEpsilon,
 	TABLE_SAMPLER_DISTANCE,
-} from "../../../privacy/slack.ts";
-import { ROUNDING_TAIL } from "../../../privacy/stochasticRounding.ts";
+} from "#src/privacy/slack.ts";
+import { ROUNDING_TAIL } from "#src/privacy/stochasticRounding.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { finalCharges } from "../evaluation/finalEvaluation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";

@@ -3,11 +3,11 @@
  * metrics and weights.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { MAX_MODULUS_BITS, MIN_MODULUS_BITS } from "../../../../crypto/masking/ringPacking.ts";
-import { largestProjectedNorm } from "../../../../crypto/masking/signProjection.ts";
-import { MAX_COORDINATES } from "../../../learning/compression/sharedCoordinates.ts";
-import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { MAX_MODULUS_BITS, MIN_MODULUS_BITS } from "#crypto/masking/ringPacking.ts";
+import { largestProjectedNorm } from "#crypto/masking/signProjection.ts";
+import { MAX_COORDINATES } from "#src/learning/compression/sharedCoordinates.ts";
+import type { EncodingPlan } from "#src/privacy/fixedPoint.ts";
 import type { CompressionChoice } from "../job/compressionChoice.ts";
 
 export interface CompressionPlan {

@@ -1,6 +1,6 @@
 /** The public batch size of a job that leaves `training.expectedBatch` to the sizes that its participants declare. */
-import { recordCap } from "../../../jobs/keys/recordCap.ts";
-import type { Participation } from "../../../jobs/participation.ts";
+import { recordCap } from "#src/jobs/keys/recordCap.ts";
+import type { Participation } from "#src/jobs/participation.ts";
 import { isAutomatic } from "../job/automaticChoice.ts";
 import type { JobSpec } from "../job/jobSchema.ts";
 import { recordRate } from "../job/privacyChoice.ts";

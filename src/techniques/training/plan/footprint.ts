@@ -1,9 +1,9 @@
 /** Estimates a job's memory use at one participant before the job is accepted. */
 
-import type { FootprintFacts } from "../../../jobs/jobPlan.ts";
-import { sumBytes } from "../../../jobs/sumRounds.ts";
-import { chunkBytes } from "../../../learning/engine/chunkSizes.ts";
-import { participationReach } from "../../../privacy/correlatedNoise/strategy.ts";
+import type { FootprintFacts } from "#src/jobs/jobPlan.ts";
+import { sumBytes } from "#src/jobs/sumRounds.ts";
+import { chunkBytes } from "#src/learning/engine/chunkSizes.ts";
+import { participationReach } from "#src/privacy/correlatedNoise/strategy.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { keepsLocalState } from "../job/personalizationChoice.ts";
 import { personBounds } from "../job/privacyChoice.ts";

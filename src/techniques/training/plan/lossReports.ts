@@ -7,16 +7,16 @@
  * noise multiplier by sqrt(2) keeps both together within the job's epsilon.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { reportsLosses, type SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
-import type { PrivacyEvent } from "../../../privacy/accounting/events.ts";
-import { MAX_SIGMA, sigmaFor } from "../../../privacy/integerNoise.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { reportsLosses, type SelectionChoice } from "#src/jobs/keys/selectionChoice.ts";
+import type { PrivacyEvent } from "#src/privacy/accounting/events.ts";
+import { MAX_SIGMA, sigmaFor } from "#src/privacy/integerNoise.ts";
 import {
 	calibrateEvaluations,
 	releaseEvent,
 	type SitesChoice,
 	sitesOf,
-} from "../../../privacy/planning/severalSites.ts";
+} from "#src/privacy/planning/severalSites.ts";
 import { NO_IDEA } from "../selection/history.ts";
 
 interface ReportingJob {

@@ -1,10 +1,10 @@
 /** Chooses the narrowest ring whose rounding error does not matter. release/narrow/README.md derives the widths. */
-import { MIN_MODULUS_BITS } from "../../../../crypto/masking/ringPacking.ts";
-import { WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
-import type { JobPlan } from "../../../jobs/jobPlan.ts";
-import { CHECKSUMS, padToBlocks } from "../../../learning/compression/rotatedRounding.ts";
-import { BLOCK_VALUES } from "../../../learning/compression/spreadBlocks.ts";
-import { parameterLayout } from "../../../learning/model.ts";
+import { MIN_MODULUS_BITS } from "#crypto/masking/ringPacking.ts";
+import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import { CHECKSUMS, padToBlocks } from "#src/learning/compression/rotatedRounding.ts";
+import { BLOCK_VALUES } from "#src/learning/compression/spreadBlocks.ts";
+import { parameterLayout } from "#src/learning/model.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { loopOf } from "../job/loopChoice.ts";

@@ -1,6 +1,6 @@
 /** The values that the training technique supplies opaquely through the job contract, and their typed accessors. */
-import type { Passes } from "../../../jobs/passes.ts";
-import type { JobModel } from "../../../jobs/traits.ts";
+import type { Passes } from "#src/jobs/passes.ts";
+import type { JobModel } from "#src/jobs/traits.ts";
 import { isCompact } from "../job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { isRecordedAfter } from "../job/keepChoice.ts";

@@ -18,17 +18,17 @@
  * - `none`: there is no noise and no differential privacy.
  */
 
-import { encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { hashedParticipation, knownShares, type Participation } from "../../../jobs/participation.ts";
-import { NO_LOSS_CAP } from "../../../learning/loss.ts";
-import { type Model, parameterCount } from "../../../learning/model.ts";
+import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { hashedParticipation, knownShares, type Participation } from "#src/jobs/participation.ts";
+import { NO_LOSS_CAP } from "#src/learning/loss.ts";
+import { type Model, parameterCount } from "#src/learning/model.ts";
 import {
 	type CorrelationStrategy,
 	correlationStrategy,
 	participationReach,
-} from "../../../privacy/correlatedNoise/strategy.ts";
+} from "#src/privacy/correlatedNoise/strategy.ts";
 import { planAdditive } from "../additive/additiveRound.ts";
 import { columnsOfSchema } from "../automatic/columns.ts";
 import { LOSS_BOUND } from "../evaluation/metrics.ts";

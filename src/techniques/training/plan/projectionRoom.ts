@@ -1,10 +1,7 @@
 /** Checks that a job's updates are long enough for the projections that `reputation` reveals. */
 
-import {
-	MIN_PROJECTED_COORDINATES,
-	REVEALED_PROJECTIONS,
-} from "../../../../crypto/aggregation/leakageBound.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { MIN_PROJECTED_COORDINATES, REVEALED_PROJECTIONS } from "#crypto/aggregation/leakageBound.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { modelFor } from "../job/modelChoice.ts";

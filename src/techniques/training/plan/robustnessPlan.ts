@@ -3,9 +3,9 @@
  * in the plan.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { howToAmend } from "../../../jobs/charterRule.ts";
-import type { Participation } from "../../../jobs/participation.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { howToAmend } from "#src/jobs/charterRule.ts";
+import type { Participation } from "#src/jobs/participation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { requireChoiceFits } from "../robustness/robustAggregate.ts";
 import { clearChoiceOf, validatesInputs } from "../robustness/robustnessChoice.ts";

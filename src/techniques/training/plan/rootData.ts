@@ -1,8 +1,8 @@
 /** The root dataset of `trust_score`: a few public records in the job file. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Dataset } from "../../../data/dataset.ts";
-import { columnsOf } from "../../../data/features/featureColumns.ts";
-import { type DatasetSchema, prepare } from "../../../data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { type DatasetSchema, prepare } from "#src/data/schema.ts";
 import type { ClearChoice } from "../robustness/robustnessChoice.ts";
 
 /**

@@ -1,13 +1,13 @@
 /** Plans robust aggregation under MPC (`robustness.mode: secret_sharing`): its limits, circuits and cost. */
 
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { howToAmend } from "../../../jobs/charterRule.ts";
-import type { JobPlan } from "../../../jobs/jobPlan.ts";
-import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
-import type { Participation } from "../../../jobs/participation.ts";
-import type { AppliedSum, SumPlan } from "../../../jobs/sumRounds.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { howToAmend } from "#src/jobs/charterRule.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import type { LocalJob, LocalOutcome } from "#src/jobs/localJob.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { AppliedSum, SumPlan } from "#src/jobs/sumRounds.ts";
 import { type Circuit, circuitHash } from "../../mpc/circuit.ts";
 import { committeeSize } from "../../mpc/committee.ts";
 import { scheduleOf } from "../../mpc/execution/schedule.ts";

@@ -1,13 +1,13 @@
 /** The structure of a training plan: the model, the layout and encoding of the aggregated vector, and the noise. */
 
-import type { FastSet } from "../../../../crypto/aggregation/fastSums.ts";
-import { PAIR } from "../../../../crypto/aggregation/limits.ts";
-import type { Participation } from "../../../jobs/participation.ts";
-import type { Summation } from "../../../learning/clipping.ts";
-import type { Model } from "../../../learning/model.ts";
-import type { CorrelationStrategy } from "../../../privacy/correlatedNoise/strategy.ts";
-import type { EncodingPlan } from "../../../privacy/fixedPoint.ts";
-import { type ShareCounts, type SplitShare, splitShare } from "../../../privacy/noiseShares.ts";
+import type { FastSet } from "#crypto/aggregation/fastSums.ts";
+import { PAIR } from "#crypto/aggregation/limits.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { Summation } from "#src/learning/clipping.ts";
+import type { Model } from "#src/learning/model.ts";
+import type { CorrelationStrategy } from "#src/privacy/correlatedNoise/strategy.ts";
+import type { EncodingPlan } from "#src/privacy/fixedPoint.ts";
+import { type ShareCounts, type SplitShare, splitShare } from "#src/privacy/noiseShares.ts";
 import type { AdditivePlan } from "../additive/additiveState.ts";
 import type { Columns } from "../automatic/columns.ts";
 import type { EvaluationBudget } from "../evaluation/evaluationBudget.ts";

@@ -1,7 +1,7 @@
 /** A network's predictions in the form that measures take. */
-import { unitOf } from "../../../learning/formats/describedRecords.ts";
-import { type Model, outputUnits } from "../../../learning/model.ts";
-import type { Trainer } from "../../../learning/trainer.ts";
+import { unitOf } from "#src/learning/formats/describedRecords.ts";
+import { type Model, outputUnits } from "#src/learning/model.ts";
+import type { Trainer } from "#src/learning/trainer.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { modelOf } from "../plan/plan.ts";
 

@@ -1,10 +1,10 @@
-import { inUnitOf } from "../../../jobs/kernel/samples.ts";
-import { unitOf } from "../../../learning/formats/describedRecords.ts";
-import { widthOf } from "../../../learning/measures/predictions.ts";
-import type { SurvivalGrid } from "../../../learning/survival/survivalTally.ts";
-import type { Trainer } from "../../../learning/trainer.ts";
-import { misuse } from "../../../privacy/kernel/custody.ts";
-import type { CellSum } from "../../../privacy/kernel/sumCells.ts";
+import { inUnitOf } from "#src/jobs/kernel/samples.ts";
+import { unitOf } from "#src/learning/formats/describedRecords.ts";
+import { widthOf } from "#src/learning/measures/predictions.ts";
+import type { SurvivalGrid } from "#src/learning/survival/survivalTally.ts";
+import type { Trainer } from "#src/learning/trainer.ts";
+import { misuse } from "#src/privacy/kernel/custody.ts";
+import type { CellSum } from "#src/privacy/kernel/sumCells.ts";
 import { planSurvivalGrid } from "../additive/survival/survivalModel.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { LocalData } from "../local/localData.ts";

@@ -1,9 +1,9 @@
 /** Passes a model's predictions on the test set to the kernel, for the quality tally. */
-import { widthOf } from "../../../learning/measures/predictions.ts";
-import { type QualityShape, QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
-import { type SurvivalGrid, SurvivalTally } from "../../../learning/survival/survivalTally.ts";
-import type { CellRule } from "../../../privacy/kernel/cells.ts";
-import { type CellSummer, sumCells } from "../../../privacy/kernel/sumCells.ts";
+import { widthOf } from "#src/learning/measures/predictions.ts";
+import { type QualityShape, QualityTally } from "#src/learning/measures/quality/qualityTally.ts";
+import { type SurvivalGrid, SurvivalTally } from "#src/learning/survival/survivalTally.ts";
+import type { CellRule } from "#src/privacy/kernel/cells.ts";
+import { type CellSummer, sumCells } from "#src/privacy/kernel/sumCells.ts";
 import { STEPS } from "../evaluation/exactEvaluation.ts";
 
 type Field = "outputs" | "labels";

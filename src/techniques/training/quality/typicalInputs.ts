@@ -1,6 +1,6 @@
 /** What a job's schema and public state say about typical records. It reads no record. */
-import { FeatureEncoder, rangeOf } from "../../../data/features/featureEncoder.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
+import { FeatureEncoder, rangeOf } from "#src/data/features/featureEncoder.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { AdditiveState } from "../additive/additiveState.ts";
 import { listOccupiedBuckets, type OccupiedBucket } from "../additive/cellFitting/occupancy.ts";
 import { shapesOf, termsOf } from "../additive/terms.ts";

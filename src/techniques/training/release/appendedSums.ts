@@ -3,8 +3,8 @@
  * A trainer can then compute its next request from them in any way, as Newton's method does. That is post-processing:
  * clipping, noise and charges are those of any other round.
  */
-import type { TrainedModel } from "../../../learning/formats/trainedModel.ts";
-import { part, type Values, whole } from "../../../privacy/values.ts";
+import type { TrainedModel } from "#src/learning/formats/trainedModel.ts";
+import { part, type Values, whole } from "#src/privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { appendsSums } from "../job/statisticsChoice.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";

@@ -3,8 +3,8 @@
  * gets it with the next state.
  */
 import { z } from "zod";
-import { allFinite } from "../../../learning/finite.ts";
-import { float32AsBytes, float32InBytes } from "../../../learning/littleEndian.ts";
+import { allFinite } from "#src/learning/finite.ts";
+import { float32AsBytes, float32InBytes } from "#src/learning/littleEndian.ts";
 
 export const bestModelSchema = z.strictObject({
 	/** The number of rounds that trained it. */

@@ -5,9 +5,9 @@
  * number, cut into limbs whose sums fit the ring. For each global model, the section is [ weight | weight x buffers ].
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { integerPower } from "../../../learning/optimizer.ts";
-import { fromRing, toRing } from "../../../privacy/fixedPoint.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { integerPower } from "#src/learning/optimizer.ts";
+import { fromRing, toRing } from "#src/privacy/fixedPoint.ts";
 import { FRACTION_BITS, INTEGER_BITS } from "../plan/bufferSection.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 

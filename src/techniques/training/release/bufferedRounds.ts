@@ -5,7 +5,7 @@
  * Training yields the update's rounded integers without noise, which stay in memory. When a round takes them,
  * the update is scaled by 1 / sqrt(1 + staleness) and rounded, and only then receives its noise share.
  */
-import { fromRing, toRing } from "../../../privacy/fixedPoint.ts";
+import { fromRing, toRing } from "#src/privacy/fixedPoint.ts";
 import type { TrainingChoice } from "../job/trainingChoice.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 

@@ -1,6 +1,6 @@
 /** The hash by which a trained network is known, in the audit log and as another job's `model.start`. */
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { type Model, parameterCount, parametersHash } from "../../../learning/model.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { type Model, parameterCount, parametersHash } from "#src/learning/model.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { trainedPart } from "./appendedSums.ts";
 

@@ -3,8 +3,8 @@
  * reveals, and the robust aggregate of the certified survivors' updates.
  */
 
-import { allFinite } from "../../../learning/finite.ts";
-import { float32FromBytes, float32ToBytes } from "../../../learning/littleEndian.ts";
+import { allFinite } from "#src/learning/finite.ts";
+import { float32FromBytes, float32ToBytes } from "#src/learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { coordinateMedian } from "../robustness/coordinates.ts";

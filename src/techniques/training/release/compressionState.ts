@@ -1,6 +1,6 @@
 /** The part of the global state that each round's compression is derived from. */
 import { z } from "zod";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { CompressionPlan } from "../plan/compressionPlan.ts";
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);

@@ -4,19 +4,15 @@
  */
 
 import { z } from "zod";
-import { joined, sizeOf, writtenInto } from "../../../../crypto/encoding/byteParts.ts";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { isEdition5 } from "../../../jobs/edition.ts";
-import { float32AsBytes, float32InBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
-import { initialParameters, parameterCount } from "../../../learning/model.ts";
-import {
-	decodeOptimizerState,
-	initialOptimizerState,
-	optimizerStateParts,
-} from "../../../learning/optimizer.ts";
-import type { DecoderState } from "../../../privacy/correlatedNoise/decoder.ts";
+import { joined, sizeOf, writtenInto } from "#crypto/encoding/byteParts.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { isEdition5 } from "#src/jobs/edition.ts";
+import { float32AsBytes, float32InBytes, float64ToBytes } from "#src/learning/littleEndian.ts";
+import { initialParameters, parameterCount } from "#src/learning/model.ts";
+import { decodeOptimizerState, initialOptimizerState, optimizerStateParts } from "#src/learning/optimizer.ts";
+import type { DecoderState } from "#src/privacy/correlatedNoise/decoder.ts";
 import { additiveStateSchema, encodeAdditiveState } from "../additive/additiveState.ts";
 import { networkOf } from "../additive/network.ts";
 import { automaticStateSchema } from "../automatic/automaticState.ts";

@@ -1,8 +1,8 @@
 /** Converts regression scores to errors in the label's unit. */
 
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { unitOf } from "../../../learning/formats/describedRecords.ts";
-import type { Task } from "../../../learning/model.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { unitOf } from "#src/learning/formats/describedRecords.ts";
+import type { Task } from "#src/learning/model.ts";
 
 /**
  * Returns the mean distance between predictions and labels.

@@ -1,7 +1,7 @@
 /** Packs the three evaluation metrics and the weights into the vector, and unpacks them from its sum. */
 
-import { encodeToRing } from "../../../privacy/bulkEncoding.ts";
-import { decode, fromRing } from "../../../privacy/fixedPoint.ts";
+import { encodeToRing } from "#src/privacy/bulkEncoding.ts";
+import { decode, fromRing } from "#src/privacy/fixedPoint.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { METRICS } from "../plan/trainingPlan.ts";
 

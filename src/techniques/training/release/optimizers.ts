@@ -3,10 +3,10 @@
  * that gives every node the same bits. What a participant adds to that sum is in local/updates.ts.
  */
 
-import type { FastSet } from "../../../../crypto/aggregation/fastSums.ts";
-import { applyGradient, type OptimizerState } from "../../../learning/optimizer.ts";
-import { splitShare } from "../../../privacy/noiseShares.ts";
-import { concatenated, part, type Values, whole } from "../../../privacy/values.ts";
+import type { FastSet } from "#crypto/aggregation/fastSums.ts";
+import { applyGradient, type OptimizerState } from "#src/learning/optimizer.ts";
+import { splitShare } from "#src/privacy/noiseShares.ts";
+import { concatenated, part, type Values, whole } from "#src/privacy/values.ts";
 import { afterAdditiveRound } from "../additive/additiveRound.ts";
 import { type AdditivePlan, type AdditiveState, initialAdditiveState } from "../additive/additiveState.ts";
 import { networkOf } from "../additive/network.ts";

@@ -10,19 +10,11 @@
  * is post-processing, and costs no privacy budget.
  */
 
-import type { OpenedSum } from "../../../jobs/sumRounds.ts";
-import { nextClippingNorm } from "../../../learning/adaptiveClipping.ts";
-import { decodeRound, fillVoidRounds } from "../../../privacy/correlatedNoise/decoder.ts";
-import { decodedValues } from "../../../privacy/fixedPoint.ts";
-import {
-	concatenated,
-	part,
-	scaled,
-	type Values,
-	valueAt,
-	valuesOf,
-	whole,
-} from "../../../privacy/values.ts";
+import type { OpenedSum } from "#src/jobs/sumRounds.ts";
+import { nextClippingNorm } from "#src/learning/adaptiveClipping.ts";
+import { decodeRound, fillVoidRounds } from "#src/privacy/correlatedNoise/decoder.ts";
+import { decodedValues } from "#src/privacy/fixedPoint.ts";
+import { concatenated, part, scaled, type Values, valueAt, valuesOf, whole } from "#src/privacy/values.ts";
 import type { RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { type ClusterPhase, clusterPhase } from "../job/personalizationChoice.ts";

@@ -4,7 +4,7 @@
  * not always what their names say.
  */
 
-import type { DatasetSchema } from "../../../data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { LOSS_BOUND } from "../evaluation/metrics.ts";
 import { namedMetricKey } from "../evaluation/namedMetricKey.ts";
 import { namedMetricsOf, notMeasuredKey } from "../evaluation/namedMetrics.ts";

@@ -3,8 +3,8 @@
  * aggregate) and its rules for input validation. The arithmetic is public and bit-identical at every node.
  */
 
-import { nextReputations, nextStandings } from "../../../../crypto/aggregation/directionReputation.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { nextReputations, nextStandings } from "#crypto/aggregation/directionReputation.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { RobustnessChoice } from "../robustness/robustnessChoice.ts";
 import { norm } from "../robustness/vectors.ts";

@@ -4,8 +4,8 @@
  * certified norms of the previous round (runningBound.ts).
  */
 
-import { blend } from "../../../learning/vectors/passes.ts";
-import { divided, forEachBlock, normOf, scaled, type Values, valuesOf } from "../../../privacy/values.ts";
+import { blend } from "#src/learning/vectors/passes.ts";
+import { divided, forEachBlock, normOf, scaled, type Values, valuesOf } from "#src/privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { boundedWeightOf, weightedWithin } from "../plan/boundedWeight.ts";
 import { sharedNoiseBound } from "../plan/noise/sharedNoiseBound.ts";

@@ -1,8 +1,8 @@
 /** One round's compression. Every node derives the same one from the job's beacon and the round number. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { rotate, rotateBack } from "../../../learning/compression/rotation.ts";
-import { gatherCoordinates, sharedCoordinates } from "../../../learning/compression/sharedCoordinates.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { rotate, rotateBack } from "#src/learning/compression/rotation.ts";
+import { gatherCoordinates, sharedCoordinates } from "#src/learning/compression/sharedCoordinates.ts";
 import type { CompressionPlan } from "../plan/compressionPlan.ts";
 import type { CompressionState } from "./compressionState.ts";
 

@@ -3,7 +3,7 @@
  * restarts or misses rounds gets it with the next state.
  */
 import { z } from "zod";
-import { float32AsBytes, float32InBytes } from "../../../learning/littleEndian.ts";
+import { float32AsBytes, float32InBytes } from "#src/learning/littleEndian.ts";
 
 const floats = z.codec(
 	z.custom<Uint8Array>((bytes) => bytes instanceof Uint8Array && bytes.length % 4 === 0),

@@ -2,7 +2,7 @@
  * Converts an update to the inputs of a robust rule under MPC, and the opened outputs to the round's
  * aggregate.
  */
-import { float32FromBytes } from "../../../learning/littleEndian.ts";
+import { float32FromBytes } from "#src/learning/littleEndian.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { SharedRounds } from "../plan/sharedRounds.ts";
 import type { GlobalState } from "../release/globalState.ts";

@@ -1,5 +1,5 @@
 /** The breakdown point of each robust rule: how many vectors it needs to tolerate f attackers. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 
 /** The minimum number of vectors that each rule needs to tolerate f attackers, with its source. */
 const MIN_VECTORS = {

@@ -3,8 +3,8 @@
  * 2021).
  */
 
-import { medianOf } from "../../../../crypto/aggregation/orderStatistics.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { medianOf } from "#crypto/aggregation/orderStatistics.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { requireVectors, squaredDistance, type Vectors } from "./vectors.ts";
 

@@ -3,7 +3,7 @@
  * Harchaoui 2022).
  */
 
-import { medianOf } from "../../../../crypto/aggregation/orderStatistics.ts";
+import { medianOf } from "#crypto/aggregation/orderStatistics.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { type PairMatrix, squaredDistances } from "./gram.ts";
 import { addScaled, requireVectors, type Vectors } from "./vectors.ts";

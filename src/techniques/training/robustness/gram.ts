@@ -1,6 +1,6 @@
 /** Pairwise inner products and distances, which are all that the selection rules need. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { dot } from "../../../statistics/matrices.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import { squaredDistance, type Vectors } from "./vectors.ts";
 
 /** A symmetric n x n matrix, row by row. */

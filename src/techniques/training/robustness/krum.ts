@@ -1,6 +1,6 @@
 /** Rules based on nearest-neighbor distances: Krum, multi-Krum (Blanchard et al. 2017), Bulyan (El Mhamdi et al. 2018). */
 
-import { ascending } from "../../../../crypto/aggregation/orderStatistics.ts";
+import { ascending } from "#crypto/aggregation/orderStatistics.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { meanAroundMedian } from "./coordinates.ts";
 import { type PairMatrix, squaredDistances, submatrix } from "./gram.ts";

@@ -1,8 +1,8 @@
 /** Preprocessing that makes honest updates more alike on non-IID data, before a robust rule is applied. */
 
-import { ascending } from "../../../../crypto/aggregation/orderStatistics.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { publicPermutation } from "../../../../crypto/masking/publicPermutation.ts";
+import { ascending } from "#crypto/aggregation/orderStatistics.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { publicPermutation } from "#crypto/masking/publicPermutation.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { squaredDistances } from "./gram.ts";
 import { mean, requireVectors, type Vectors } from "./vectors.ts";

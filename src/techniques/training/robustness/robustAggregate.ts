@@ -2,7 +2,7 @@
  * Applies a job's robust aggregation rule to the participants' vectors. The computation is public, and every
  * node reproduces it bit for bit.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { centeredClipping, normClippedMean } from "./clipping.ts";
 import { coordinateMedian, trimmedMean } from "./coordinates.ts";

@@ -7,7 +7,7 @@
  * enough that a fifth at the minimum norm cannot starve honest updates, which the 33rd percentile is not. The
  * bound can grow again: if more than three fifths are clipped, the percentile equals the bound.
  */
-import { ascending } from "../../../../crypto/aggregation/orderStatistics.ts";
+import { ascending } from "#crypto/aggregation/orderStatistics.ts";
 
 const QUANTILE = 0.4;
 /** The ratio of the bound to the quantile. */

@@ -3,7 +3,7 @@
  * the vectors with the largest projections on the top principal direction.
  */
 
-import { ascending } from "../../../../crypto/aggregation/orderStatistics.ts";
+import { ascending } from "#crypto/aggregation/orderStatistics.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { type PairMatrix, requirePairMatrix, submatrix } from "./gram.ts";
 

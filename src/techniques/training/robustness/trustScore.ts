@@ -1,6 +1,6 @@
 /** Trust scores from a small root dataset that is known to be clean (FLTrust: Cao et al. 2021). */
 
-import { dot } from "../../../statistics/matrices.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import { norm, requireVectors, type Vectors } from "./vectors.ts";
 
 /**

@@ -2,9 +2,9 @@
  * Arithmetic on the vectors of several participants. Every sum runs in index order and every operation is
  * exactly rounded, so nodes with the same vectors get bit-identical results.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { allFinite } from "../../../learning/finite.ts";
-import { dot } from "../../../statistics/matrices.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { allFinite } from "#src/learning/finite.ts";
+import { dot } from "#src/statistics/matrices.ts";
 
 /** One vector of equal length for each participant, in an order that all nodes share. */
 export type Vectors = readonly Float64Array[];

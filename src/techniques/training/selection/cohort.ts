@@ -1,9 +1,9 @@
 /** The number of contributors to a job's sums, and the check that they are enough for a sum to be revealed. */
 
-import { minSafeSurvivors } from "../../../../crypto/aggregation/limits.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { howToAmend } from "../../../jobs/charterRule.ts";
-import type { SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
+import { minSafeSurvivors } from "#crypto/aggregation/limits.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { howToAmend } from "#src/jobs/charterRule.ts";
+import type { SelectionChoice } from "#src/jobs/keys/selectionChoice.ts";
 
 /** The tolerance for products such as 10 * 1.1, which are integers apart from floating-point error. */
 const ROUNDING = 1e-9;

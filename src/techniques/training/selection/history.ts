@@ -3,7 +3,7 @@
  * result, so a node that was offline selects the same participants as the others.
  */
 import { z } from "zod";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 
 /** The {@link ParticipantRecord.reliability} of a participant that always survived. */
 const FULL_RELIABILITY = 1024;

@@ -2,9 +2,9 @@
  * Public randomness for selection, derived from a beacon that was unpredictable until the previous round was
  * certified. It uses only integers, so every node draws the same.
  */
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
 
 const DOMAIN = "althing/selection/1";
 const WORD_BYTES = 6;

@@ -6,8 +6,8 @@
  * Each further attempt selects a superset. A coordinator that lets attempts fail gets a larger set rather
  * than a different one, and a selection with too many absentees grows to include all participants.
  */
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import type { Characteristics, SelectionChoice } from "../../../jobs/keys/selectionChoice.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { Characteristics, SelectionChoice } from "#src/jobs/keys/selectionChoice.ts";
 import { invitedOf } from "./cohort.ts";
 import type { SelectionHistory } from "./history.ts";
 import { drawn, type PublicDraw, shuffled, uniformIntegers } from "./publicDraw.ts";

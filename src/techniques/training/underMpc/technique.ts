@@ -1,5 +1,5 @@
 /** Extends training with `robustness.mode: secret_sharing`, whose rounds run under MPC. */
-import type { Participation } from "../../../jobs/participation.ts";
+import type { Participation } from "#src/jobs/participation.ts";
 import { FINAL_RING, finalRing } from "../evaluation/finalEvaluation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { planSharedRounds, type SharedPlan, type SharedTrainingPlan } from "../plan/sharedRounds.ts";

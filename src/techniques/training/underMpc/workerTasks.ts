@@ -1,6 +1,6 @@
 /** The worker thread's tasks before and after the computations of a round under MPC. */
-import type { LocalJob, LocalOutcome } from "../../../jobs/localJob.ts";
-import type { AppliedSum } from "../../../jobs/sumRounds.ts";
+import type { LocalJob, LocalOutcome } from "#src/jobs/localJob.ts";
+import type { AppliedSum } from "#src/jobs/sumRounds.ts";
 import { readResult } from "../../mpc/result.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";

@@ -1,8 +1,8 @@
 /** Maps a record's model inputs to the bin of each column. */
 
-import type { Rows } from "../../../data/batches/plannedBatches.ts";
-import type { Bounds } from "../../../data/features/featureColumns.ts";
-import { type FeatureEncoder, scaled } from "../../../data/features/featureEncoder.ts";
+import type { Rows } from "#src/data/batches/plannedBatches.ts";
+import type { Bounds } from "#src/data/features/featureColumns.ts";
+import { type FeatureEncoder, scaled } from "#src/data/features/featureEncoder.ts";
 import { edgesUpTo } from "../model/treeModel.ts";
 
 /**

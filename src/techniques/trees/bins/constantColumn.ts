@@ -4,7 +4,7 @@
  * feature importance.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Probe } from "../state/treeState.ts";
 
 /** The share outside the most frequent bin is attributed to noise up to this many standard deviations. */

@@ -1,7 +1,7 @@
 /** The distribution of an ordered column, estimated from noisy measurements of it at single points. */
 
-import type { Bounds } from "../../../data/features/featureColumns.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import type { Bounds } from "#src/data/features/featureColumns.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { edgesUpTo } from "../model/treeModel.ts";
 import { startsOf } from "../state/step.ts";
 import type { Probe } from "../state/treeState.ts";

@@ -4,7 +4,7 @@
  * estimates converge even within wide bounds.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { type Column, edgesWithin, type OrderedColumn, type Table } from "../job/table.ts";
 import { type ColumnBins, edgesUpTo } from "../model/treeModel.ts";
 import { type Step, type StepSize, startsOf, weighted } from "../state/step.ts";

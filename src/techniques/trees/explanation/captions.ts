@@ -1,15 +1,15 @@
 /** Labels for columns, cells and scores, in the names and units of the schema. */
 
-import { dateText, type Interval, numberText } from "../../../charts/scales.ts";
-import { type CategoryName, withCategoryNames } from "../../../data/features/codeNames.ts";
+import { dateText, type Interval, numberText } from "#src/charts/scales.ts";
+import { type CategoryName, withCategoryNames } from "#src/data/features/codeNames.ts";
 import {
 	columnsOf,
 	dayOf,
 	type FeatureColumn,
 	isDated,
 	mayBeMissing,
-} from "../../../data/features/featureColumns.ts";
-import type { DescribedRecords } from "../../../learning/formats/describedRecords.ts";
+} from "#src/data/features/featureColumns.ts";
+import type { DescribedRecords } from "#src/learning/formats/describedRecords.ts";
 import type { ColumnBins, TreeModel } from "../model/treeModel.ts";
 import type { Cell, Effect } from "./effects.ts";
 

@@ -7,9 +7,9 @@ import {
 	squareRootScale,
 	squareRootTicks,
 	type Tick,
-} from "../../../charts/scales.ts";
-import { shortenUnnamed } from "../../../data/features/codeNames.ts";
-import { isDated } from "../../../data/features/featureColumns.ts";
+} from "#src/charts/scales.ts";
+import { shortenUnnamed } from "#src/data/features/codeNames.ts";
+import { isDated } from "#src/data/features/featureColumns.ts";
 import type { Captions, Stretch } from "./captions.ts";
 import type { EffectAxis } from "./effects.ts";
 

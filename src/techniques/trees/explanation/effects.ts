@@ -4,7 +4,7 @@
  * trees, effects are averages.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { type Axis, type ColumnBins, cellOf, type Term, type TreeModel } from "../model/treeModel.ts";
 import { partialDependence } from "./partialDependence.ts";
 

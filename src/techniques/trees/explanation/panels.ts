@@ -1,8 +1,8 @@
 /** Plots one effect: a curve for a number or date, bars for categories, or a heat map for a pair. */
-import { bottomAxis, leftAxis, legend, SMALL_PRINT } from "../../../charts/axes.ts";
-import { divergingColor, SERIES, SHADE } from "../../../charts/colors.ts";
-import { type Interval, linearScale, numberTicks, type Tick } from "../../../charts/scales.ts";
-import { type Box, element, line, rectangle, text } from "../../../charts/svg.ts";
+import { bottomAxis, leftAxis, legend, SMALL_PRINT } from "#src/charts/axes.ts";
+import { divergingColor, SERIES, SHADE } from "#src/charts/colors.ts";
+import { type Interval, linearScale, numberTicks, type Tick } from "#src/charts/scales.ts";
+import { type Box, element, line, rectangle, text } from "#src/charts/svg.ts";
 import { type Captions, percentText, type Stretch, signedText } from "./captions.ts";
 import { type ColumnAxis, columnAxis, middleOf, type Span } from "./columnAxis.ts";
 import type { Cell, Effect, EffectAxis } from "./effects.ts";

@@ -1,10 +1,10 @@
 /** Renders a model's importances and curves as SVG files, with notes on how to read them. */
-import { bottomAxis, SMALL_PRINT } from "../../../charts/axes.ts";
-import { MUTED, SERIES } from "../../../charts/colors.ts";
-import { FIGURE_WIDTH_PX, type Figure, pagedFigures, pagesOf } from "../../../charts/figure.ts";
-import { type Interval, linearScale, numberText, numberTicks } from "../../../charts/scales.ts";
-import { element, rectangle, svgDocument, text } from "../../../charts/svg.ts";
-import { hasUnnamedCategory, nameCodesPart, OWN_MARK } from "../../../data/features/codeNames.ts";
+import { bottomAxis, SMALL_PRINT } from "#src/charts/axes.ts";
+import { MUTED, SERIES } from "#src/charts/colors.ts";
+import { FIGURE_WIDTH_PX, type Figure, pagedFigures, pagesOf } from "#src/charts/figure.ts";
+import { type Interval, linearScale, numberText, numberTicks } from "#src/charts/scales.ts";
+import { element, rectangle, svgDocument, text } from "#src/charts/svg.ts";
+import { hasUnnamedCategory, nameCodesPart, OWN_MARK } from "#src/data/features/codeNames.ts";
 import type { Captions, ExplainedModel } from "./captions.ts";
 import type { Effect } from "./effects.ts";
 import { PANEL, panelOf } from "./panels.ts";

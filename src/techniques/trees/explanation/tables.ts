@@ -1,9 +1,9 @@
 /** Tabulates a model's effects: the most important ones for the model card, and all of them as JSON. */
-import { numberText } from "../../../charts/scales.ts";
-import { hasUnnamedCategory, nameCodesPart } from "../../../data/features/codeNames.ts";
-import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
-import { mayBeMissing } from "../../../data/features/featureColumns.ts";
-import { escapeMarkdown, markdownTable } from "../../../learning/formats/modelCard.ts";
+import { numberText } from "#src/charts/scales.ts";
+import { hasUnnamedCategory, nameCodesPart } from "#src/data/features/codeNames.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
+import { mayBeMissing } from "#src/data/features/featureColumns.ts";
+import { escapeMarkdown, markdownTable } from "#src/learning/formats/modelCard.ts";
 import { type Captions, percentText, signedText } from "./captions.ts";
 import { type Effect, type Explanation, gridOf } from "./effects.ts";
 import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";

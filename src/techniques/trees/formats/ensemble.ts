@@ -1,7 +1,7 @@
 /**
  * A model as export formats need it: only trees, as lists of nodes that test feature codes instead of bins.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { joined, weighed } from "../explanation/leafWeights.ts";
 import {
 	type Axis,

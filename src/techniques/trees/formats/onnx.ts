@@ -2,14 +2,14 @@
  * Exports a tree model as an ONNX tree ensemble (ai.onnx.ml.TreeEnsembleRegressor), with the same inputs and
  * output as every exported model (learning/formats/onnxRecords.ts).
  */
-import { columnsOf, mayBeMissing } from "../../../data/features/featureColumns.ts";
+import { columnsOf, mayBeMissing } from "#src/data/features/featureColumns.ts";
 import {
 	CLASSIC_DOMAIN,
 	encodeOnnxModel,
 	INT64,
 	type OnnxAttributes,
-} from "../../../learning/engine/onnxProtobuf.ts";
-import { type DescribedRecords, recordMetadata } from "../../../learning/formats/describedRecords.ts";
+} from "#src/learning/engine/onnxProtobuf.ts";
+import { type DescribedRecords, recordMetadata } from "#src/learning/formats/describedRecords.ts";
 import {
 	graphColumns,
 	NAME_PREFIX,
@@ -17,8 +17,8 @@ import {
 	recordInputs,
 	recordOutput,
 	writeCodes,
-} from "../../../learning/formats/onnx/onnxRecords.ts";
-import { OnnxWriter } from "../../../learning/formats/onnx/onnxWriter.ts";
+} from "#src/learning/formats/onnx/onnxRecords.ts";
+import { OnnxWriter } from "#src/learning/formats/onnx/onnxWriter.ts";
 import type { TreeModel } from "../model/treeModel.ts";
 import { ensembleOf, type ListedNode, type SummedTrees, type Test } from "./ensemble.ts";
 

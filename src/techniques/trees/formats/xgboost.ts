@@ -2,9 +2,9 @@
  * Exports a tree model in XGBoost's JSON format, for `xgboost.Booster` and its scikit-learn classes. The
  * model accepts feature codes (data/features/featureEncoder.ts) or a data frame with categorical columns.
  */
-import { columnsOf, type FeatureColumn } from "../../../data/features/featureColumns.ts";
-import { needsDerivation } from "../../../learning/formats/derivationJson.ts";
-import { type DescribedRecords, recordMetadata } from "../../../learning/formats/describedRecords.ts";
+import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { needsDerivation } from "#src/learning/formats/derivationJson.ts";
+import { type DescribedRecords, recordMetadata } from "#src/learning/formats/describedRecords.ts";
 import { gainOf } from "../explanation/leafWeights.ts";
 import type { TreeModel } from "../model/treeModel.ts";
 import { ensembleOf, type ListedNode } from "./ensemble.ts";

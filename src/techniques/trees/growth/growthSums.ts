@@ -3,7 +3,7 @@
  * what each record adds.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { cutAxis, wholeAxis } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import { type Axis, leafOf, mapLeaves, type Tree } from "../model/treeModel.ts";

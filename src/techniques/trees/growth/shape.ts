@@ -1,6 +1,6 @@
 /** The size limits of a job's trees, which determine the length of a round's vector. */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { largest } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import type { TreeJob } from "../job/treeJob.ts";

@@ -2,8 +2,8 @@
  * Creates and reads the tree-specific values that the `Technique` contract treats as opaque: histogram passes
  * and the job's model.
  */
-import type { Passes } from "../../../jobs/passes.ts";
-import type { JobModel } from "../../../jobs/traits.ts";
+import type { Passes } from "#src/jobs/passes.ts";
+import type { JobModel } from "#src/jobs/traits.ts";
 import type { ResolvedTreeJob } from "./treeJob.ts";
 
 /** A pass computes the histograms of one round. */

@@ -1,12 +1,12 @@
 /** The table that a job and its schema define: the columns, their public bin edges and the task. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { cannotEmbed } from "../../../data/features/embeddedColumns.ts";
-import { type Bounds, dayOf, requireListedValues } from "../../../data/features/featureColumns.ts";
-import { FeatureEncoder, positionOf } from "../../../data/features/featureEncoder.ts";
-import { normalText } from "../../../data/features/text.ts";
-import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
-import type { Task } from "../../../learning/model.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { cannotEmbed } from "#src/data/features/embeddedColumns.ts";
+import { type Bounds, dayOf, requireListedValues } from "#src/data/features/featureColumns.ts";
+import { FeatureEncoder, positionOf } from "#src/data/features/featureEncoder.ts";
+import { normalText } from "#src/data/features/text.ts";
+import type { PersonBounds } from "#src/jobs/keys/privacyUnit.ts";
+import type { Task } from "#src/learning/model.ts";
 import { type ResolvedTreeJob, treePersonBounds } from "./treeJob.ts";
 
 export interface OrderedColumn {

@@ -1,10 +1,10 @@
 /** The job file of boosted trees and explainable boosting: its keys, defaults and allowed combinations. */
 
 import { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { normalizedText } from "../../../data/features/text.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
-import { editionField } from "../../../jobs/edition.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { normalizedText } from "#src/data/features/text.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { editionField } from "#src/jobs/edition.ts";
 import {
 	assumedCorrupt,
 	cohortSize,
@@ -12,21 +12,21 @@ import {
 	minimumSurvivors,
 	phaseTimeoutMs,
 	trainingName,
-} from "../../../jobs/keys/commonKeys.ts";
-import { describedData } from "../../../jobs/keys/describedRecords.ts";
+} from "#src/jobs/keys/commonKeys.ts";
+import { describedData } from "#src/jobs/keys/describedRecords.ts";
 import {
 	type PersonBounds,
 	personBoundsOf,
 	rowsPerPerson,
 	sitesPerPerson,
 	unitContradiction,
-} from "../../../jobs/keys/privacyUnit.ts";
-import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
-import { MAX_RECORD_CAP, recordCap } from "../../../jobs/keys/recordCap.ts";
-import { selectionContradiction, selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
-import { sumBits } from "../../../jobs/keys/sumBits.ts";
-import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
-import type { Participation } from "../../../jobs/participation.ts";
+} from "#src/jobs/keys/privacyUnit.ts";
+import { recipientKey } from "#src/jobs/keys/recipientKey.ts";
+import { MAX_RECORD_CAP, recordCap } from "#src/jobs/keys/recordCap.ts";
+import { selectionContradiction, selectionSchema } from "#src/jobs/keys/selectionChoice.ts";
+import { sumBits } from "#src/jobs/keys/sumBits.ts";
+import { waitingKeys } from "#src/jobs/keys/waitingKeys.ts";
+import type { Participation } from "#src/jobs/participation.ts";
 import {
 	finalEvaluationShare,
 	finalMetrics,
@@ -36,7 +36,7 @@ import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts"
 import { contributionTimeoutMs, federatedLearning } from "../../training/job/jobSchema.ts";
 import { contributionTimeContradiction } from "../../training/job/scheduleChoice.ts";
 
-export { TREE_KINDS } from "../../../learning/treeKinds.ts";
+export { TREE_KINDS } from "#src/learning/treeKinds.ts";
 
 const MAX_BINS = 256;
 const MAX_PAIRS = 64;

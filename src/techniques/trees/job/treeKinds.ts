@@ -2,7 +2,7 @@
  * Recognizes tree jobs. This is separate from their schema, so that commands that only show a job need not
  * load it.
  */
-import { TREE_KINDS } from "../../../learning/treeKinds.ts";
+import { TREE_KINDS } from "#src/learning/treeKinds.ts";
 import type { TreeJob } from "./treeJob.ts";
 
 /**

@@ -3,7 +3,7 @@
  * the signed specification. No signed job lacks those keys, so none is changed when it is parsed again.
  */
 import { z } from "zod";
-import { isMapping } from "../../../yaml/schemaForms.ts";
+import { isMapping } from "#src/yaml/schemaForms.ts";
 import { DECLARED_CAP } from "./treeJob.ts";
 
 /**

@@ -2,14 +2,14 @@
  * Converts bin edges to codes. Trees are grown on a timestamp's day and on a logarithmic number's logarithm, but
  * predictions and exports compare codes.
  */
-import type { Features } from "../../../data/features/featureColumns.ts";
+import type { Features } from "#src/data/features/featureColumns.ts";
 import {
 	codeAt,
 	type FeatureEncoder,
 	positionOf,
 	type ScaledInputs,
 	scaled,
-} from "../../../data/features/featureEncoder.ts";
+} from "#src/data/features/featureEncoder.ts";
 import type { ColumnBins } from "./treeModel.ts";
 
 export function withCodeEdges(bins: readonly ColumnBins[], { layout, scale }: FeatureEncoder): ColumnBins[] {

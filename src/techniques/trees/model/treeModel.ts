@@ -5,7 +5,7 @@
  * days for dates, 0 or 1 for booleans, the index in the public list for categories, and NaN for missing
  * values.
  */
-import type { Task } from "../../../learning/model.ts";
+import type { Task } from "#src/learning/model.ts";
 
 /**
  * The bins of one column. In an ordered column, bin b holds the codes from `edges[b - 1]` inclusive to

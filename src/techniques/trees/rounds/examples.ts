@@ -3,13 +3,13 @@
  * evaluation.
  */
 
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import type { Rows } from "../../../data/batches/plannedBatches.ts";
-import { unitOf } from "../../../learning/formats/describedRecords.ts";
-import { exampleLoss, exampleScore } from "../../../learning/loss.ts";
-import type { QualityRecords } from "../../../learning/measures/quality/qualityTally.ts";
-import type { Task } from "../../../learning/model.ts";
-import type { Evaluation } from "../../../learning/trainer.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import type { Rows } from "#src/data/batches/plannedBatches.ts";
+import { unitOf } from "#src/learning/formats/describedRecords.ts";
+import { exampleLoss, exampleScore } from "#src/learning/loss.ts";
+import type { QualityRecords } from "#src/learning/measures/quality/qualityTally.ts";
+import type { Task } from "#src/learning/model.ts";
+import type { Evaluation } from "#src/learning/trainer.ts";
 import { addExactly } from "../../training/evaluation/exactEvaluation.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
 import { isUncapped } from "../../training/evaluation/uncappedJobs.ts";

@@ -1,8 +1,8 @@
 /** The integer scale, sensitivity and noise of one part of a round's vector, in a ring of 32 or 64 bits. */
 
-import { knownShares, type Participation } from "../../../jobs/participation.ts";
-import { MAX_SIGMA } from "../../../privacy/integerNoise.ts";
-import { planNoiseShares } from "../../../privacy/noiseShares.ts";
+import { knownShares, type Participation } from "#src/jobs/participation.ts";
+import { MAX_SIGMA } from "#src/privacy/integerNoise.ts";
+import { planNoiseShares } from "#src/privacy/noiseShares.ts";
 import type { ResolvedTreeJob } from "../job/treeJob.ts";
 import type { StepSize } from "../state/step.ts";
 

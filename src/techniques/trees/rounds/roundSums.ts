@@ -2,10 +2,10 @@
  * A participant's exact sums for one round, collected in memory or block by block. They never leave the node.
  */
 
-import { MAX_ROWS_PER_PERSON } from "../../../jobs/keys/personLimits.ts";
-import { reportsLosses } from "../../../jobs/keys/selectionChoice.ts";
-import { type QualityShape, QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
-import { VALUE_STEPS } from "../../../privacy/kernel/cells.ts";
+import { MAX_ROWS_PER_PERSON } from "#src/jobs/keys/personLimits.ts";
+import { reportsLosses } from "#src/jobs/keys/selectionChoice.ts";
+import { type QualityShape, QualityTally } from "#src/learning/measures/quality/qualityTally.ts";
+import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import { qualityShapeOf } from "../../training/evaluation/finalEvaluation.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";

@@ -2,8 +2,8 @@
  * Chooses the next step: first binning, then trees or boosting cycles with a search for pairs, and finally
  * calibration.
  */
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { surveySize, surveyStep, unsurveyed } from "../bins/survey.ts";
 import { growthStep } from "../growth/growth.ts";
 import { growthSize, shapeOf } from "../growth/shape.ts";

@@ -1,5 +1,5 @@
 /** A participant whose records are in memory. */
-import type { Rows } from "../../../data/batches/plannedBatches.ts";
+import type { Rows } from "#src/data/batches/plannedBatches.ts";
 import type { Table } from "../job/table.ts";
 import type { TreeState } from "../state/treeState.ts";
 import { Examples } from "./examples.ts";

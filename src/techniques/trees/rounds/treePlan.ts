@@ -11,24 +11,24 @@
  * most 1. Only `touched` grows, because the rows may be in different cells.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
-import type { ContributionFacts, RoundCharge } from "../../../jobs/charges.ts";
-import type { JobPlan } from "../../../jobs/jobPlan.ts";
-import { maxSampleSize } from "../../../jobs/kernel/recordReach.ts";
-import { NARROW_BITS } from "../../../jobs/keys/sumBits.ts";
-import type { Participation } from "../../../jobs/participation.ts";
-import { composed, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
-import { organizationCosts } from "../../../privacy/budget/units.ts";
-import { slackDelta } from "../../../privacy/noiseShares.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
+import type { ContributionFacts, RoundCharge } from "#src/jobs/charges.ts";
+import type { JobPlan } from "#src/jobs/jobPlan.ts";
+import { maxSampleSize } from "#src/jobs/kernel/recordReach.ts";
+import { NARROW_BITS } from "#src/jobs/keys/sumBits.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { composed, type PrivacyEvent, selfComposed } from "#src/privacy/accounting/events.ts";
+import { organizationCosts } from "#src/privacy/budget/units.ts";
+import { slackDelta } from "#src/privacy/noiseShares.ts";
 import {
 	calibrateEvaluations,
 	calibrateSteps,
 	releaseEvent,
 	releasesPerPerson,
 	sitesOf,
-} from "../../../privacy/planning/severalSites.ts";
-import { MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "../../../privacy/slack.ts";
+} from "#src/privacy/planning/severalSites.ts";
+import { MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "#src/privacy/slack.ts";
 import {
 	divideEvaluationBudget,
 	isFinalEvaluation,

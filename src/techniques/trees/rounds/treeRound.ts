@@ -1,12 +1,12 @@
 /** Both ends of a round: a participant's noisy integers, and the next state computed from their sum. */
 
-import type { AppliedSum, OpenedSum, RoundOutput } from "../../../jobs/sumRounds.ts";
-import { unitOf } from "../../../learning/formats/describedRecords.ts";
-import { VALUE_STEPS } from "../../../privacy/kernel/cells.ts";
-import type { Draw } from "../../../privacy/kernel/draws.ts";
-import { Noise } from "../../../privacy/kernel/noise.ts";
-import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
-import { residuesOf, signedSums } from "../../../privacy/signedSums.ts";
+import type { AppliedSum, OpenedSum, RoundOutput } from "#src/jobs/sumRounds.ts";
+import { unitOf } from "#src/learning/formats/describedRecords.ts";
+import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
+import type { Draw } from "#src/privacy/kernel/draws.ts";
+import { Noise } from "#src/privacy/kernel/noise.ts";
+import type { FillWords } from "#src/privacy/samplers/randomWords.ts";
+import { residuesOf, signedSums } from "#src/privacy/signedSums.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import { WIDE_MARGIN } from "../../training/evaluation/exactEvaluation.ts";
 import { finalContribution, tallyContribution } from "../../training/evaluation/finalContribution.ts";

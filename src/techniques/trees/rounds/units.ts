@@ -1,8 +1,8 @@
 /** Groups the rows of a round by unit of privacy: single records, or the rows drawn for each person. */
-import { sampleExamples } from "../../../data/batches/exampleBatches.ts";
-import type { Rows } from "../../../data/batches/plannedBatches.ts";
-import { drawRows, noPerson, personCount } from "../../../data/persons/drawRows.ts";
-import type { PersonBounds } from "../../../jobs/keys/privacyUnit.ts";
+import { sampleExamples } from "#src/data/batches/exampleBatches.ts";
+import type { Rows } from "#src/data/batches/plannedBatches.ts";
+import { drawRows, noPerson, personCount } from "#src/data/persons/drawRows.ts";
+import type { PersonBounds } from "#src/jobs/keys/privacyUnit.ts";
 
 export type PersonRows = Pick<PersonBounds, "rowsPerPerson">;
 

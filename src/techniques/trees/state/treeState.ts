@@ -3,11 +3,11 @@
  * model.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { unitOf } from "../../../learning/formats/describedRecords.ts";
-import { float64FromBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { unitOf } from "#src/learning/formats/describedRecords.ts";
+import { float64FromBytes, float64ToBytes } from "#src/learning/littleEndian.ts";
 import { tableOf } from "../job/table.ts";
 import type { ResolvedTreeJob } from "../job/treeJob.ts";
 import { withCodeEdges } from "../model/codeEdges.ts";

@@ -3,7 +3,7 @@
  * first. Unlike the sums of two leaves, a contrast spends nothing on their total, which every column would repeat.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { cellShares } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import type { Axis, ColumnBins } from "../model/treeModel.ts";

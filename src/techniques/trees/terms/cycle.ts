@@ -4,7 +4,7 @@
  * momentum, so that a cycle takes one round.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Table } from "../job/table.ts";
 import { drawsOf, type Step, type StepSize, sumOfSquares } from "../state/step.ts";
 import type { MovingTerm, TreeState } from "../state/treeState.ts";

@@ -3,7 +3,7 @@
  * 2013). The model is frozen during these rounds, so their sums accumulate.
  */
 
-import { sumOf } from "../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { coarseAxis, largest } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import { drawsOf, type Step, type StepSize, sumOfSquares } from "../state/step.ts";

@@ -2,7 +2,7 @@
  * Gradient boosting (Friedman 2001) on one organization's columns. Records affect the trees only through
  * `TreeNoise`: every tree is grown to its full depth regardless of the data, and is pruned by noisy counts.
  */
-import type { DatasetSchema } from "../../../data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { gradientsOf, leafFrom, recordsIn, sumsPerLeaf, type Targets } from "./gradients.ts";
 import { addPartScores, type Codes, type ModelPart, type PartTree } from "./model.ts";
 import type { TreeNoise } from "./noise.ts";

@@ -5,8 +5,8 @@ import {
 	PARTICIPANTS,
 	PUBLIC_SIZE,
 	statementOf,
-} from "../../../jobs/commonDisclosures.ts";
-import type { Disclosure } from "../../../jobs/disclosure.ts";
+} from "#src/jobs/commonDisclosures.ts";
+import type { Disclosure } from "#src/jobs/disclosure.ts";
 import { alignmentOf } from "../../psi/alignment.ts";
 import { LABEL_HOLDER, rowProtection } from "../disclosure.ts";
 import type { VerticalTreesJob } from "./specification.ts";

@@ -2,9 +2,9 @@
  * The global state of vertical trees: the publications so far, byte for byte, and the model that they form.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { ApplyTask } from "../../../jobs/sumRounds.ts";
+import { decodeCanonical, encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { ApplyTask } from "#src/jobs/sumRounds.ts";
 import { requireAligned } from "../alignment.ts";
 import type { VerticalTreesModel } from "./model.ts";
 import type { VerticalTreesPlan } from "./plan.ts";

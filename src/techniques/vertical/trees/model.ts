@@ -2,9 +2,9 @@
  * The result of vertical trees as plain JSON: an intercept, plus each organization's trees over its own
  * columns. Splits refer to values rather than bins, so prediction needs nothing else.
  */
-import type { Dataset, Floats } from "../../../data/dataset.ts";
-import { columnsOf } from "../../../data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
+import type { Dataset, Floats } from "#src/data/dataset.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { applyLink, type Leaf } from "../../trees/model/treeModel.ts";
 
 /**

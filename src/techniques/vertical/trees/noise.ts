@@ -12,11 +12,11 @@
  * probits differ by at most mu. The probit's derivative by the logit is Phi(x) (1 - Phi(x)) / phi(x). A square holds
  * its inscribed disc, so (2 Phi(x) - 1)^2 >= 1 - exp(-x^2 / 2), which bounds the derivative by sqrt(2 pi) / 4. QED.
  */
-import { PARTITIONS } from "../../../privacy/budget/records.ts";
-import { sigmaFor } from "../../../privacy/integerNoise.ts";
-import { Noise, samplerDistanceAt } from "../../../privacy/kernel/noise.ts";
-import { exponentialMechanism } from "../../../privacy/mechanisms/exponential.ts";
-import { type FillWords, RandomWords } from "../../../privacy/samplers/randomWords.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import { sigmaFor } from "#src/privacy/integerNoise.ts";
+import { Noise, samplerDistanceAt } from "#src/privacy/kernel/noise.ts";
+import { exponentialMechanism } from "#src/privacy/mechanisms/exponential.ts";
+import { type FillWords, RandomWords } from "#src/privacy/samplers/randomWords.ts";
 import { GAIN_SENSITIVITY, LEAF_SENSITIVITY } from "./gradients.ts";
 
 export interface NoiseSizes {

@@ -2,14 +2,14 @@
  * The noise of vertical trees, and its privacy cost for each organization's rows. The proof is in
  * ../README.md.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { ContributionFacts, RoundCharge } from "../../../jobs/charges.ts";
-import type { Participation } from "../../../jobs/participation.ts";
-import { calibrate } from "../../../privacy/accounting/calibration.ts";
-import { composed, gaussian, type PrivacyEvent, selfComposed } from "../../../privacy/accounting/events.ts";
-import { PARTITIONS } from "../../../privacy/budget/records.ts";
-import { slackDelta } from "../../../privacy/noiseShares.ts";
-import { accountedDelta, slackEpsilon } from "../../../privacy/slack.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { ContributionFacts, RoundCharge } from "#src/jobs/charges.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { calibrate } from "#src/privacy/accounting/calibration.ts";
+import { composed, gaussian, type PrivacyEvent, selfComposed } from "#src/privacy/accounting/events.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import { slackDelta } from "#src/privacy/noiseShares.ts";
+import { accountedDelta, slackEpsilon } from "#src/privacy/slack.ts";
 import { sumsPerLeaf } from "./gradients.ts";
 import { noiseSizes } from "./noise.ts";
 import { noiseProbabilityFor } from "./randomizedLabels.ts";

@@ -1,6 +1,6 @@
 /** Presents a job of vertical boosted trees, and reads its model from the job's answer. */
-import { answerDetails } from "../../../jobs/results/listing.ts";
-import type { JobOutcome, Presentation, ResultView } from "../../../jobs/results/presentation.ts";
+import { answerDetails } from "#src/jobs/results/listing.ts";
+import type { JobOutcome, Presentation, ResultView } from "#src/jobs/results/presentation.ts";
 import { type ModelJob, presentModel } from "../presentation.ts";
 import type { VerticalTreesModel } from "./model.ts";
 

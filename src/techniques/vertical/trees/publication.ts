@@ -4,16 +4,16 @@
  */
 
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	derivationKeysOf,
 	effectiveSchema,
 	registeredSchemaOf,
-} from "../../../data/derivation/effectiveSchema.ts";
-import { columnsOf, type Features } from "../../../data/features/featureColumns.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../data/schema.ts";
-import { isSameValue } from "../../../data/schemaDifferences.ts";
+} from "#src/data/derivation/effectiveSchema.ts";
+import { columnsOf, type Features } from "#src/data/features/featureColumns.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { MAX_STEP } from "./gradients.ts";
 import type { ModelPart, PartTree } from "./model.ts";
 import { outputsOf, type VerticalTreesJob } from "./specification.ts";

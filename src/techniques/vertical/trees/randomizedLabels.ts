@@ -2,8 +2,8 @@
  * Randomized response (Warner 1965) on the labels, which are the only per-record values that leave an
  * organization.
  */
-import { runMechanism } from "../../../privacy/mechanisms/recording.ts";
-import type { RandomWords } from "../../../privacy/samplers/randomWords.ts";
+import { runMechanism } from "#src/privacy/mechanisms/recording.ts";
+import type { RandomWords } from "#src/privacy/samplers/randomWords.ts";
 
 /** Probabilities are multiples of 1 / GRID, so that they can be sampled exactly. */
 const GRID = 2 ** 20;

@@ -1,5 +1,5 @@
 /** Prediction with the trees in a completed job's answer. */
-import type { PartedModel } from "../../../jobs/partedModel.ts";
+import type { PartedModel } from "#src/jobs/partedModel.ts";
 import { alignmentOf } from "../../psi/alignment.ts";
 import { addPartScores, probabilitiesOf, type VerticalTreesModel } from "./model.ts";
 import { verticalTreesSchema } from "./specification.ts";

@@ -1,11 +1,11 @@
 /** The job file of vertical boosted trees. */
 
 import { z } from "zod";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { keyedUnitKeys } from "../../../jobs/keyedPersons.ts";
-import { assumedCorrupt, minimumSurvivors, phaseTimeoutMs } from "../../../jobs/keys/commonKeys.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { keyedUnitKeys } from "#src/jobs/keyedPersons.ts";
+import { assumedCorrupt, minimumSurvivors, phaseTimeoutMs } from "#src/jobs/keys/commonKeys.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import { requireConsistentData, verticalJobSchema } from "../verticalSpec.ts";
 

@@ -3,7 +3,7 @@
  * exponential mechanism's error grows with the logarithm of their number, so a fine grid is cheaper than
  * private quantiles.
  */
-import { cannotEmbed, isEmbedded } from "../../../data/features/embeddedColumns.ts";
+import { cannotEmbed, isEmbedded } from "#src/data/features/embeddedColumns.ts";
 import {
 	type Bounds,
 	columnsOf,
@@ -11,8 +11,8 @@ import {
 	type FeatureColumn,
 	type Features,
 	type PlainColumn,
-} from "../../../data/features/featureColumns.ts";
-import { fromSignedLog, signedLog } from "../../../data/features/logarithm.ts";
+} from "#src/data/features/featureColumns.ts";
+import { fromSignedLog, signedLog } from "#src/data/features/logarithm.ts";
 import { edgesUpTo } from "../../trees/model/treeModel.ts";
 import { sumsPerLeaf } from "./gradients.ts";
 import type { Codes, Condition } from "./model.ts";

@@ -1,13 +1,13 @@
 /** Vertical trees: labels are randomized once, each organization boosts private trees on its columns, and scores add up. */
 
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { keyedGuarantee } from "../../../jobs/keyedPersons.ts";
-import { choicesIn } from "../../../jobs/keys/columnChoices.ts";
-import { hashedParticipation, type Participation } from "../../../jobs/participation.ts";
-import type { SumPlan } from "../../../jobs/sumRounds.ts";
-import type { Technique } from "../../../jobs/technique.ts";
-import { PLAIN_ROUNDS } from "../../../jobs/traits.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { keyedGuarantee } from "#src/jobs/keyedPersons.ts";
+import { choicesIn } from "#src/jobs/keys/columnChoices.ts";
+import { hashedParticipation, type Participation } from "#src/jobs/participation.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import type { Technique } from "#src/jobs/technique.ts";
+import { PLAIN_ROUNDS } from "#src/jobs/traits.ts";
 import { alignmentOf } from "../../psi/alignment.ts";
 import { comparisonBytes } from "../../psi/keyRecords.ts";
 import { ALIGNMENT_LENGTH } from "../alignment.ts";

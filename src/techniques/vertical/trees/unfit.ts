@@ -1,7 +1,7 @@
 /** Checks whether an organization's dataset is suitable for vertical trees. */
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { columnWithoutValues } from "../../../data/features/featureColumns.ts";
-import type { OwnRecords, Unfit } from "../../../jobs/ownRecords.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { columnWithoutValues } from "#src/data/features/featureColumns.ts";
+import type { OwnRecords, Unfit } from "#src/jobs/ownRecords.ts";
 import { unfit } from "../technique.ts";
 import { columnCount, MAX_COLUMNS, MAX_DESCRIPTION_BYTES } from "./publication.ts";
 import type { VerticalTreesJob } from "./specification.ts";

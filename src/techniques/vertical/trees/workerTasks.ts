@@ -4,14 +4,14 @@
  * repeats the same bytes, and never reveals a second draw.
  */
 
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Dataset, Floats } from "../../../data/dataset.ts";
-import { recordsOf } from "../../../jobs/kernel/records.ts";
-import type { LocalJob } from "../../../jobs/localJob.ts";
-import type { ContributeTask, LocalContribution, RoundOutput, SumTasks } from "../../../jobs/sumRounds.ts";
-import { sealByProtocol } from "../../../privacy/kernel/sealing.ts";
-import { type FillWords, RandomWords, systemWords } from "../../../privacy/samplers/randomWords.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Dataset, Floats } from "#src/data/dataset.ts";
+import { recordsOf } from "#src/jobs/kernel/records.ts";
+import type { LocalJob } from "#src/jobs/localJob.ts";
+import type { ContributeTask, LocalContribution, RoundOutput, SumTasks } from "#src/jobs/sumRounds.ts";
+import { sealByProtocol } from "#src/privacy/kernel/sealing.ts";
+import { type FillWords, RandomWords, systemWords } from "#src/privacy/samplers/randomWords.ts";
 import { alignmentVector } from "../alignment.ts";
 import { boost } from "./boosting.ts";
 import { nextState, publicationsIn } from "./globalState.ts";

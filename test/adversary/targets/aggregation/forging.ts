@@ -1,18 +1,18 @@
 /** What a cheater does beyond changing a field: it updates the hashes that depend on it, and votes for what it proposed. */
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
-import { sharingTree } from "../../../../crypto/sharing/verifiableSharing.ts";
-import { shareSetHashOf } from "../../../../protocols/aggregation/cohort/cohort.ts";
-import { valueHash } from "../../../../protocols/aggregation/index.ts";
-import { transcriptHash } from "../../../../protocols/aggregation/inputValidation/transcript.ts";
-import { proposalHash } from "../../../../protocols/aggregation/proposal.ts";
-import { signStatement } from "../../../../protocols/decision/index.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { sharingTree } from "#crypto/sharing/verifiableSharing.ts";
+import { shareSetHashOf } from "#protocols/aggregation/cohort/cohort.ts";
+import { valueHash } from "#protocols/aggregation/index.ts";
+import { transcriptHash } from "#protocols/aggregation/inputValidation/transcript.ts";
+import { proposalHash } from "#protocols/aggregation/proposal.ts";
+import { signStatement } from "#protocols/decision/index.ts";
 import {
 	type CohortMessage,
 	type CohortSimulation,
 	type MemberConfig,
 	SLOT,
-} from "../../../protocols/aggregation/cohortSimulation.ts";
+} from "#test/protocols/aggregation/cohortSimulation.ts";
 import { isSame } from "../../harness/changes.ts";
 
 /** Long enough for the voters to have judged a proposal. */

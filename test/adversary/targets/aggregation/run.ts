@@ -1,15 +1,15 @@
 /** Judges one simulated sum: its result against the inputs, and everything that honest members opened. */
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { isPacked, type ModulusBits, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
-import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
-import { signStatement } from "../../../../protocols/aggregation/wire/statements.ts";
-import type { PeerId } from "../../../../protocols/contract.ts";
-import type { Envelope } from "../../../../testnet/simulate/machines.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { isPacked, type ModulusBits, unpackRing } from "#crypto/masking/ringPacking.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { signStatement } from "#protocols/aggregation/wire/statements.ts";
+import type { PeerId } from "#protocols/contract.ts";
 import {
 	type CohortMessage,
 	type CohortSimulation,
 	SLOT,
-} from "../../../protocols/aggregation/cohortSimulation.ts";
+} from "#test/protocols/aggregation/cohortSimulation.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { isSame } from "../../harness/changes.ts";
 import type { Opening, Outcome, Run } from "../../harness/target.ts";
 import { decisionSigner } from "../shared/decisionSigner.ts";

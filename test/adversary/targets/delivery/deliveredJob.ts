@@ -1,20 +1,20 @@
 /** A simulated training job with a recipient, and the rules for what its participants send to non-participants. */
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { EffectCollector } from "../../../../protocols/effects.ts";
-import type { CertifiedResult } from "../../../../protocols/training/certified.ts";
-import type { Collector, JobEffects } from "../../../../protocols/training/contract.ts";
-import { ResultReceiver, resultHash, type TrainingMessage } from "../../../../protocols/training/index.ts";
-import { hashOfState } from "../../../../protocols/training/jobState.ts";
-import { STATE_PART_BYTES } from "../../../../protocols/training/stateParts.ts";
-import { decodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
-import type { Envelope } from "../../../../testnet/simulate/machines.ts";
-import { owned, ownedMachine } from "../../../protocols/ownedMachine.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { EffectCollector } from "#protocols/effects.ts";
+import type { CertifiedResult } from "#protocols/training/certified.ts";
+import type { Collector, JobEffects } from "#protocols/training/contract.ts";
+import { ResultReceiver, resultHash, type TrainingMessage } from "#protocols/training/index.ts";
+import { hashOfState } from "#protocols/training/jobState.ts";
+import { STATE_PART_BYTES } from "#protocols/training/stateParts.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
+import { owned, ownedMachine } from "#test/protocols/ownedMachine.ts";
 import {
 	contributionOf,
 	JobSimulation,
 	type JobSimulationOptions,
-} from "../../../protocols/training/jobSimulation.ts";
+} from "#test/protocols/training/jobSimulation.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { isSame } from "../../harness/changes.ts";
 import { answerInParts } from "../shared/stateInParts.ts";
 

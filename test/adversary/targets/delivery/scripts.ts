@@ -1,11 +1,11 @@
 /** The events and attacks of the delivery scenarios. Each script also starts the recipient. */
-import { sha256 } from "../../../../crypto/primitives/hash.ts";
-import { valueHash } from "../../../../protocols/aggregation/index.ts";
-import { signStatement } from "../../../../protocols/decision/index.ts";
-import { encodeMembers } from "../../../../protocols/memberSet.ts";
-import { type CertifiedResult, stepSlot } from "../../../../protocols/training/certified.ts";
-import { type RoundResult, resultHash, type TrainingMessage } from "../../../../protocols/training/index.ts";
-import { decodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { valueHash } from "#protocols/aggregation/index.ts";
+import { signStatement } from "#protocols/decision/index.ts";
+import { encodeMembers } from "#protocols/memberSet.ts";
+import { type CertifiedResult, stepSlot } from "#protocols/training/certified.ts";
+import { type RoundResult, resultHash, type TrainingMessage } from "#protocols/training/index.ts";
+import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
 import { type DeliveredJob, RECIPIENT, ROUNDS } from "./deliveredJob.ts";
 
 export type Script = (delivered: DeliveredJob, cheaters: readonly number[]) => void;

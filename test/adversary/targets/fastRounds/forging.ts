@@ -1,12 +1,12 @@
 /** What a cheater does beyond changing a field: it updates the hashes that depend on it, and votes for what it proposed. */
-import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
-import { sharingTree } from "../../../../crypto/sharing/verifiableSharing.ts";
-import type { FastContext } from "../../../../protocols/aggregation/fast/context.ts";
-import type { Dealing } from "../../../../protocols/aggregation/fast/messages.ts";
-import { type Proposed, signProposal } from "../../../../protocols/aggregation/fast/proposal.ts";
-import { valueHash } from "../../../../protocols/aggregation/index.ts";
-import type { Statement } from "../../../../protocols/aggregation/wire/statements.ts";
-import { resign } from "../../../protocols/aggregation/corruption.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { sharingTree } from "#crypto/sharing/verifiableSharing.ts";
+import type { FastContext } from "#protocols/aggregation/fast/context.ts";
+import type { Dealing } from "#protocols/aggregation/fast/messages.ts";
+import { type Proposed, signProposal } from "#protocols/aggregation/fast/proposal.ts";
+import { valueHash } from "#protocols/aggregation/index.ts";
+import type { Statement } from "#protocols/aggregation/wire/statements.ts";
+import { resign } from "#test/protocols/aggregation/corruption.ts";
 import { isSame } from "../../harness/changes.ts";
 import { withChangedValues } from "../shared/changedValues.ts";
 import type { Viewed } from "./messages.ts";

@@ -1,13 +1,13 @@
 /** The messages of fast rounds as the sweep sees them: decoded, each with its round and any statement that it carries. */
 import { z } from "zod";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import {
 	decodeFastMessage,
 	type FastMessage,
 	fastMessageSchema,
-} from "../../../../protocols/aggregation/fast/messages.ts";
-import { sumMessages } from "../../../../protocols/aggregation/index.ts";
-import type { TrainingMessage } from "../../../../protocols/training/index.ts";
+} from "#protocols/aggregation/fast/messages.ts";
+import { sumMessages } from "#protocols/aggregation/index.ts";
+import type { TrainingMessage } from "#protocols/training/index.ts";
 
 const { decision } = sumMessages[5].shape;
 const framing = { round: z.int().max(1_000_000), decision };

@@ -1,19 +1,19 @@
 /** Judges one simulated job with fast rounds: its sums against the inputs, and what honest members revealed. */
-import { isPacked, type ModulusBits, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
-import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
-import { signStatement } from "../../../../protocols/aggregation/wire/statements.ts";
-import { stepSlot } from "../../../../protocols/training/certified.ts";
-import type { RoundResult, TrainingJobOptions } from "../../../../protocols/training/index.ts";
-import type { Envelope } from "../../../../testnet/simulate/machines.ts";
-import { CorruptDealer } from "../../../protocols/training/corruptDealer.ts";
+import { isPacked, type ModulusBits, unpackRing } from "#crypto/masking/ringPacking.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { signStatement } from "#protocols/aggregation/wire/statements.ts";
+import { stepSlot } from "#protocols/training/certified.ts";
+import type { RoundResult, TrainingJobOptions } from "#protocols/training/index.ts";
+import { CorruptDealer } from "#test/protocols/training/corruptDealer.ts";
 import {
 	contributionOf,
 	type JobSimulation,
 	type JobSimulationOptions,
-} from "../../../protocols/training/jobSimulation.ts";
-import { LedgerWatch } from "../../../protocols/training/ledgerWatch.ts";
-import { NoiseWatch } from "../../../protocols/training/noiseWatch.ts";
-import { WatchedJob } from "../../../protocols/training/watchedJob.ts";
+} from "#test/protocols/training/jobSimulation.ts";
+import { LedgerWatch } from "#test/protocols/training/ledgerWatch.ts";
+import { NoiseWatch } from "#test/protocols/training/noiseWatch.ts";
+import { WatchedJob } from "#test/protocols/training/watchedJob.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import type { Run } from "../../harness/target.ts";
 import { decisionSigner } from "../shared/decisionSigner.ts";
 import { networkView } from "../shared/networkView.ts";

@@ -1,5 +1,5 @@
 /** Tells the deviations that change a message from those that only drop, delay or repeat it. */
-import type { Envelope } from "../../../../testnet/simulate/machines.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import type { Network } from "../../harness/target.ts";
 
 /**

@@ -3,17 +3,12 @@
  * of exchanges, answers recipients only, and records each answer with its charge. Its result is exact as long as the
  * cheater changes no message. PSI has no deadline, so it may wait for ever.
  */
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import type {
-	InterruptedExchange,
-	PairMachine,
-	PsiMessage,
-	PsiOptions,
-} from "../../../../protocols/psi/index.ts";
-import { standingIn } from "../../../../protocols/psi/index.ts";
-import type { Envelope } from "../../../../testnet/simulate/machines.ts";
-import { PairSimulation, parties } from "../../../protocols/psi/pairSimulation.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { InterruptedExchange, PairMachine, PsiMessage, PsiOptions } from "#protocols/psi/index.ts";
+import { standingIn } from "#protocols/psi/index.ts";
+import { PairSimulation, parties } from "#test/protocols/psi/pairSimulation.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import type { Opening, Run } from "../../harness/target.ts";
 import { watchForgeries } from "./forgeries.ts";
 

@@ -1,9 +1,9 @@
 /** One party's work in a PSI on a curve, with real points and proofs, on lists of one chunk. */
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { merkleRoot } from "../../../../crypto/primitives/merkle.ts";
-import { commonTags, TAG_BYTES, tagsOf } from "../../../../crypto/psi/commonTags.ts";
-import { elementsOfHashes, multiplyElements, secretOf } from "../../../../crypto/psi/ristrettoPoints.ts";
-import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../../crypto/psi/x25519Points.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { merkleRoot } from "#crypto/primitives/merkle.ts";
+import { commonTags, TAG_BYTES, tagsOf } from "#crypto/psi/commonTags.ts";
+import { elementsOfHashes, multiplyElements, secretOf } from "#crypto/psi/ristrettoPoints.ts";
+import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "#crypto/psi/x25519Points.ts";
 import type {
 	Commitment,
 	ExchangeSecrets,
@@ -11,8 +11,8 @@ import type {
 	PsiOptions,
 	PsiTask,
 	PsiTaskResult,
-} from "../../../../protocols/psi/index.ts";
-import { confirmedTags, provenAnswer } from "../../../../src/techniques/psi/provenAnswers.ts";
+} from "#protocols/psi/index.ts";
+import { confirmedTags, provenAnswer } from "#src/techniques/psi/provenAnswers.ts";
 import type { Party } from "./pairRun.ts";
 
 const NOTHING = new Uint8Array();

@@ -1,6 +1,6 @@
 /** Lets a cheater vote for the content that the sweep changed, so that voters judge the content and not just its hash. */
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import type { DecisionMessage } from "../../../../protocols/decision/index.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import type { DecisionMessage } from "#protocols/decision/index.ts";
 
 /** Replaces each value of `before` in the message's statements by the one at the same index of `after`. */
 export function withChangedValues(

@@ -1,5 +1,5 @@
 /** Shows the sweep one layer of a protocol. The layers below run honestly; their own targets cover them. */
-import type { Envelope } from "../../../../testnet/simulate/machines.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import type { Network } from "../../harness/target.ts";
 
 /**

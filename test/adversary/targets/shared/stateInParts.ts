@@ -1,8 +1,8 @@
 /** A stand-in for the daemon's sender of a large state. */
-import { sha256 } from "../../../../crypto/primitives/hash.ts";
-import type { Collector } from "../../../../protocols/training/contract.ts";
-import { resultHash, type TrainingOutput } from "../../../../protocols/training/index.ts";
-import { partCount, partOf } from "../../../../protocols/training/stateParts.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { Collector } from "#protocols/training/contract.ts";
+import { resultHash, type TrainingOutput } from "#protocols/training/index.ts";
+import { partCount, partOf } from "#protocols/training/stateParts.ts";
 
 /** Runs may share a state, whose parts are then hashed once. */
 const partHashes = new WeakMap<Uint8Array, Uint8Array[]>();

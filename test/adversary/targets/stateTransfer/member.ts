@@ -1,13 +1,13 @@
 /** A participant that runs recovery alone. It answers `state_wanted` in parts, as the daemon does for a large state. */
-import type { Effects, Machine, PeerId } from "../../../../protocols/contract.ts";
-import { type Electorate, quorumOfAll } from "../../../../protocols/decision/index.ts";
-import { EffectCollector } from "../../../../protocols/effects.ts";
-import type { Checkpoint } from "../../../../protocols/training/checkpoint.ts";
-import type { Collector } from "../../../../protocols/training/contract.ts";
-import type { TrainingMessage } from "../../../../protocols/training/index.ts";
-import { Membership } from "../../../../protocols/training/membership.ts";
-import { ASK_MS, CatchUp } from "../../../../protocols/training/recovery/catchUp.ts";
-import { Recovery } from "../../../../protocols/training/recovery/recovery.ts";
+import type { Effects, Machine, PeerId } from "#protocols/contract.ts";
+import { type Electorate, quorumOfAll } from "#protocols/decision/index.ts";
+import { EffectCollector } from "#protocols/effects.ts";
+import type { Checkpoint } from "#protocols/training/checkpoint.ts";
+import type { Collector } from "#protocols/training/contract.ts";
+import type { TrainingMessage } from "#protocols/training/index.ts";
+import { Membership } from "#protocols/training/membership.ts";
+import { ASK_MS, CatchUp } from "#protocols/training/recovery/catchUp.ts";
+import { Recovery } from "#protocols/training/recovery/recovery.ts";
 import { answerInParts } from "../shared/stateInParts.ts";
 
 type Step = Effects<TrainingMessage, never, never>;

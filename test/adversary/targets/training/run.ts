@@ -1,11 +1,11 @@
 /** Judges one whole job among two to four members: its chain of results, what was opened, and the members' ledgers. */
-import { valueHash } from "../../../../protocols/aggregation/index.ts";
-import { stepSlot } from "../../../../protocols/training/certified.ts";
-import type { RoundResult, TrainingMessage } from "../../../../protocols/training/index.ts";
-import type { Envelope } from "../../../../testnet/simulate/machines.ts";
-import { JobSimulation, type JobSimulationOptions } from "../../../protocols/training/jobSimulation.ts";
-import { LedgerWatch } from "../../../protocols/training/ledgerWatch.ts";
-import { WatchedJob } from "../../../protocols/training/watchedJob.ts";
+import { valueHash } from "#protocols/aggregation/index.ts";
+import { stepSlot } from "#protocols/training/certified.ts";
+import type { RoundResult, TrainingMessage } from "#protocols/training/index.ts";
+import { JobSimulation, type JobSimulationOptions } from "#test/protocols/training/jobSimulation.ts";
+import { LedgerWatch } from "#test/protocols/training/ledgerWatch.ts";
+import { WatchedJob } from "#test/protocols/training/watchedJob.ts";
+import type { Envelope } from "#testnet/simulate/machines.ts";
 import { isSame } from "../../harness/changes.ts";
 import type { Run } from "../../harness/target.ts";
 import { withChangedValues } from "../shared/changedValues.ts";

@@ -3,8 +3,8 @@
  * wires, then how long each input and each output is, then a gate a line. The first wires are the inputs, the last ones
  * the outputs.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Bit, Bits, BooleanCircuitBuilder } from "../../../../crypto/mpc/circuits/circuit.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Bit, Bits, BooleanCircuitBuilder } from "#crypto/mpc/circuits/circuit.ts";
 
 export interface BristolCircuit {
 	/** Bits of each. */

@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type Bits, BooleanCircuitBuilder, type Row } from "../../../../crypto/mpc/circuits/circuit.ts";
-import { Evaluation, Garbling, pieceLengths } from "../../../../crypto/mpc/circuits/garbling.ts";
-import { add, isLess, select } from "../../../../crypto/mpc/circuits/integers.ts";
-import { scheduleOf } from "../../../../crypto/mpc/circuits/schedule.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { type Bits, BooleanCircuitBuilder, type Row } from "#crypto/mpc/circuits/circuit.ts";
+import { Evaluation, Garbling, pieceLengths } from "#crypto/mpc/circuits/garbling.ts";
+import { add, isLess, select } from "#crypto/mpc/circuits/integers.ts";
+import { scheduleOf } from "#crypto/mpc/circuits/schedule.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { readBristolFashion } from "./bristolFashion.ts";
 import { carryOut, carryOutGarbled, numbersIn, rowsOf } from "./inTheClear.ts";
 import { aes128, bristolText, circuitOf, sha256Block } from "./standardCircuits.ts";

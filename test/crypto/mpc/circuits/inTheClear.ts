@@ -1,10 +1,10 @@
 /** Circuits in the clear, and garbled with both sides in one process. */
 
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import type { BooleanCircuit, Row } from "../../../../crypto/mpc/circuits/circuit.ts";
-import { differenceFrom, Evaluation, Garbling } from "../../../../crypto/mpc/circuits/garbling.ts";
-import { LABEL_BYTES } from "../../../../crypto/mpc/circuits/labelHash.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import type { BooleanCircuit, Row } from "#crypto/mpc/circuits/circuit.ts";
+import { differenceFrom, Evaluation, Garbling } from "#crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES } from "#crypto/mpc/circuits/labelHash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 
 /** Bits by lane. */
 export type Lanes = Uint8Array;

@@ -5,8 +5,8 @@ import {
 	type BooleanCircuit,
 	BooleanCircuitBuilder,
 	type Row,
-} from "../../../../crypto/mpc/circuits/circuit.ts";
-import { add, constant } from "../../../../crypto/mpc/circuits/integers.ts";
+} from "#crypto/mpc/circuits/circuit.ts";
+import { add, constant } from "#crypto/mpc/circuits/integers.ts";
 
 type Byte = Bits;
 

@@ -1,12 +1,8 @@
 import { describe, expect, it } from "vitest";
-import {
-	COLUMNS,
-	receiveLabels,
-	sendLabels,
-} from "../../../../crypto/mpc/circuits/transfer/correlatedTransfer.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { chooseKeys, KeyOffer } from "../../../../crypto/transfer/baseTransfer.ts";
-import { rowsFromColumns } from "../../../../crypto/transfer/transposition.ts";
+import { COLUMNS, receiveLabels, sendLabels } from "#crypto/mpc/circuits/transfer/correlatedTransfer.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { chooseKeys, KeyOffer } from "#crypto/transfer/baseTransfer.ts";
+import { rowsFromColumns } from "#crypto/transfer/transposition.ts";
 
 const context = randomBytes(32);
 const bits = (count: number) => randomBytes(count).map((byte) => byte & 1);

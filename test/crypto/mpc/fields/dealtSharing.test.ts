@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { DealtSharing } from "../../../../crypto/mpc/fields/dealtSharing.ts";
-import { FIELDS, type Field } from "../../../../crypto/mpc/fields/field.ts";
-import { openersOf } from "../../../../crypto/mpc/fields/zeroSummands.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { DealtSharing } from "#crypto/mpc/fields/dealtSharing.ts";
+import { FIELDS, type Field } from "#crypto/mpc/fields/field.ts";
+import { openersOf } from "#crypto/mpc/fields/zeroSummands.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const CONTEXT = Uint8Array.of(1, 2, 3);
 

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { FIELDS, type Field } from "../../../../crypto/mpc/fields/field.ts";
+import { FIELDS, type Field } from "#crypto/mpc/fields/field.ts";
 
 const field = fc.constantFrom(FIELDS.p61, FIELDS.p127);
 

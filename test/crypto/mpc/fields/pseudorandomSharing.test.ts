@@ -1,16 +1,11 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { FIELDS, type Field } from "../../../../crypto/mpc/fields/field.ts";
-import { hiddenBits, PseudorandomSharing } from "../../../../crypto/mpc/fields/pseudorandomSharing.ts";
-import {
-	agreeOnKeys,
-	contributionTo,
-	type SetKeys,
-	setsWith,
-} from "../../../../crypto/mpc/fields/setKeys.ts";
-import { openersOf } from "../../../../crypto/mpc/fields/zeroSummands.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { FIELDS, type Field } from "#crypto/mpc/fields/field.ts";
+import { hiddenBits, PseudorandomSharing } from "#crypto/mpc/fields/pseudorandomSharing.ts";
+import { agreeOnKeys, contributionTo, type SetKeys, setsWith } from "#crypto/mpc/fields/setKeys.ts";
+import { openersOf } from "#crypto/mpc/fields/zeroSummands.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const CONTEXT = Uint8Array.of(1, 2, 3);
 const field = fc.constantFrom(FIELDS.p61, FIELDS.p127);

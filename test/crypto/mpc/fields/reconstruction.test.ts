@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
-import { reconstruct, wrongValues } from "../../../../crypto/mpc/fields/reconstruction.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
+import { reconstruct, wrongValues } from "#crypto/mpc/fields/reconstruction.ts";
 
 const field = fc.constantFrom(FIELDS.p61, FIELDS.p127);
 

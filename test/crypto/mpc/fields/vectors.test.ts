@@ -1,8 +1,8 @@
 /** test/vectors/computing-on-shares, written by Python. */
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
-import { setsWith } from "../../../../crypto/mpc/fields/setKeys.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
+import { setsWith } from "#crypto/mpc/fields/setKeys.ts";
 
 type Integers = readonly (string | number)[];
 

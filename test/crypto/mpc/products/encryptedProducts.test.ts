@@ -1,13 +1,13 @@
 import { beforeAll, expect, it } from "vitest";
-import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
 import {
 	KeyHolder,
 	Multiplier,
 	ProductRing,
 	productSizes,
 	SLOTS,
-} from "../../../../crypto/mpc/products/encryptedProducts.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
+} from "#crypto/mpc/products/encryptedProducts.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 
 const field = FIELDS.p61;
 const context = randomBytes(32);

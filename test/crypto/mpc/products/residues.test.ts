@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
-import { MAX_ELEMENTS } from "../../../../crypto/mpc/products/residueKernel.ts";
-import { Residues } from "../../../../crypto/mpc/products/residues.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
+import { MAX_ELEMENTS } from "#crypto/mpc/products/residueKernel.ts";
+import { Residues } from "#crypto/mpc/products/residues.ts";
 
 const PRIMES = [245759n, 688127n, 1048575n, 1228799n, 1540095n, 1835007n].map((less) => 2n ** 52n - less);
 

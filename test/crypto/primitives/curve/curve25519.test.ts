@@ -1,13 +1,8 @@
 import { createPrivateKey, createPublicKey, diffieHellman } from "node:crypto";
 import sodium from "libsodium-wrappers-sumo";
 import { expect, it } from "vitest";
-import {
-	Curve25519,
-	curveBuilds,
-	openCurve25519,
-	POINT_BYTES,
-} from "../../../../crypto/primitives/curve/curve25519.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
+import { Curve25519, curveBuilds, openCurve25519, POINT_BYTES } from "#crypto/primitives/curve/curve25519.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 
 const PRIME = 2n ** 255n - 19n;
 const kinds = curveBuilds().map((build) => [build.name, new Curve25519(build)] as const);

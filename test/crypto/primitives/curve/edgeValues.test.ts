@@ -2,17 +2,17 @@
 import { ed25519 } from "@noble/curves/ed25519.js";
 import sodium from "libsodium-wrappers-sumo";
 import { describe, expect, it } from "vitest";
-import { fromHex, toHex } from "../../../../crypto/encoding/cbor.ts";
-import { encodedInteger } from "../../../../crypto/encoding/littleEndian.ts";
-import { Curve25519, curveBuilds } from "../../../../crypto/primitives/curve/curve25519.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { encodedInteger } from "#crypto/encoding/littleEndian.ts";
+import { Curve25519, curveBuilds } from "#crypto/primitives/curve/curve25519.ts";
 import {
 	type Addend,
 	decodeAddend,
 	partialSum,
 	sumOfMultiples,
-} from "../../../../crypto/primitives/curve/elementSums.ts";
-import { FixedBases } from "../../../../crypto/primitives/curve/fixedBases.ts";
-import { ScalarVector } from "../../../../crypto/primitives/curve/scalarVector.ts";
+} from "#crypto/primitives/curve/elementSums.ts";
+import { FixedBases } from "#crypto/primitives/curve/fixedBases.ts";
+import { ScalarVector } from "#crypto/primitives/curve/scalarVector.ts";
 import {
 	addElements,
 	IDENTITY,
@@ -21,8 +21,8 @@ import {
 	multiplyBase,
 	ORDER,
 	scalarOf,
-} from "../../../../crypto/primitives/ristretto255.ts";
-import { multiplyElements } from "../../../../crypto/psi/ristrettoPoints.ts";
+} from "#crypto/primitives/ristretto255.ts";
+import { multiplyElements } from "#crypto/psi/ristrettoPoints.ts";
 
 const { Fp } = ed25519.Point;
 const P = Fp.ORDER;

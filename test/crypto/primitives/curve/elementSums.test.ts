@@ -1,13 +1,9 @@
 import { ristretto255 } from "@noble/curves/ed25519.js";
 import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
-import { fromHex, toHex } from "../../../../crypto/encoding/cbor.ts";
-import { UNFUSED_CURVE25519_KERNEL } from "../../../../crypto/kernels/curve25519Bytes.ts";
-import {
-	type Addend,
-	decodeAddend,
-	sumOfMultiples,
-} from "../../../../crypto/primitives/curve/elementSums.ts";
+import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
+import { UNFUSED_CURVE25519_KERNEL } from "#crypto/kernels/curve25519Bytes.ts";
+import { type Addend, decodeAddend, sumOfMultiples } from "#crypto/primitives/curve/elementSums.ts";
 import {
 	ELEMENT_BYTES,
 	GENERATOR,
@@ -17,8 +13,8 @@ import {
 	multiplyBase,
 	ORDER,
 	scalarOf,
-} from "../../../../crypto/primitives/ristretto255.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+} from "#crypto/primitives/ristretto255.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const elements = Array.from({ length: 40 }, (_, i) => hashToElement("test/sums", i));
 const addends = elements.map((element) => decodeAddend(element) as Addend);
@@ -41,10 +37,10 @@ describe("sums of multiples", () => {
 
 	it("are the same without fused multiply-add", async () => {
 		vi.resetModules();
-		vi.doMock("../../../../crypto/primitives/curve/curve25519.ts", () => ({
+		vi.doMock("#crypto/primitives/curve/curve25519.ts", () => ({
 			curveBuilds: () => [UNFUSED_CURVE25519_KERNEL],
 		}));
-		const unfused = await import("../../../../crypto/primitives/curve/elementSums.ts");
+		const unfused = await import("#crypto/primitives/curve/elementSums.ts");
 		const decoded = elements.map((element) => unfused.decodeAddend(element) as Addend);
 		expect(unfused.sumOfMultiples).not.toBe(sumOfMultiples);
 		await fc.assert(

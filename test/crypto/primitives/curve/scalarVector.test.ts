@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { encodedInteger } from "../../../../crypto/encoding/littleEndian.ts";
-import { inverse, ScalarVector } from "../../../../crypto/primitives/curve/scalarVector.ts";
-import { ORDER } from "../../../../crypto/primitives/ristretto255.ts";
+import { encodedInteger } from "#crypto/encoding/littleEndian.ts";
+import { inverse, ScalarVector } from "#crypto/primitives/curve/scalarVector.ts";
+import { ORDER } from "#crypto/primitives/ristretto255.ts";
 
 const mod = (value: bigint) => ((value % ORDER) + ORDER) % ORDER;
 const { of } = ScalarVector;

@@ -3,14 +3,14 @@ import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { stringify } from "yaml";
-import { runCli } from "../../../node/cli/cli.ts";
+import { runCli } from "#test/node/cli/cli.ts";
 import {
 	KEY,
 	mailReceiver,
 	SECRET,
 	TRUSTED,
 	webhookReceiver,
-} from "../../../node/integrations/alerts/receivers.ts";
+} from "#test/node/integrations/alerts/receivers.ts";
 import { Fleet, type FleetNode } from "../../fleet.ts";
 import { isSkipped, startAlertmanager, startRsyslog } from "./collectors.ts";
 

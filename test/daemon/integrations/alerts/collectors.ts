@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import { freePort } from "../../../../node/network/freePort.ts";
-import { CERTIFICATE, KEY } from "../../../node/integrations/alerts/receivers.ts";
+import { freePort } from "#node/network/freePort.ts";
+import { CERTIFICATE, KEY } from "#test/node/integrations/alerts/receivers.ts";
 
 const env = { PATH: `${process.env.PATH}:/usr/sbin` };
 

@@ -1,14 +1,14 @@
 /** The integration on a node whose jobs a test writes itself: for what would take a federation, or hundreds of rounds. */
 import { randomBytes } from "node:crypto";
 import { expect, onTestFinished } from "vitest";
-import type { JobDetail, RoundView } from "../../../../node/api/jobs/jobs.ts";
-import type { ModelDetail } from "../../../../node/api/jobs/models.ts";
-import { mlflowConfig } from "../../../../node/config/mlflow.ts";
-import type { IntegrationParts } from "../../../../node/integrations/integration.ts";
-import { MlflowTracking } from "../../../../node/integrations/mlflow/tracking.ts";
-import { Connector } from "../../../../node/outbound/connector.ts";
-import { EventHub } from "../../../../node/rpc/events.ts";
-import { catalog } from "../../../../src/data/catalog.ts";
+import type { JobDetail, RoundView } from "#node/api/jobs/jobs.ts";
+import type { ModelDetail } from "#node/api/jobs/models.ts";
+import { mlflowConfig } from "#node/config/mlflow.ts";
+import type { IntegrationParts } from "#node/integrations/integration.ts";
+import { MlflowTracking } from "#node/integrations/mlflow/tracking.ts";
+import { Connector } from "#node/outbound/connector.ts";
+import { EventHub } from "#node/rpc/events.ts";
+import { catalog } from "#src/data/catalog.ts";
 
 export const PATIENCE = { timeout: 60_000, interval: 100 };
 export const SPEC = {

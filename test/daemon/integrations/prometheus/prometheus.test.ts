@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { freePort } from "../../../../node/network/freePort.ts";
+import { freePort } from "#node/network/freePort.ts";
 import { Fleet, type FleetNode } from "../../fleet.ts";
 import { type Servers, SHIPPED, startServers } from "./servers.ts";
 

@@ -6,7 +6,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
-import { freePort } from "../../../../node/network/freePort.ts";
+import { freePort } from "#node/network/freePort.ts";
 
 export const SHIPPED = join(import.meta.dirname, "../../../../configs/monitoring");
 

@@ -1,27 +1,27 @@
 /** The sources of a validation's predictions, on a node's real datasets. The daemon test has the federation. */
 
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { decodeCanonical, encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
-import { sha256 } from "../../../../crypto/primitives/hash.ts";
-import { FederatedValidations } from "../../../../node/analysis/evaluation/federatedValidations.ts";
-import type { CallContext } from "../../../../node/api/call.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { FederatedValidations } from "#node/analysis/evaluation/federatedValidations.ts";
+import type { CallContext } from "#node/api/call.ts";
 import {
 	externalValidationRequest,
 	type FederatedValidationRequest,
-} from "../../../../node/api/jobs/federatedValidation.ts";
-import { readWithModel } from "../../../../node/data/streaming/modelColumns.ts";
-import { refusalByOwnModel, refusalByOwnTraining } from "../../../../node/jobs/admission/validatedModel.ts";
-import { explainFixedSchema } from "../../../../node/training/agree/validatedFile.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { disclosureOf, traitsOf } from "../../../../src/catalog/techniques.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { parameterCount } from "../../../../src/learning/model.ts";
-import { readProposal } from "../../../../src/techniques/queries/proposal.ts";
-import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
-import type { AppliedModel } from "../../../../src/techniques/study/passes/question.ts";
-import { modelOf } from "../../../../src/techniques/training/plan/plan.ts";
-import { resolveJob } from "../../../src/techniques/boostedSplines/jobs.ts";
-import { digitsJob } from "../../../src/techniques/training/federation.ts";
+} from "#node/api/jobs/federatedValidation.ts";
+import { readWithModel } from "#node/data/streaming/modelColumns.ts";
+import { refusalByOwnModel, refusalByOwnTraining } from "#node/jobs/admission/validatedModel.ts";
+import { explainFixedSchema } from "#node/training/agree/validatedFile.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { parameterCount } from "#src/learning/model.ts";
+import { readProposal } from "#src/techniques/queries/proposal.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import type { AppliedModel } from "#src/techniques/study/passes/question.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
+import { resolveJob } from "#test/src/techniques/boostedSplines/jobs.ts";
+import { digitsJob } from "#test/src/techniques/training/federation.ts";
 import { Site } from "../../data/deliveries/site.ts";
 import { numbers, VISITS, visits } from "../../data/deliveries/visits.ts";
 

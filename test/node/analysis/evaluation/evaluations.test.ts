@@ -1,19 +1,19 @@
 import { expect, it, vi } from "vitest";
-import { Evaluations } from "../../../../node/analysis/evaluation/evaluations.ts";
-import type { CallContext } from "../../../../node/api/call.ts";
-import { catalog } from "../../../../src/data/catalog.ts";
+import { Evaluations } from "#node/analysis/evaluation/evaluations.ts";
+import type { CallContext } from "#node/api/call.ts";
+import { catalog } from "#src/data/catalog.ts";
 
 const officer = { caller: { role: "privacy_officer", tokenName: "ada" } } as CallContext;
 const auditor = { caller: { role: "auditor", tokenName: "otto" } } as CallContext;
 const RELEASED = { testRecords: 411.6, accuracy: 0.8, accuracyInterval: [0.7, 0.9], auc: 0.75 };
 
 // How a model's facts are stored is tested with the models. Here they are the metrics themselves.
-vi.mock("../../../../node/models/records.ts", async (original) => ({
+vi.mock("#node/models/records.ts", async (original) => ({
 	...(await original<object>()),
 	factsOf: ({ metrics }: { metrics: object }) => metrics,
 	shownMetrics: (metrics: object) => metrics,
 }));
-vi.mock("../../../../node/models/families.ts", () => ({ findFamily: () => ({}) }));
+vi.mock("#node/models/families.ts", () => ({ findFamily: () => ({}) }));
 
 function node(metrics: object = RELEASED, history?: object) {
 	const registered = (name: string) => ({

@@ -1,28 +1,22 @@
 /** `model.validate` on a node's real datasets and threads, with models whose predictions are known. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { evaluateFit } from "../../../../node/analysis/evaluation/fitEvaluation.ts";
-import { validate } from "../../../../node/analysis/evaluation/validation.ts";
-import type { CallContext } from "../../../../node/api/call.ts";
-import { type ValidationRequest, validation } from "../../../../node/api/jobs/validation.ts";
-import { formatValidation } from "../../../../node/cli/models/validation.ts";
-import type { FoundFit } from "../../../../node/models/fits/studyFits.ts";
-import { trainTrees } from "../../../../src/analysis/simulation/trees.ts";
-import { bucketOfText } from "../../../../src/data/features/buckets.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { parameterCount } from "../../../../src/learning/model.ts";
-import type { PortableModel } from "../../../../src/techniques/evaluation/predictor.ts";
-import { modelOf } from "../../../../src/techniques/training/plan/plan.ts";
-import { predict } from "../../../../src/techniques/trees/model/treeModel.ts";
-import { dealt } from "../../../../testnet/simulate/generatedTables.ts";
-import {
-	EXPECTED,
-	fitAll,
-	predictBoth,
-	ROWS,
-	SCHEMA,
-} from "../../../src/techniques/study/models/rotterdam.ts";
-import { digitsJob } from "../../../src/techniques/training/federation.ts";
-import { PRIVATE, treeJob } from "../../../src/techniques/trees/training/treeJobs.ts";
+import { evaluateFit } from "#node/analysis/evaluation/fitEvaluation.ts";
+import { validate } from "#node/analysis/evaluation/validation.ts";
+import type { CallContext } from "#node/api/call.ts";
+import { type ValidationRequest, validation } from "#node/api/jobs/validation.ts";
+import { formatValidation } from "#node/cli/models/validation.ts";
+import type { FoundFit } from "#node/models/fits/studyFits.ts";
+import { trainTrees } from "#src/analysis/simulation/trees.ts";
+import { bucketOfText } from "#src/data/features/buckets.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { parameterCount } from "#src/learning/model.ts";
+import type { PortableModel } from "#src/techniques/evaluation/predictor.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
+import { predict } from "#src/techniques/trees/model/treeModel.ts";
+import { EXPECTED, fitAll, predictBoth, ROWS, SCHEMA } from "#test/src/techniques/study/models/rotterdam.ts";
+import { digitsJob } from "#test/src/techniques/training/federation.ts";
+import { PRIVATE, treeJob } from "#test/src/techniques/trees/training/treeJobs.ts";
+import { dealt } from "#testnet/simulate/generatedTables.ts";
 import { Site } from "../../data/deliveries/site.ts";
 import { numbers, PLAIN, VISITS, visits } from "../../data/deliveries/visits.ts";
 import {

@@ -3,11 +3,11 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Privacy } from "../../../../node/analysis/privacy/privacyService.ts";
-import type { CallContext } from "../../../../node/api/call.ts";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { roundEvent } from "../../../../src/privacy/accounting/calibration.ts";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+import { Privacy } from "#node/analysis/privacy/privacyService.ts";
+import type { CallContext } from "#node/api/call.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { roundEvent } from "#src/privacy/accounting/calibration.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { partsIn, unread } from "../../data/reading.ts";
 
 const DAY = 86_400_000;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { cohortParams } from "../../../../node/api/data/queries.ts";
-import { derivationKeys } from "../../../../src/data/features/derivationKeys.ts";
+import { cohortParams } from "#node/api/data/queries.ts";
+import { derivationKeys } from "#src/data/features/derivationKeys.ts";
 
 it("takes derived columns as a list, or keyed by name as in a job file", () => {
 	const columnsOf = (given: unknown) =>

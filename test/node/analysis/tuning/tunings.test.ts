@@ -1,14 +1,14 @@
 import { setTimeout } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { Tunings } from "../../../../node/analysis/tuning/tunings.ts";
-import type { CallContext } from "../../../../node/api/call.ts";
-import type { Budgets } from "../../../../node/budget/budgets.ts";
-import type { Datasets } from "../../../../node/data/datasets.ts";
-import type { Logger } from "../../../../node/logging/logger.ts";
-import type { MechanismExecution, Store } from "../../../../node/store/index.ts";
-import type { Cost } from "../../../../src/privacy/budget/balances.ts";
-import { Receipt } from "../../../../src/privacy/kernel/release.ts";
-import { digitsJob, digitsSites } from "../../../src/techniques/training/federation.ts";
+import { Tunings } from "#node/analysis/tuning/tunings.ts";
+import type { CallContext } from "#node/api/call.ts";
+import type { Budgets } from "#node/budget/budgets.ts";
+import type { Datasets } from "#node/data/datasets.ts";
+import type { Logger } from "#node/logging/logger.ts";
+import type { MechanismExecution, Store } from "#node/store/index.ts";
+import type { Cost } from "#src/privacy/budget/balances.ts";
+import { Receipt } from "#src/privacy/kernel/release.ts";
+import { digitsJob, digitsSites } from "#test/src/techniques/training/federation.ts";
 
 const context = { caller: { tokenName: "ann" } } as CallContext;
 const job = digitsJob({

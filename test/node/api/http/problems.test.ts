@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { problemOf } from "../../../../node/api/http/problems.ts";
-import { exitCodeOf, exitCodes } from "../../../../node/cli/common/exitCodes.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { problemOf } from "#node/api/http/problems.ts";
+import { exitCodeOf, exitCodes } from "#node/cli/common/exitCodes.ts";
 
 /** Of each kind of failure one code: the HTTP status, and how the command line ends. */
 const cases: readonly (readonly [code: string, status: number, exit: number])[] = [

@@ -1,11 +1,11 @@
 import { describe, expect, it, vi } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { StoredCollection } from "../../../../node/store/collection.ts";
-import { LAWS } from "../../../../src/audit/declarations/laws.ts";
-import type { NewEntry } from "../../../../src/audit/entry.ts";
-import { assess } from "../../../../src/compliance/assess.ts";
-import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
-import { changed, type Draft, daysLater, draft, KEPT, written } from "../../../src/compliance/keptLog.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { StoredCollection } from "#node/store/collection.ts";
+import { LAWS } from "#src/audit/declarations/laws.ts";
+import type { NewEntry } from "#src/audit/entry.ts";
+import { assess } from "#src/compliance/assess.ts";
+import { DAY_MS } from "#src/compliance/evidence/evidence.ts";
+import { changed, type Draft, daysLater, draft, KEPT, written } from "#test/src/compliance/keptLog.ts";
 import { webhookReceiver } from "../../integrations/alerts/receivers.ts";
 import { type Answers, CALM, MINUTE_MS, openSite, spent, started } from "../../integrations/alerts/site.ts";
 

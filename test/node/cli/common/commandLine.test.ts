@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { explainSuggestedCommands, formatCommand } from "../../../../node/cli/common/commandLine.ts";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import { createSession, type GlobalOptions } from "../../../../node/cli/common/session.ts";
+import { explainSuggestedCommands, formatCommand } from "#node/cli/common/commandLine.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { createSession, type GlobalOptions } from "#node/cli/common/session.ts";
 
 const IS_ROOT = process.geteuid?.() === 0;
 let root: string;

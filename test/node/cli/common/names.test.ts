@@ -1,12 +1,12 @@
 import { Command } from "commander";
 import { describe, expect, it, vi } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { registerDisk } from "../../../../node/cli/commands/disk.ts";
-import { registerInbox, reviewJob, reviewTrial } from "../../../../node/cli/commands/inbox.ts";
-import { exitCodeOf, exitCodes } from "../../../../node/cli/common/exitCodes.ts";
-import { jobIdOf, namedModels, takingJobNames } from "../../../../node/cli/common/names.ts";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import { requestIds } from "../../../../node/cli/federation/requestNames.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { registerDisk } from "#node/cli/commands/disk.ts";
+import { registerInbox, reviewJob, reviewTrial } from "#node/cli/commands/inbox.ts";
+import { exitCodeOf, exitCodes } from "#node/cli/common/exitCodes.ts";
+import { jobIdOf, namedModels, takingJobNames } from "#node/cli/common/names.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { requestIds } from "#node/cli/federation/requestNames.ts";
 import { stubSession } from "../stubSession.ts";
 
 const AT = "2026-01-02T03:04:05.000Z";

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, it, onTestFinished } from "vitest";
-import { writeTogether, writeWhole } from "../../../../node/cli/common/outputFiles.ts";
+import { writeTogether, writeWhole } from "#node/cli/common/outputFiles.ts";
 
 let folder: string;
 const at = (name: string) => join(folder, name);

@@ -3,17 +3,17 @@ import { chownSync, lstatSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writ
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { formatCorrectedCommand } from "../../../../node/cli/common/commandLine.ts";
-import { createOutput } from "../../../../node/cli/common/output.ts";
+import { formatCorrectedCommand } from "#node/cli/common/commandLine.ts";
+import { createOutput } from "#node/cli/common/output.ts";
 import {
 	makeOutputFolder,
 	writeInPlace,
 	writeOutput,
 	writePrivate,
 	writeWhole,
-} from "../../../../node/cli/common/outputFiles.ts";
-import { HOW_TO_USE_SERVICE } from "../../../../node/cli/common/service.ts";
-import { createSession } from "../../../../node/cli/common/session.ts";
+} from "#node/cli/common/outputFiles.ts";
+import { HOW_TO_USE_SERVICE } from "#node/cli/common/service.ts";
+import { createSession } from "#node/cli/common/session.ts";
 
 const [UID, GID] = [20001, 20002];
 const [USER, ROOT] = [`${UID}:${GID}`, "0:0"];

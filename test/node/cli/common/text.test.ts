@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { fields } from "../../../../node/cli/common/text.ts";
+import { fields } from "#node/cli/common/text.ts";
 
 it("breaks long values between words, where there is a terminal", () => {
 	const path = `/srv/${"a".repeat(40)}`;

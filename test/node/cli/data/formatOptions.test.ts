@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { expect, it } from "vitest";
-import { layoutOption } from "../../../../node/cli/data/formatOptions.ts";
+import { layoutOption } from "#node/cli/data/formatOptions.ts";
 
 const parse = (line: string) =>
 	new Command()

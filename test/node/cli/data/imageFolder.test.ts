@@ -2,9 +2,9 @@ import { mkdtemp, readFile, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { writeImageTable } from "../../../../node/cli/data/imageFolder.ts";
-import { rowsOfImages } from "../../../../node/cli/models/imageRows.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { writeImageTable } from "#node/cli/data/imageFolder.ts";
+import { rowsOfImages } from "#node/cli/models/imageRows.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import { bytesOf, DICOM, dicomOf } from "../../encoders/fixtures.ts";
 import { writeFiles } from "../../encoders/tinyEncoders.ts";
 

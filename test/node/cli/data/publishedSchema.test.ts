@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
-import { addToPublished, publishedSchema } from "../../../../node/cli/data/publishedSchema.ts";
-import { sourceColumns } from "../../../../src/data/features/sourceColumns.ts";
-import { registeredSchemaShape } from "../../../../src/data/schema.ts";
+import { addToPublished, publishedSchema } from "#node/cli/data/publishedSchema.ts";
+import { sourceColumns } from "#src/data/features/sourceColumns.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
 import { stubSession } from "../stubSession.ts";
 
 const SCHEMA = {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { publishedWarnings, unitText } from "../../../../node/cli/data/publishedUnit.ts";
-import { repeatedIdWarning } from "../../../../node/data/describing/repeatedIds.ts";
-import { reportOf } from "../../../../node/data/report.ts";
-import { repeatedKeyWarning } from "../../../../node/data/splitWarnings.ts";
+import { publishedWarnings, unitText } from "#node/cli/data/publishedUnit.ts";
+import { repeatedIdWarning } from "#node/data/describing/repeatedIds.ts";
+import { reportOf } from "#node/data/report.ts";
+import { repeatedKeyWarning } from "#node/data/splitWarnings.ts";
 
 const BY_ROW = {
 	name: "s",

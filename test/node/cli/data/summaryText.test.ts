@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { formatsText } from "../../../../node/cli/data/formatsText.ts";
-import { summaryText } from "../../../../node/cli/data/summaryText.ts";
+import { formatsText } from "#node/cli/data/formatsText.ts";
+import { summaryText } from "#node/cli/data/summaryText.ts";
 
 it("tells unlisted categories from numbers out of bounds", () => {
 	const counts = { missing: 0, unreadable: 0, flattened: false };

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import { codeText } from "../../../../node/cli/jobs/codeText.ts";
-import { bundleOf } from "../../../../node/trainers/bundle.ts";
-import { reviewedFiles } from "../../../../node/trainers/bundleReview.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { codeText } from "#node/cli/jobs/codeText.ts";
+import { bundleOf } from "#node/trainers/bundle.ts";
+import { reviewedFiles } from "#node/trainers/bundleReview.ts";
 
 const out = createOutput(false, { stdout: { write() {} }, stderr: { write() {} } });
 const bundleWith = (text: string) => bundleOf([{ path: "train.py", text }]);

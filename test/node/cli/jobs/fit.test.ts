@@ -1,10 +1,10 @@
 import { Command } from "commander";
 import { expect, it, onTestFinished } from "vitest";
-import { registerFit } from "../../../../node/cli/commands/fit.ts";
-import { recordSelection } from "../../../../node/cli/common/commandLine.ts";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import type { Outcome, Session } from "../../../../node/cli/common/session.ts";
-import { jobCheckText } from "../../../../node/cli/jobs/jobCheckText.ts";
+import { registerFit } from "#node/cli/commands/fit.ts";
+import { recordSelection } from "#node/cli/common/commandLine.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import type { Outcome, Session } from "#node/cli/common/session.ts";
+import { jobCheckText } from "#node/cli/jobs/jobCheckText.ts";
 import { stubSession } from "../stubSession.ts";
 
 const job = { id: "3f2a", state: "completed", spec: { analyses: [{ kind: "glm", family: "binomial" }] } };

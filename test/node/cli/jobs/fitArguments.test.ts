@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { type FitOptions, fitSpecOf } from "../../../../node/cli/jobs/fitArguments.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+import { type FitOptions, fitSpecOf } from "#node/cli/jobs/fitArguments.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
 
 const number = (upper: number) => ({ kind: "number", bounds: [0, upper] });
 const description = {

@@ -1,11 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { Command } from "commander";
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { registerFit } from "../../../../node/cli/commands/fit.ts";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import { type FitOptions, fitSpecOf } from "../../../../node/cli/jobs/fitArguments.ts";
-import { describeNextFit } from "../../../../node/cli/jobs/fitCommand.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { registerFit } from "#node/cli/commands/fit.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { type FitOptions, fitSpecOf } from "#node/cli/jobs/fitArguments.ts";
+import { describeNextFit } from "#node/cli/jobs/fitCommand.ts";
 
 const GIVEN: FitOptions = { data: "d", name: "fit", epsilon: 2, ridge: 1, purpose: "-it's $(true)\n\u202e!" };
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { withCategories } from "../../../../node/cli/jobs/columnArguments.ts";
-import { type QueryOptions, querySpecOf } from "../../../../node/cli/jobs/queryArguments.ts";
-import { catalog } from "../../../../src/data/catalog.ts";
-import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
+import { withCategories } from "#node/cli/jobs/columnArguments.ts";
+import { type QueryOptions, querySpecOf } from "#node/cli/jobs/queryArguments.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { parseQuerySpec } from "#src/techniques/queries/spec.ts";
 
 const holdsClasses = (column: string) => column === "group";
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { resultText } from "../../../../node/cli/jobs/resultText.ts";
-import type { QueryAnswer } from "../../../../src/techniques/queries/answer.ts";
-import { queryResult } from "../../../../src/techniques/queries/presentation.ts";
+import { resultText } from "#node/cli/jobs/resultText.ts";
+import type { QueryAnswer } from "#src/techniques/queries/answer.ts";
+import { queryResult } from "#src/techniques/queries/presentation.ts";
 
 const estimate = { value: 41.23456, standardError: 1.5, interval: [38.3, 44.2] } as const;
 const counts = { counts: [3, -0.5], standardError: 1, halfWidth95: 1.96 };

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { fields } from "../../../../node/cli/common/text.ts";
-import { fieldsOf, jobResultText, resultText } from "../../../../node/cli/jobs/resultText.ts";
-import type { Presentation } from "../../../../src/jobs/results/presentation.ts";
-import { presentProgram } from "../../../../src/techniques/mpc/presentation.ts";
-import { presentPsi } from "../../../../src/techniques/psi/presentation.ts";
+import { fields } from "#node/cli/common/text.ts";
+import { fieldsOf, jobResultText, resultText } from "#node/cli/jobs/resultText.ts";
+import type { Presentation } from "#src/jobs/results/presentation.ts";
+import { presentProgram } from "#src/techniques/mpc/presentation.ts";
+import { presentPsi } from "#src/techniques/psi/presentation.ts";
 
 const out = { colors: { bold: String } };
 const NAMES: Record<string, string> = { a: "Harbor", b: "North" };

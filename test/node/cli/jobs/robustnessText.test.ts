@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { robustnessText } from "../../../../node/cli/jobs/robustnessText.ts";
-import { robustnessSchema } from "../../../../src/techniques/training/robustness/robustnessChoice.ts";
-import { formsOf, keywordsOf } from "../../../../src/yaml/schemaForms.ts";
+import { robustnessText } from "#node/cli/jobs/robustnessText.ts";
+import { robustnessSchema } from "#src/techniques/training/robustness/robustnessChoice.ts";
+import { formsOf, keywordsOf } from "#src/yaml/schemaForms.ts";
 
 test("every mode is said in words, and the plain mean with what it risks", () => {
 	for (const option of robustnessSchema.options) {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { securityText } from "../../../../node/cli/jobs/jobText.ts";
+import { securityText } from "#node/cli/jobs/jobText.ts";
 
 function describeSum(participants: number, minimumSurvivors: number): string {
 	const facts = { assumedCorrupt: 1, quorum: participants, graph: "complete", shareHolders: 4, threshold: 3 };

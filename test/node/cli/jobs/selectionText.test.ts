@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import type { JobDetail } from "../../../../node/api/jobs/jobs.ts";
-import type { Output } from "../../../../node/cli/common/output.ts";
-import { selectionText } from "../../../../node/cli/jobs/selectionText.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
+import type { Output } from "#node/cli/common/output.ts";
+import { selectionText } from "#node/cli/jobs/selectionText.ts";
 
 const out = { colors: { bold: (text: string) => text } } as unknown as Output;
 const job = (selection: object | undefined) =>

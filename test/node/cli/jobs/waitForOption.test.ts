@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { waitForKey } from "../../../../node/cli/jobs/waitForOption.ts";
+import { waitForKey } from "#node/cli/jobs/waitForOption.ts";
 
 it("--wait-for gives a keyword or a list of members", () => {
 	expect(waitForKey({})).toEqual({});

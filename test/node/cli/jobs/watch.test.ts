@@ -2,11 +2,11 @@ import { spawn } from "node:child_process";
 import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { JobState, RoundView } from "../../../../node/api/jobs/jobs.ts";
-import { exitCodes } from "../../../../node/cli/common/exitCodes.ts";
-import { createRpcServer } from "../../../../node/rpc/server.ts";
-import { builtProgram } from "../../../../scripts/builtPackage.ts";
-import { excessNotice } from "../../../../src/privacy/budget/excess.ts";
+import type { JobState, RoundView } from "#node/api/jobs/jobs.ts";
+import { exitCodes } from "#node/cli/common/exitCodes.ts";
+import { createRpcServer } from "#node/rpc/server.ts";
+import { builtProgram } from "#scripts/builtPackage.ts";
+import { excessNotice } from "#src/privacy/budget/excess.ts";
 import { type Harness, silentLog, startHarness } from "../../rpc/harness.ts";
 import { startCli } from "../cli.ts";
 

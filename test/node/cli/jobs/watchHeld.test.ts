@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { watchJob } from "../../../../node/cli/jobs/watch.ts";
+import { watchJob } from "#node/cli/jobs/watch.ts";
 import { stubSession } from "../stubSession.ts";
 
 const ID = "ab".repeat(32);

@@ -1,9 +1,9 @@
 import { expect, it, vi } from "vitest";
-import { askingOnTerminal, isInteractive } from "../../../../node/cli/common/prompt.ts";
-import { answerTo } from "../../../../node/cli/train/fileSteps.ts";
-import { confirmRows } from "../../../../node/training/warnings.ts";
+import { askingOnTerminal, isInteractive } from "#node/cli/common/prompt.ts";
+import { answerTo } from "#node/cli/train/fileSteps.ts";
+import { confirmRows } from "#node/training/warnings.ts";
 
-vi.mock("../../../../node/cli/common/prompt.ts");
+vi.mock("#node/cli/common/prompt.ts");
 
 /** @param answer the operator's, if there is a terminal */
 async function notesOn(kind: string, answer?: string) {

@@ -2,15 +2,15 @@
 
 import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
-import { askingOnTerminal, isInteractive } from "../../../../node/cli/common/prompt.ts";
-import { answerTo } from "../../../../node/cli/train/fileSteps.ts";
-import { isClearHeader } from "../../../../node/data/describing/clearHeader.ts";
-import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
-import { confirmHeader } from "../../../../node/training/read/fileFormat.ts";
-import { planFile } from "../../../../node/training/read/filePlan.ts";
+import { askingOnTerminal, isInteractive } from "#node/cli/common/prompt.ts";
+import { answerTo } from "#node/cli/train/fileSteps.ts";
+import { isClearHeader } from "#node/data/describing/clearHeader.ts";
+import { withUndescribedFile } from "#node/data/measuring/fileTallies.ts";
+import { confirmHeader } from "#node/training/read/fileFormat.ts";
+import { planFile } from "#node/training/read/filePlan.ts";
 import { refusal, scratch } from "../../data/files/tables.ts";
 
-vi.mock("../../../../node/cli/common/prompt.ts");
+vi.mock("#node/cli/common/prompt.ts");
 
 const { saved } = scratch();
 const linesOf = (first: string, count: number, line: (row: number) => string) =>

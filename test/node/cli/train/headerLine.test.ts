@@ -1,7 +1,7 @@
 /** What later runs of `althing train` make of `--header-line`. */
 import { expect, it } from "vitest";
-import { commandWith } from "../../../../node/cli/train/declaring.ts";
-import { reuseWarnings } from "../../../../node/training/read/reuse.ts";
+import { commandWith } from "#node/cli/train/declaring.ts";
+import { reuseWarnings } from "#node/training/read/reuse.ts";
 
 it("is left out of a suggested command with a schema", () => {
 	const command = commandWith(["train", "table.csv", "--header-line", "1", "--label", "y"], "schema.yaml");

@@ -1,8 +1,8 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
-import { planFile } from "../../../../node/training/read/filePlan.ts";
+import { withUndescribedFile } from "#node/data/measuring/fileTallies.ts";
+import { planFile } from "#node/training/read/filePlan.ts";
 import { scratch } from "../../data/files/tables.ts";
 
 const { folder, saved } = scratch();

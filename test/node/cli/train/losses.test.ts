@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
-import { lossWarnings } from "../../../../node/training/propose/losses.ts";
-import { listSchemaLosses } from "../../../../node/training/read/describedLosses.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
+import { ColumnTally } from "#node/data/measuring/columnTally.ts";
+import { lossWarnings } from "#node/training/propose/losses.ts";
+import { listSchemaLosses } from "#node/training/read/describedLosses.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { RecordSurvey } from "#src/data/survey/recordSurvey.ts";
 
 function warningsFor(values: number, kind: "number" | "class", labelKind?: "class") {
 	const classes = Array.from({ length: values }, (_, value) => String(value));

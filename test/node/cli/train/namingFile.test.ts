@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { Session } from "../../../../node/cli/common/session.ts";
-import { nameFile } from "../../../../node/cli/train/joint/namingFile.ts";
+import type { Session } from "#node/cli/common/session.ts";
+import { nameFile } from "#node/cli/train/joint/namingFile.ts";
 
 const ID = "0123456789abcdef".repeat(4);
 const QUESTION = {

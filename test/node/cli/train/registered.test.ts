@@ -2,11 +2,11 @@
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Session } from "../../../../node/cli/common/session.ts";
-import type { TrainOptions } from "../../../../node/cli/train/options.ts";
-import { train } from "../../../../node/cli/train/train.ts";
-import type { RpcClient } from "../../../../node/rpc/client.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Session } from "#node/cli/common/session.ts";
+import type { TrainOptions } from "#node/cli/train/options.ts";
+import { train } from "#node/cli/train/train.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
 import { runCli } from "../cli.ts";
 
 const JOB = "ab".repeat(32);

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { reportText } from "../../../../node/cli/train/result/reportText.ts";
-import type { Trained } from "../../../../node/cli/train/result/trainedModel.ts";
+import { reportText } from "#node/cli/train/result/reportText.ts";
+import type { Trained } from "#node/cli/train/result/trainedModel.ts";
 
 const TRAINING = { kind: "training", epsilon: 1.76912, delta: 1e-6 } as const;
 const TYPED = { epsilon: 2, delta: 1e-6, method: "single" };

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { hasFormats } from "../../../../node/training/read/reuse.ts";
+import { hasFormats } from "#node/training/read/reuse.ts";
 
 const REGISTERED = {
 	formats: [

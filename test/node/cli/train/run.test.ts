@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Run } from "../../../../node/training/run.ts";
-import { check, isBySize } from "../../../../node/training/train/earlyCheck.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Run } from "#node/training/run.ts";
+import { check, isBySize } from "#node/training/train/earlyCheck.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 
 it.each([
 	{ person: "patient_id", stream: false, isRetried: false },

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { constantWarning, qualityWarnings } from "../../../../node/cli/train/baseline.ts";
-import { commandWith } from "../../../../node/cli/train/declaring.ts";
-import type { RpcClient } from "../../../../node/rpc/client.ts";
-import { declarationsOf } from "../../../../node/training/declarations.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { constantWarning, qualityWarnings } from "#node/cli/train/baseline.ts";
+import { commandWith } from "#node/cli/train/declaring.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
+import { declarationsOf } from "#node/training/declarations.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 
 const description = datasetSchemaShape.parse({
 	name: "table",

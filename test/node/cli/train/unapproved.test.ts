@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import { answerTo, runSteps } from "../../../../node/cli/train/fileSteps.ts";
-import type { TrainOptions } from "../../../../node/cli/train/options.ts";
-import { nothingSpent } from "../../../../node/training/spending.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { answerTo, runSteps } from "#node/cli/train/fileSteps.ts";
+import type { TrainOptions } from "#node/cli/train/options.ts";
+import { nothingSpent } from "#node/training/spending.ts";
 import { stubSession } from "../stubSession.ts";
 
 /** Returns what was printed before the training on a dataset started. */

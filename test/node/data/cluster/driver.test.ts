@@ -3,8 +3,8 @@ import { chmod } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { RayDriver } from "../../../../node/data/cluster/driver.ts";
-import { isInstalled } from "../../../../scripts/containers/programs.ts";
+import { RayDriver } from "#node/data/cluster/driver.ts";
+import { isInstalled } from "#scripts/containers/programs.ts";
 import { listen } from "../../integrations/alerts/receivers.ts";
 import { folderOf } from "../s3/mockBucket.ts";
 

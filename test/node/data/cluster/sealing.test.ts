@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { deserialize } from "node:v8";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { rayConfig } from "../../../../node/config/ray.ts";
-import { framesOf, MAX_BODY_BYTES, writeFrame } from "../../../../node/data/cluster/frames.ts";
-import { readClusterKey, Sealer } from "../../../../node/data/cluster/sealing.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { rayConfig } from "#node/config/ray.ts";
+import { framesOf, MAX_BODY_BYTES, writeFrame } from "#node/data/cluster/frames.ts";
+import { readClusterKey, Sealer } from "#node/data/cluster/sealing.ts";
 
 const BUILD = "0123456789ab";
 const key = (byte: number) => new Uint8Array(32).fill(byte);

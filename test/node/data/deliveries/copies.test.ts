@@ -1,9 +1,9 @@
 /** Records of a grown dataset that come back in another shape must not get a second budget. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { TrainAccounts } from "../../../../node/analysis/trainAccounts.ts";
-import { Erasures } from "../../../../node/compliance/registers/erasures.ts";
-import { SKETCH_DETAILS, SketchStore } from "../../../../node/data/accounts/sketchStore.ts";
-import { accountOf } from "../../../../node/data/registered.ts";
+import { TrainAccounts } from "#node/analysis/trainAccounts.ts";
+import { Erasures } from "#node/compliance/registers/erasures.ts";
+import { SKETCH_DETAILS, SketchStore } from "#node/data/accounts/sketchStore.ts";
+import { accountOf } from "#node/data/registered.ts";
 import { Site } from "./site.ts";
 import { numbers, PLAIN, visits } from "./visits.ts";
 

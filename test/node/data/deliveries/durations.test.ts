@@ -3,11 +3,11 @@
 import { join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { predictionFormats } from "../../../../node/cli/models/predictionFormats.ts";
-import { closingAfter } from "../../../../node/data/sources/openLocation.ts";
-import { tableOpener } from "../../../../node/models/predictionFiles/tableFile.ts";
-import { dataChecks } from "../../../../node/monitoring/dataChecks.ts";
-import type { RpcClient } from "../../../../node/rpc/client.ts";
+import { predictionFormats } from "#node/cli/models/predictionFormats.ts";
+import { closingAfter } from "#node/data/sources/openLocation.ts";
+import { tableOpener } from "#node/models/predictionFiles/tableFile.ts";
+import { dataChecks } from "#node/monitoring/dataChecks.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
 import { Site } from "./site.ts";
 
 const AS_STORED = /"stay" holds durations, which are read in seconds.*register the dataset again/;

@@ -1,11 +1,11 @@
 import { rm, utimes } from "node:fs/promises";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { RegisteredDataset } from "../../../../node/data/datasets.ts";
-import { joined } from "../../../../node/data/deliveries/joined.ts";
-import { minPublicSize, publicSizes } from "../../../../node/data/publicSize.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { VALUE_STEPS } from "../../../../src/privacy/kernel/cells.ts";
+import type { RegisteredDataset } from "#node/data/datasets.ts";
+import { joined } from "#node/data/deliveries/joined.ts";
+import { minPublicSize, publicSizes } from "#node/data/publicSize.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
 import { mockBucket } from "../s3/mockBucket.ts";
 import { Site } from "./site.ts";
 import { numbers, PLAIN, VISITS, visits } from "./visits.ts";

@@ -1,7 +1,7 @@
 /** A model's input file is read like the latest delivery of its dataset. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { deliveryViews, detailOf } from "../../../../node/data/datasetViews.ts";
-import { chooseInputFormats } from "../../../../node/models/inputFormats.ts";
+import { deliveryViews, detailOf } from "#node/data/datasetViews.ts";
+import { chooseInputFormats } from "#node/models/inputFormats.ts";
 import { Site } from "./site.ts";
 
 const columns = { weight: { kind: "number", bounds: [0, 1000] } };

@@ -1,6 +1,6 @@
 /** A full export whose old records come back in other spellings or units, as `althing train --again` delivers it. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { Site } from "./site.ts";
 
 const site = new Site();

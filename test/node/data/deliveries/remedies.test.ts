@@ -1,8 +1,8 @@
 /** Each test makes a mistake in replacing or extending a dataset, follows the remedy in the error, and checks that it works. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { dataUsed } from "../../../../node/data/auditEntries.ts";
-import { requirePinnedData } from "../../../../node/jobs/tasks/pinnedData.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import { dataUsed } from "#node/data/auditEntries.ts";
+import { requirePinnedData } from "#node/jobs/tasks/pinnedData.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 import { provoke } from "../../provokedError.ts";
 import { Site } from "./site.ts";
 import { numbers, PLAIN, VISITS, visits } from "./visits.ts";

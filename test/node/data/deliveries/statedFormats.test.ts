@@ -1,7 +1,7 @@
 /** No delivery changes its date order or its quoting in silence. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { fileFormatsText } from "../../../../node/cli/data/formatsText.ts";
-import { textFormatsOf } from "../../../../node/data/sources/location.ts";
+import { fileFormatsText } from "#node/cli/data/formatsText.ts";
+import { textFormatsOf } from "#node/data/sources/location.ts";
 import { Site } from "./site.ts";
 
 let site: Site;

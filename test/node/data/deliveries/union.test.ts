@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { SketchBuilder } from "../../../../node/data/overlap/sketch.ts";
-import { unionOf } from "../../../../node/data/overlap/union.ts";
+import { SketchBuilder } from "#node/data/overlap/sketch.ts";
+import { unionOf } from "#node/data/overlap/union.ts";
 import { numbers } from "./visits.ts";
 
 function sketchOf(rows: number[]) {

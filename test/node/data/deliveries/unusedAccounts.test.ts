@@ -1,7 +1,7 @@
 /** Records may leave the account of a removed dataset only if it has released nothing, and can never return to it. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { dataUsed } from "../../../../node/data/auditEntries.ts";
-import { accountOf } from "../../../../node/data/registered.ts";
+import { dataUsed } from "#node/data/auditEntries.ts";
+import { accountOf } from "#node/data/registered.ts";
 import { Site } from "./site.ts";
 import { numbers, VISITS, visits } from "./visits.ts";
 

@@ -1,16 +1,16 @@
 /** Records that were only validated may join another dataset, and everything that they have spent goes with them. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { findEndedValidations } from "../../../../node/analysis/evaluation/endedValidations.ts";
-import { isFinal } from "../../../../node/api/jobs/jobEnds.ts";
-import { listMovedJobs } from "../../../../node/budget/movedSpending.ts";
-import { dataUsed } from "../../../../node/data/auditEntries.ts";
-import { accountOf } from "../../../../node/data/registered.ts";
-import { exactResultsBefore } from "../../../../node/jobs/runtime/exactResults.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { newestDelivery } from "../../../../src/privacy/budget/deliveries.ts";
-import { PARTITIONS } from "../../../../src/privacy/budget/records.ts";
-import { jobOf, schemaOf } from "../../../src/techniques/study/trial/trying.ts";
-import { digitsJob } from "../../../src/techniques/training/federation.ts";
+import { findEndedValidations } from "#node/analysis/evaluation/endedValidations.ts";
+import { isFinal } from "#node/api/jobs/jobEnds.ts";
+import { listMovedJobs } from "#node/budget/movedSpending.ts";
+import { dataUsed } from "#node/data/auditEntries.ts";
+import { accountOf } from "#node/data/registered.ts";
+import { exactResultsBefore } from "#node/jobs/runtime/exactResults.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { newestDelivery } from "#src/privacy/budget/deliveries.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import { jobOf, schemaOf } from "#test/src/techniques/study/trial/trying.ts";
+import { digitsJob } from "#test/src/techniques/training/federation.ts";
 import { Site } from "./site.ts";
 import { numbers, VISITS, visits } from "./visits.ts";
 

@@ -3,16 +3,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import { describeFile } from "../../../../node/cli/data/describeFile.ts";
-import { askSchema } from "../../../../node/cli/data/describeWizard.ts";
-import { readSchemaFile } from "../../../../node/cli/data/schemaFile.ts";
-import { type ColumnLook, lookOf } from "../../../../node/data/describing/columnLook.ts";
-import { lookInto } from "../../../../node/data/describing/fileLook.ts";
-import { proposalText, unitIn } from "../../../../node/data/describing/proposal.ts";
-import { declaredColumns } from "../../../../node/training/draft/declaredColumns.ts";
-import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { describeFile } from "#node/cli/data/describeFile.ts";
+import { askSchema } from "#node/cli/data/describeWizard.ts";
+import { readSchemaFile } from "#node/cli/data/schemaFile.ts";
+import { type ColumnLook, lookOf } from "#node/data/describing/columnLook.ts";
+import { lookInto } from "#node/data/describing/fileLook.ts";
+import { proposalText, unitIn } from "#node/data/describing/proposal.ts";
+import { declaredColumns } from "#node/training/draft/declaredColumns.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 
 let folder: string;
 beforeAll(() => {

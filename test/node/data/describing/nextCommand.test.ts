@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { expect, it } from "vitest";
-import { describeFile } from "../../../../node/cli/data/describeFile.ts";
+import { describeFile } from "#node/cli/data/describeFile.ts";
 import { scratch } from "../files/tables.ts";
 
 const { folder, saved } = scratch();

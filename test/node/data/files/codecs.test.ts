@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { cp, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { fileKind } from "../../../../node/data/files/fileKind.ts";
+import { fileKind } from "#node/data/files/fileKind.ts";
 import { Site } from "../deliveries/site.ts";
 import { surveyed, unread } from "../reading.ts";
 import { NUMBER, schemaOf, scratch } from "./tables.ts";

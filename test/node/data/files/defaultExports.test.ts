@@ -1,8 +1,8 @@
 /** What pandas and R write by default has a header, whatever its cells hold. */
 
 import { expect, it } from "vitest";
-import { lookInto } from "../../../../node/data/describing/fileLook.ts";
-import { textFormat } from "../../../../node/data/files/textFormat.ts";
+import { lookInto } from "#node/data/describing/fileLook.ts";
+import { textFormat } from "#node/data/files/textFormat.ts";
 import { fixture, scratch } from "./tables.ts";
 
 const { saved } = scratch();

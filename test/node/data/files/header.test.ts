@@ -1,11 +1,11 @@
 import { dirname } from "node:path";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import { describeFile } from "../../../../node/cli/data/describeFile.ts";
-import { layoutOf } from "../../../../node/data/files/textLayout.ts";
-import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { describeFile } from "#node/cli/data/describeFile.ts";
+import { layoutOf } from "#node/data/files/textLayout.ts";
+import { withUndescribedFile } from "#node/data/measuring/fileTallies.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { refusal, schemaOf, scratch } from "./tables.ts";
 
 const RECORDS = 60;

@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import { describeFile } from "../../../../node/cli/data/describeFile.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { describeFile } from "#node/cli/data/describeFile.ts";
 
 it("is refused for JSON, as --sheet is", async () => {
 	const folder = await mkdtemp(join(tmpdir(), "althing-header-"));

@@ -1,11 +1,11 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { lookInto } from "../../../../node/data/describing/fileLook.ts";
-import { BlanksToTabs, withTabs } from "../../../../node/data/files/blankSeparated.ts";
-import { statedAs, textFormat } from "../../../../node/data/files/textFormat.ts";
-import { linesOfRecords } from "../../../../node/data/files/textStructure.ts";
-import { unlabelled } from "../../../../src/data/columnOrder.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { lookInto } from "#node/data/describing/fileLook.ts";
+import { BlanksToTabs, withTabs } from "#node/data/files/blankSeparated.ts";
+import { statedAs, textFormat } from "#node/data/files/textFormat.ts";
+import { linesOfRecords } from "#node/data/files/textStructure.ts";
+import { unlabelled } from "#src/data/columnOrder.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import { recordsIn, surveyed, unread } from "../reading.ts";
 import { NUMBER, refusal, schemaOf, scratch, tableIn } from "./tables.ts";
 

@@ -8,10 +8,10 @@ import {
 	MAX_JSON_DEPTH,
 	MAX_JSON_RECORD_BYTES,
 	MAX_LINE_BYTES,
-} from "../../../../node/data/files/limits.ts";
-import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
-import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
-import { recognized } from "../../../../node/data/sources/location.ts";
+} from "#node/data/files/limits.ts";
+import { withUndescribedFile } from "#node/data/measuring/fileTallies.ts";
+import { planMeasuring } from "#node/data/measuring/measuringPlan.ts";
+import { recognized } from "#node/data/sources/location.ts";
 import { recordsIn, surveyed, unread } from "../reading.ts";
 import { NUMBER, refusal, schemaOf, scratch, tableIn } from "./tables.ts";
 

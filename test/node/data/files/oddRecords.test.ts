@@ -1,7 +1,7 @@
 /** A stray quote, an odd cell or a title does not get the other records misread. */
 import { describe, expect, it } from "vitest";
-import { type TextFormat, textFormat } from "../../../../node/data/files/textFormat.ts";
-import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
+import { type TextFormat, textFormat } from "#node/data/files/textFormat.ts";
+import { withUndescribedFile } from "#node/data/measuring/fileTallies.ts";
 import { NUMBER, refusal, schemaOf, scratch } from "./tables.ts";
 
 const { saved } = scratch();

@@ -1,7 +1,7 @@
 /** The first record of a file without a header must not become public column names. */
 import { expect, it } from "vitest";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import { describeFile } from "../../../../node/cli/data/describeFile.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { describeFile } from "#node/cli/data/describeFile.ts";
 import { scratch } from "./tables.ts";
 
 const files = scratch();

@@ -1,12 +1,12 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { scannedBytes } from "../../../../node/data/files/encodingChoice.ts";
-import { likelyHeader } from "../../../../node/data/files/header.ts";
-import { holdNumbers } from "../../../../node/data/files/statistics/labelChoice.ts";
-import { isBeyondLimit } from "../../../../src/data/features/numberTexts.ts";
-import { EncodingSigns } from "../../../../src/data/textEncoding.ts";
-import { temporaryFolder } from "../../../scripts/temporaryFolder.ts";
+import { scannedBytes } from "#node/data/files/encodingChoice.ts";
+import { likelyHeader } from "#node/data/files/header.ts";
+import { holdNumbers } from "#node/data/files/statistics/labelChoice.ts";
+import { isBeyondLimit } from "#src/data/features/numberTexts.ts";
+import { EncodingSigns } from "#src/data/textEncoding.ts";
+import { temporaryFolder } from "#test/scripts/temporaryFolder.ts";
 
 describe("results beyond a limit", () => {
 	const findHeader = (first: string) =>

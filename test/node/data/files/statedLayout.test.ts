@@ -2,8 +2,8 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { datasetDetail } from "../../../../node/api/data/datasets.ts";
-import { withRows } from "../../../../node/cli/models/rowsFile.ts";
+import { datasetDetail } from "#node/api/data/datasets.ts";
+import { withRows } from "#node/cli/models/rowsFile.ts";
 import { surveyed, unread } from "../reading.ts";
 import { NUMBER, schemaOf, scratch } from "./tables.ts";
 

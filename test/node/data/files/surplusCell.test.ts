@@ -1,6 +1,6 @@
 /** Records with one more cell than their header have row names, or end with a separator. */
 import { expect, it } from "vitest";
-import { type TextExpectation, textFormat } from "../../../../node/data/files/textFormat.ts";
+import { type TextExpectation, textFormat } from "#node/data/files/textFormat.ts";
 import { refusal, schemaOf, scratch, tableIn } from "./tables.ts";
 
 const { saved } = scratch();

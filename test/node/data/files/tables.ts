@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
-import { textSql } from "../../../../node/data/sources/engine/tableTexts.ts";
-import { openTable } from "../../../../node/data/sources/fileSource.ts";
-import { recognized } from "../../../../node/data/sources/location.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { textSql } from "#node/data/sources/engine/tableTexts.ts";
+import { openTable } from "#node/data/sources/fileSource.ts";
+import { recognized } from "#node/data/sources/location.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 
 /** Written by fixtures/make.py. */
 export function fixture(name: string): string {

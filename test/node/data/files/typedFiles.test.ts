@@ -1,8 +1,8 @@
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { fileKind } from "../../../../node/data/files/fileKind.ts";
-import { openLocation } from "../../../../node/data/sources/openLocation.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { fileKind } from "#node/data/files/fileKind.ts";
+import { openLocation } from "#node/data/sources/openLocation.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { recordsIn, SETTINGS, surveyed, unread } from "../reading.ts";
 import { DATE, fixture, refusal, schemaOf, scratch } from "./tables.ts";
 

@@ -1,14 +1,10 @@
 /** Tables with more columns than the engine's buffers would allow within its configured limit. */
 import { DuckDBInstance } from "@duckdb/node-api";
 import { describe, expect, it } from "vitest";
-import { lookInto } from "../../../../node/data/describing/fileLook.ts";
-import {
-	MAX_COLUMNS,
-	MAX_DESCRIBED_COLUMNS,
-	MAX_NARROW_COLUMNS,
-} from "../../../../node/data/files/limits.ts";
-import { explainOutOfMemory, requireRoom } from "../../../../node/data/sources/engine/engineMemory.ts";
-import { openLocation } from "../../../../node/data/sources/openLocation.ts";
+import { lookInto } from "#node/data/describing/fileLook.ts";
+import { MAX_COLUMNS, MAX_DESCRIBED_COLUMNS, MAX_NARROW_COLUMNS } from "#node/data/files/limits.ts";
+import { explainOutOfMemory, requireRoom } from "#node/data/sources/engine/engineMemory.ts";
+import { openLocation } from "#node/data/sources/openLocation.ts";
 import { recordsIn, SETTINGS, surveyed, unread } from "../reading.ts";
 import { NUMBER, refusal, schemaOf, scratch, tableIn } from "./tables.ts";
 

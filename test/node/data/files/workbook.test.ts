@@ -2,9 +2,9 @@ import { mkdtempSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { crc32, deflateRawSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { MAX_LINE_BYTES } from "../../../../node/data/files/limits.ts";
-import { RATIO_FROM_BYTES } from "../../../../node/data/files/workbook/archive.ts";
-import type { FileLocation } from "../../../../node/data/sources/location.ts";
+import { MAX_LINE_BYTES } from "#node/data/files/limits.ts";
+import { RATIO_FROM_BYTES } from "#node/data/files/workbook/archive.ts";
+import type { FileLocation } from "#node/data/sources/location.ts";
 import { recordsIn, surveyed, unread } from "../reading.ts";
 import { DATE, fixture, NUMBER, refusal, schemaOf, scratch, tableIn } from "./tables.ts";
 

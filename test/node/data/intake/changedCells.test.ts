@@ -3,11 +3,11 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { summaryText } from "../../../../node/cli/data/summaryText.ts";
-import { Datasets } from "../../../../node/data/datasets.ts";
-import { openStore, type Store } from "../../../../node/store/index.ts";
-import { mappingShapeFor } from "../../../../src/data/mapping/check.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { summaryText } from "#node/cli/data/summaryText.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { mappingShapeFor } from "#src/data/mapping/check.ts";
 import { DATE, NUMBER, schemaOf, scratch } from "../files/tables.ts";
 
 const { folder, saved } = scratch();

@@ -1,8 +1,8 @@
 /** Text files in the code pages that Excel writes. Python's codecs encoded the words. */
 import { describe, expect, it } from "vitest";
-import { statedByFlags } from "../../../../node/cli/data/formatOptions.ts";
-import { textFormat } from "../../../../node/data/files/textFormat.ts";
-import { ENCODINGS } from "../../../../src/data/encodingNames.ts";
+import { statedByFlags } from "#node/cli/data/formatOptions.ts";
+import { textFormat } from "#node/data/files/textFormat.ts";
+import { ENCODINGS } from "#src/data/encodingNames.ts";
 import { NUMBER, schemaOf, scratch, tableIn } from "../files/tables.ts";
 
 const { saved } = scratch();

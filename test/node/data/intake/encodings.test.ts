@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { recognized } from "../../../../node/data/sources/location.ts";
+import { recognized } from "#node/data/sources/location.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "althing-encodings-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,6 +1,6 @@
 /** One file of a folder that differs from the others is named. */
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { Site } from "../deliveries/site.ts";
 import { numbers } from "../deliveries/visits.ts";
 import { shareReaders } from "../sharedReaders.ts";

@@ -1,8 +1,8 @@
 /** Files that lack ids, headers or records, and tables that resemble JSON. */
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { lookInto } from "../../../../node/data/describing/fileLook.ts";
-import { fileKind } from "../../../../node/data/files/fileKind.ts";
-import { SheetTotals } from "../../../../src/data/sheetTotals.ts";
+import { lookInto } from "#node/data/describing/fileLook.ts";
+import { fileKind } from "#node/data/files/fileKind.ts";
+import { SheetTotals } from "#src/data/sheetTotals.ts";
 import { Site } from "../deliveries/site.ts";
 import { shareReaders } from "../sharedReaders.ts";
 

@@ -1,10 +1,10 @@
 /** A column that a file lacks, and that its mapping marks as absent. */
 import { describe, expect, it } from "vitest";
-import { reportOf } from "../../../../node/data/report.ts";
-import { openLocation } from "../../../../node/data/sources/openLocation.ts";
-import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { mappingShapeFor } from "../../../../src/data/mapping/check.ts";
-import type { Mapping } from "../../../../src/data/mapping/keys.ts";
+import { reportOf } from "#node/data/report.ts";
+import { openLocation } from "#node/data/sources/openLocation.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { mappingShapeFor } from "#src/data/mapping/check.ts";
+import type { Mapping } from "#src/data/mapping/keys.ts";
 import { NUMBER, schemaOf, scratch } from "../files/tables.ts";
 import { recordsIn, SETTINGS, surveyed, unread } from "../reading.ts";
 

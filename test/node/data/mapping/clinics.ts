@@ -1,5 +1,5 @@
 /** The same four visits as three organizations write them, and their codes under the shared schema. */
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 
 export const WRITTEN = {
 	name: "visits",

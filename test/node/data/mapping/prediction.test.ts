@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { mappingParam } from "../../../../node/cli/data/mappingFile.ts";
-import { predictionFormats } from "../../../../node/cli/models/predictionFormats.ts";
-import { withRows } from "../../../../node/cli/models/rowsFile.ts";
-import { convertsFile } from "../../../../node/models/inputFormats.ts";
-import type { RpcClient } from "../../../../node/rpc/client.ts";
-import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
+import { mappingParam } from "#node/cli/data/mappingFile.ts";
+import { predictionFormats } from "#node/cli/models/predictionFormats.ts";
+import { withRows } from "#node/cli/models/rowsFile.ts";
+import { convertsFile } from "#node/models/inputFormats.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
 import { refusal, scratch } from "../files/tables.ts";
 import { CLINICS, csvOf, SCHEMA, WRITTEN } from "./clinics.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
-import { COUNTED_VALUES, FrequentValues } from "../../../../node/data/measuring/frequentValues.ts";
+import { ColumnTally } from "#node/data/measuring/columnTally.ts";
+import { COUNTED_VALUES, FrequentValues } from "#node/data/measuring/frequentValues.ts";
 
 const REPEATED = ["", "NA", "-", "0", "1", "7", "7.0", "2.5", "-3", "yes", "Köln", "2020-03-01", "A17"];
 

@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
-import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
+import { withUndescribedFile } from "#node/data/measuring/fileTallies.ts";
+import { planMeasuring } from "#node/data/measuring/measuringPlan.ts";
 
 const root = await mkdtemp(join(tmpdir(), "althing-formats-"));
 afterAll(() => rm(root, { recursive: true }));

@@ -1,13 +1,13 @@
 /** The measuring step of `althing train` as a function over a file, without a node. */
-import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
-import { measureColumns } from "../../../../node/data/measuring/findings.ts";
-import { schemaOf } from "../../../../node/data/measuring/measuredSchema.ts";
+import { withUndescribedFile } from "#node/data/measuring/fileTallies.ts";
+import { measureColumns } from "#node/data/measuring/findings.ts";
+import { schemaOf } from "#node/data/measuring/measuredSchema.ts";
 import {
 	type MeasuringPlan,
 	type MeasuringRequest,
 	planMeasuring,
-} from "../../../../node/data/measuring/measuringPlan.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+} from "#node/data/measuring/measuringPlan.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 
 /** @returns the plan, which has the charge, and a function that draws fresh noise and gives the schema */
 export function measureFile(

@@ -3,19 +3,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { loadRecords } from "../../../../node/data/catalogRecords.ts";
-import { PUBLIC_WORDS } from "../../../../node/data/describing/publicWords.ts";
-import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
-import { measureColumns } from "../../../../node/data/measuring/findings.ts";
-import { COUNTED_VALUES } from "../../../../node/data/measuring/frequentValues.ts";
-import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
-import { datasetSchemaShape, prepare } from "../../../../src/data/schema.ts";
-import { gaussianLogDelta } from "../../../../src/privacy/accounting/gaussian.ts";
-import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.ts";
-import { selectPartitions } from "../../../../src/privacy/mechanisms/partitionSelection.ts";
+import { loadRecords } from "#node/data/catalogRecords.ts";
+import { PUBLIC_WORDS } from "#node/data/describing/publicWords.ts";
+import { ColumnTally } from "#node/data/measuring/columnTally.ts";
+import { measureColumns } from "#node/data/measuring/findings.ts";
+import { COUNTED_VALUES } from "#node/data/measuring/frequentValues.ts";
+import { planMeasuring } from "#node/data/measuring/measuringPlan.ts";
+import { datasetSchemaShape, prepare } from "#src/data/schema.ts";
+import { gaussianLogDelta } from "#src/privacy/accounting/gaussian.ts";
+import { effectiveNoiseMultiplier } from "#src/privacy/integerNoise.ts";
+import { selectPartitions } from "#src/privacy/mechanisms/partitionSelection.ts";
 import { measureFile } from "./measureFile.ts";
 
-vi.mock("../../../../src/privacy/mechanisms/partitionSelection.ts", { spy: true });
+vi.mock("#src/privacy/mechanisms/partitionSelection.ts", { spy: true });
 
 let folder: string;
 beforeAll(async () => {

@@ -2,10 +2,10 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
-import { measureColumns } from "../../../../node/data/measuring/findings.ts";
-import { schemaOf } from "../../../../node/data/measuring/measuredSchema.ts";
-import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
+import { withUndescribedFile } from "#node/data/measuring/fileTallies.ts";
+import { measureColumns } from "#node/data/measuring/findings.ts";
+import { schemaOf } from "#node/data/measuring/measuredSchema.ts";
+import { planMeasuring } from "#node/data/measuring/measuringPlan.ts";
 
 /** 1,500 persons with two rows each, and one with 1,000 rows that nobody else's resemble. */
 async function measured(person: string | undefined, planned = person) {

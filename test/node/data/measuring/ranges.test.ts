@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { ColumnTally, FIRST_DATE_CELL } from "../../../../node/data/measuring/columnTally.ts";
+import { ColumnTally, FIRST_DATE_CELL } from "#node/data/measuring/columnTally.ts";
 import {
 	dateBounds,
 	dateBulk,
@@ -9,7 +9,7 @@ import {
 	seemsBinary,
 	typicalDate,
 	typicalNumber,
-} from "../../../../node/data/measuring/ranges.ts";
+} from "#node/data/measuring/ranges.ts";
 
 const SIGMA = 100;
 

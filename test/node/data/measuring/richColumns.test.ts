@@ -1,16 +1,16 @@
 /** The timestamps, codes and wide bounds that `althing train` gives a file's columns, and what it says of the others. */
 import { describe, expect, it } from "vitest";
-import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
-import { withUndescribedFile } from "../../../../node/data/measuring/fileTallies.ts";
-import { measureColumns } from "../../../../node/data/measuring/findings.ts";
-import { looksMeasured, schemaOf } from "../../../../node/data/measuring/measuredSchema.ts";
-import { measuringShareOf } from "../../../../node/data/measuring/measuringPlan.ts";
-import type { TrainOptions } from "../../../../node/training/options.ts";
-import { lossWarnings } from "../../../../node/training/propose/losses.ts";
-import { planFile } from "../../../../node/training/read/filePlan.ts";
-import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { ColumnTally } from "#node/data/measuring/columnTally.ts";
+import { withUndescribedFile } from "#node/data/measuring/fileTallies.ts";
+import { measureColumns } from "#node/data/measuring/findings.ts";
+import { looksMeasured, schemaOf } from "#node/data/measuring/measuredSchema.ts";
+import { measuringShareOf } from "#node/data/measuring/measuringPlan.ts";
+import type { TrainOptions } from "#node/training/options.ts";
+import { lossWarnings } from "#node/training/propose/losses.ts";
+import { planFile } from "#node/training/read/filePlan.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { refusal, scratch } from "../files/tables.ts";
 
 const { saved } = scratch();

@@ -2,9 +2,9 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { retireUnsafeSchemas } from "../../../../node/data/measuring/unsafeSchemas.ts";
-import { DATASETS, registeredSchema } from "../../../../node/data/registered.ts";
-import { openStore, type Store } from "../../../../node/store/index.ts";
+import { retireUnsafeSchemas } from "#node/data/measuring/unsafeSchemas.ts";
+import { DATASETS, registeredSchema } from "#node/data/registered.ts";
+import { openStore, type Store } from "#node/store/index.ts";
 
 let folder: string;
 let store: Store;

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { schemaOf } from "../../../../node/data/measuring/measuredSchema.ts";
-import { planMeasuring } from "../../../../node/data/measuring/measuringPlan.ts";
-import { curveCount, MAX_CURVES } from "../../../../src/techniques/training/job/additiveChoice.ts";
+import { schemaOf } from "#node/data/measuring/measuredSchema.ts";
+import { planMeasuring } from "#node/data/measuring/measuringPlan.ts";
+import { curveCount, MAX_CURVES } from "#src/techniques/training/job/additiveChoice.ts";
 
 function schemaWith(flags: number) {
 	const names = Array.from({ length: flags }, (_, i) => `flag${i}`);

@@ -1,12 +1,12 @@
 /** Seeded tables, pairs of them that do or do not share records, and their comparison in memory. */
 
 import { fileURLToPath } from "node:url";
-import { legacyRawCodeOf } from "../../../../node/data/files/legacyRawCode.ts";
-import { lookUp } from "../../../../node/data/overlap/lookup.ts";
-import { overlapping } from "../../../../node/data/overlap/overlap.ts";
-import { type Sketch, SketchBuilder } from "../../../../node/data/overlap/sketch.ts";
-import { inOrderOfNames } from "../../../../node/data/sources/engine/table.ts";
-import { readDataFile } from "../../../../src/data/file.ts";
+import { legacyRawCodeOf } from "#node/data/files/legacyRawCode.ts";
+import { lookUp } from "#node/data/overlap/lookup.ts";
+import { overlapping } from "#node/data/overlap/overlap.ts";
+import { type Sketch, SketchBuilder } from "#node/data/overlap/sketch.ts";
+import { inOrderOfNames } from "#node/data/sources/engine/table.ts";
+import { readDataFile } from "#src/data/file.ts";
 
 export type Random = () => number;
 export type Table = readonly { readonly name: string; readonly cells: Float32Array }[];

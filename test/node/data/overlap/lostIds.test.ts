@@ -1,7 +1,7 @@
 /** A table without ids is not taken for new records while its rows could be those of a table with ids. */
 import { describe, expect, it } from "vitest";
-import { overlapping } from "../../../../node/data/overlap/overlap.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { overlapping } from "#node/data/overlap/overlap.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { sketchOf, slice } from "./cases.ts";
 
 const KEY = new Uint8Array(32).fill(5);

@@ -1,7 +1,7 @@
 /** A cell that tips a file's notation opens no second budget for known records. */
 import { dirname } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { Site } from "../deliveries/site.ts";
 
 const COLUMNS = ["a", "b", "c", "d"];

@@ -1,10 +1,10 @@
 /** Sketches recognize edited copies of a table, and do not join tables that share rows by chance. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { BottomK } from "../../../../node/data/overlap/bottomK.ts";
-import { overlapping } from "../../../../node/data/overlap/overlap.ts";
-import { type Sketch, SketchBuilder } from "../../../../node/data/overlap/sketch.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { BottomK } from "#node/data/overlap/bottomK.ts";
+import { overlapping } from "#node/data/overlap/overlap.ts";
+import { type Sketch, SketchBuilder } from "#node/data/overlap/sketch.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { compareTables, EDITS, POPULATIONS, shippedTable, sketchOf, slice } from "./cases.ts";
 
 it("keeps the k smallest hashes with their exact counts", async () => {

@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deserialize, serialize } from "node:v8";
 import { afterAll } from "vitest";
-import type { MapExecutor } from "../../../../node/data/streaming/mapExecutor.ts";
-import { runMapTask } from "../../../../node/data/streaming/mapTasks.ts";
-import type { MapTask } from "../../../../node/data/streaming/streamTasks.ts";
+import type { MapExecutor } from "#node/data/streaming/mapExecutor.ts";
+import { runMapTask } from "#node/data/streaming/mapTasks.ts";
+import type { MapTask } from "#node/data/streaming/streamTasks.ts";
 
 export const { signal } = new AbortController();
 

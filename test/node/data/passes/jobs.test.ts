@@ -1,36 +1,36 @@
 /** A job's passes over shards, against one reader and against the laws of Poisson sampling. */
 
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { schemaFrom } from "../../../../node/data/declarations.ts";
+import { schemaFrom } from "#node/data/declarations.ts";
 import {
 	readingHeldOut,
 	readingWithSplit,
 	recordsOf,
 	withCohortSizes,
-} from "../../../../node/data/streaming/cohortSet.ts";
-import { comparisonOn } from "../../../../node/data/streaming/comparisonPass.ts";
-import { HistogramStream } from "../../../../node/data/streaming/histogramStream.ts";
-import { passOfJob, splitIn } from "../../../../node/data/streaming/jobRecords.ts";
-import { JobStream } from "../../../../node/data/streaming/jobStream.ts";
-import type { MapExecutor } from "../../../../node/data/streaming/mapExecutor.ts";
-import { ShardedSet } from "../../../../node/data/streaming/shardedSet.ts";
-import { filesOf, shardTasks } from "../../../../node/data/streaming/shards.ts";
-import { DataStreams } from "../../../../node/data/streaming/streams.ts";
-import type { RegisteredStream } from "../../../../node/data/streaming/streamTasks.ts";
-import { surveySet } from "../../../../node/data/streaming/surveySet.ts";
-import { sampledRows } from "../../../../src/analysis/comparison/sampledRows.ts";
-import { exactMetrics, metricsOfParts } from "../../../../src/analysis/validation/exactMetrics.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { derivationKeys } from "../../../../src/data/features/derivationKeys.ts";
-import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { encodeGlobalState, initialState } from "../../../../src/techniques/training/release/globalState.ts";
-import { tableOf } from "../../../../src/techniques/trees/job/table.ts";
-import { initialTreeState } from "../../../../src/techniques/trees/rounds/schedule.ts";
-import { encodeTreeState } from "../../../../src/techniques/trees/state/treeState.ts";
-import { WHO } from "../../../src/techniques/training/federation.ts";
-import { BEACON, treeJob } from "../../../src/techniques/trees/training/treeJobs.ts";
+} from "#node/data/streaming/cohortSet.ts";
+import { comparisonOn } from "#node/data/streaming/comparisonPass.ts";
+import { HistogramStream } from "#node/data/streaming/histogramStream.ts";
+import { passOfJob, splitIn } from "#node/data/streaming/jobRecords.ts";
+import { JobStream } from "#node/data/streaming/jobStream.ts";
+import type { MapExecutor } from "#node/data/streaming/mapExecutor.ts";
+import { ShardedSet } from "#node/data/streaming/shardedSet.ts";
+import { filesOf, shardTasks } from "#node/data/streaming/shards.ts";
+import { DataStreams } from "#node/data/streaming/streams.ts";
+import type { RegisteredStream } from "#node/data/streaming/streamTasks.ts";
+import { surveySet } from "#node/data/streaming/surveySet.ts";
+import { sampledRows } from "#src/analysis/comparison/sampledRows.ts";
+import { exactMetrics, metricsOfParts } from "#src/analysis/validation/exactMetrics.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { derivationKeys } from "#src/data/features/derivationKeys.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { encodeGlobalState, initialState } from "#src/techniques/training/release/globalState.ts";
+import { tableOf } from "#src/techniques/trees/job/table.ts";
+import { initialTreeState } from "#src/techniques/trees/rounds/schedule.ts";
+import { encodeTreeState } from "#src/techniques/trees/state/treeState.ts";
+import { WHO } from "#test/src/techniques/training/federation.ts";
+import { BEACON, treeJob } from "#test/src/techniques/trees/training/treeJobs.ts";
 import { SETTINGS } from "../reading.ts";
 import { lines, signal, tableWriter, unruly } from "./executors.ts";
 

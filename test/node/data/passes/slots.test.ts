@@ -1,10 +1,10 @@
 import { MessageChannel } from "node:worker_threads";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { mapThrough, serveMaps } from "../../../../node/data/streaming/executorPort.ts";
-import type { MapExecutor } from "../../../../node/data/streaming/mapExecutor.ts";
-import { grouped, MAX_SHARD_BYTES, OPENING_BYTES } from "../../../../node/data/streaming/shards.ts";
-import { sumOfAnswers } from "../../../../node/data/streaming/slots.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { mapThrough, serveMaps } from "#node/data/streaming/executorPort.ts";
+import type { MapExecutor } from "#node/data/streaming/mapExecutor.ts";
+import { grouped, MAX_SHARD_BYTES, OPENING_BYTES } from "#node/data/streaming/shards.ts";
+import { sumOfAnswers } from "#node/data/streaming/slots.ts";
 
 type MapFunction = MapExecutor["map"];
 

@@ -3,14 +3,14 @@ import { appendFileSync, cpSync, mkdirSync, readFileSync, writeFileSync } from "
 import { dirname, join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { expect, it } from "vitest";
-import { SharedEngine } from "../../../../node/data/sources/engine/lockedEngine.ts";
-import { sqlText } from "../../../../node/data/sources/engine/sql.ts";
-import { alikeBatches, batchesOf, runsOf } from "../../../../node/data/sources/folders/runs.ts";
-import type { FolderLocation } from "../../../../node/data/sources/location.ts";
-import { openLocation } from "../../../../node/data/sources/openLocation.ts";
-import { shardTasks } from "../../../../node/data/streaming/shards.ts";
-import type { MapTask } from "../../../../node/data/streaming/streamTasks.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import { SharedEngine } from "#node/data/sources/engine/lockedEngine.ts";
+import { sqlText } from "#node/data/sources/engine/sql.ts";
+import { alikeBatches, batchesOf, runsOf } from "#node/data/sources/folders/runs.ts";
+import type { FolderLocation } from "#node/data/sources/location.ts";
+import { openLocation } from "#node/data/sources/openLocation.ts";
+import { shardTasks } from "#node/data/streaming/shards.ts";
+import type { MapTask } from "#node/data/streaming/streamTasks.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { DATE, NUMBER, schemaOf, scratch } from "../files/tables.ts";
 import { SETTINGS, surveyed, unread } from "../reading.ts";
 

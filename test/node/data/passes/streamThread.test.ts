@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import { afterEach, expect, it, vi } from "vitest";
-import { StreamThread } from "../../../../node/data/streaming/streamThread.ts";
-import { jobErrorOf } from "../../../../node/jobs/runs/failures.ts";
+import { StreamThread } from "#node/data/streaming/streamThread.ts";
+import { jobErrorOf } from "#node/jobs/runs/failures.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 

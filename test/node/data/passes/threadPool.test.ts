@@ -1,8 +1,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it, vi } from "vitest";
-import { ThreadPool } from "../../../../node/data/streaming/threadPool.ts";
+import { ThreadPool } from "#node/data/streaming/threadPool.ts";
 
-vi.mock("../../../../node/data/streaming/streamThread.ts", () => ({
+vi.mock("#node/data/streaming/streamThread.ts", () => ({
 	StreamThread: class {
 		run = (task: () => Promise<unknown>) => task();
 		close = async () => {};

@@ -4,15 +4,15 @@ import { join } from "node:path";
 import { DuckDBInstance } from "@duckdb/node-api";
 import { afterAll, describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import { namedSchema } from "../../../../node/cli/data/addDataset.ts";
-import { describeFile } from "../../../../node/cli/data/describeFile.ts";
-import { isRepeatedId } from "../../../../node/data/describing/repeatedIds.ts";
-import { PersonSketchBuilder, sharesPersons } from "../../../../node/data/overlap/personSketch.ts";
-import { openLocation } from "../../../../node/data/sources/openLocation.ts";
-import { unlabelled } from "../../../../src/data/columnOrder.ts";
-import { personHashes } from "../../../../src/data/persons/personIds.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { namedSchema } from "#node/cli/data/addDataset.ts";
+import { describeFile } from "#node/cli/data/describeFile.ts";
+import { isRepeatedId } from "#node/data/describing/repeatedIds.ts";
+import { PersonSketchBuilder, sharesPersons } from "#node/data/overlap/personSketch.ts";
+import { openLocation } from "#node/data/sources/openLocation.ts";
+import { unlabelled } from "#src/data/columnOrder.ts";
+import { personHashes } from "#src/data/persons/personIds.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import { recordsIn, SETTINGS, surveyed, unread } from "../reading.ts";
 
 const WRITTEN = {

@@ -3,16 +3,16 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { CallContext } from "../../../../node/api/call.ts";
-import { type DatasetDetail, datasetDetail } from "../../../../node/api/data/datasets.ts";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { dataUsed } from "../../../../node/data/auditEntries.ts";
-import { Datasets } from "../../../../node/data/datasets.ts";
-import { accountOf, splitIdOf } from "../../../../node/data/registered.ts";
-import { withPublicCounts } from "../../../../node/rpc/visibility/publicValues.ts";
-import { visibleResult } from "../../../../node/rpc/visibility/visibility.ts";
-import { openStore, type Store } from "../../../../node/store/index.ts";
-import { personCount } from "../../../../src/data/persons/drawRows.ts";
+import type { CallContext } from "#node/api/call.ts";
+import { type DatasetDetail, datasetDetail } from "#node/api/data/datasets.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { dataUsed } from "#node/data/auditEntries.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import { accountOf, splitIdOf } from "#node/data/registered.ts";
+import { withPublicCounts } from "#node/rpc/visibility/publicValues.ts";
+import { visibleResult } from "#node/rpc/visibility/visibility.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { personCount } from "#src/data/persons/drawRows.ts";
 
 const SCHEMA = {
 	name: "visits",

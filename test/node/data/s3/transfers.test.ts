@@ -3,11 +3,11 @@ import { hash } from "node:crypto";
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { inspect } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { listFolder } from "../../../../node/data/sources/folders/listing.ts";
-import { withLocalFile } from "../../../../node/data/sources/folders/localFile.ts";
-import { locate } from "../../../../node/data/sources/locate.ts";
-import type { FileAccess } from "../../../../node/data/sources/remoteSettings.ts";
-import { bucketUrl } from "../../../../node/data/sources/s3/endpoint.ts";
+import { listFolder } from "#node/data/sources/folders/listing.ts";
+import { withLocalFile } from "#node/data/sources/folders/localFile.ts";
+import { locate } from "#node/data/sources/locate.ts";
+import type { FileAccess } from "#node/data/sources/remoteSettings.ts";
+import { bucketUrl } from "#node/data/sources/s3/endpoint.ts";
 import { AUTHORITY, startProxy } from "../../outbound/fixtures.ts";
 import { type Fault, folderOf, LOGIN, mockBucket, ODD_NAMES } from "./mockBucket.ts";
 

@@ -5,11 +5,11 @@ import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { Conversion } from "../../../../node/data/files/statistics/conversion.ts";
-import { converted } from "../../../../node/data/files/statistics/converter.ts";
-import { findDecoder } from "../../../../node/data/files/statistics/readstat/charsets.ts";
-import { InputFile } from "../../../../node/data/files/statistics/readstat/inputFile.ts";
-import { ENCODINGS } from "../../../../src/data/encodingNames.ts";
+import type { Conversion } from "#node/data/files/statistics/conversion.ts";
+import { converted } from "#node/data/files/statistics/converter.ts";
+import { findDecoder } from "#node/data/files/statistics/readstat/charsets.ts";
+import { InputFile } from "#node/data/files/statistics/readstat/inputFile.ts";
+import { ENCODINGS } from "#src/data/encodingNames.ts";
 import { scratch } from "../files/tables.ts";
 
 const { saved } = scratch();

@@ -4,12 +4,12 @@ import { appendFileSync, copyFileSync, mkdtempSync, readdirSync, readFileSync, s
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { UNDESCRIBED_READING, undescribed } from "../../../../node/data/describing/undescribed.ts";
-import { takesLabels } from "../../../../node/data/files/statistics/labelChoice.ts";
-import { inUtf8 } from "../../../../node/data/files/textBytes.ts";
-import { openTable } from "../../../../node/data/sources/fileSource.ts";
-import { type FileLocation, fileLocationSchema, recognized } from "../../../../node/data/sources/location.ts";
-import { withVariableLabels } from "../../../../node/training/draft/variableLabels.ts";
+import { UNDESCRIBED_READING, undescribed } from "#node/data/describing/undescribed.ts";
+import { takesLabels } from "#node/data/files/statistics/labelChoice.ts";
+import { inUtf8 } from "#node/data/files/textBytes.ts";
+import { openTable } from "#node/data/sources/fileSource.ts";
+import { type FileLocation, fileLocationSchema, recognized } from "#node/data/sources/location.ts";
+import { withVariableLabels } from "#node/training/draft/variableLabels.ts";
 import { fixture as otherFixture, refusal, schemaOf, scratch, tableIn } from "../files/tables.ts";
 import { HAS_PYREADSTAT, usePyreadstat } from "./python.ts";
 

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { type LinkReport, REPORT_LIFETIME_MS } from "../../../../node/federation/links/linkReports.ts";
-import { MAX_MEMBERS } from "../../../../protocols/federation/charter/rules.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { type LinkReport, REPORT_LIFETIME_MS } from "#node/federation/links/linkReports.ts";
+import { MAX_MEMBERS } from "#protocols/federation/charter/rules.ts";
 import { peerOf } from "../../network/fixtures.ts";
 import { Mesh } from "./mesh.ts";
 

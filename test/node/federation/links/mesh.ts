@@ -1,8 +1,8 @@
 /** Members whose links follow a table of broken paths, on fake timers. Only the policy above the network is real. */
 import { vi } from "vitest";
-import { MemberLinks } from "../../../../node/federation/links/memberLinks.ts";
-import type { Network } from "../../../../node/network/port.ts";
-import { SPOKEN } from "../../../../protocols/version.ts";
+import { MemberLinks } from "#node/federation/links/memberLinks.ts";
+import type { Network } from "#node/network/port.ts";
+import { SPOKEN } from "#protocols/version.ts";
 import { peerOf } from "../../network/fixtures.ts";
 
 type Handler = Parameters<Network["onMessage"]>[1];

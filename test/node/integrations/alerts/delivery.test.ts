@@ -4,9 +4,9 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
-import { parseConfig } from "../../../../node/config/loadConfig.ts";
-import { routeChecks } from "../../../../node/monitoring/alertChecks.ts";
-import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
+import { parseConfig } from "#node/config/loadConfig.ts";
+import { routeChecks } from "#node/monitoring/alertChecks.ts";
+import { DAY_MS } from "#src/compliance/evidence/evidence.ts";
 import { listen, mailReceiver, SECRET, webhookReceiver } from "./receivers.ts";
 import { MINUTE_MS, openSite, spent } from "./site.ts";
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { LAWS } from "../../../../src/audit/declarations/laws.ts";
-import { assess } from "../../../../src/compliance/assess.ts";
-import { KEPT, written } from "../../../src/compliance/keptLog.ts";
+import { LAWS } from "#src/audit/declarations/laws.ts";
+import { assess } from "#src/compliance/assess.ts";
+import { KEPT, written } from "#test/src/compliance/keptLog.ts";
 import { MINUTE_MS, openSite } from "./site.ts";
 
 it.each([0, 1])("a first backup is due a day after a dataset is added: %d datasets", async (length) => {

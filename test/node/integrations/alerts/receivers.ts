@@ -9,7 +9,7 @@ import { type CloudEvent, HTTP } from "cloudevents";
 import { SMTPServer } from "smtp-server";
 import { Webhook } from "standardwebhooks";
 import { onTestFinished } from "vitest";
-import type { Notification } from "../../../../node/integrations/alerts/notification.ts";
+import type { Notification } from "#node/integrations/alerts/notification.ts";
 
 export const CERTIFICATE = join(import.meta.dirname, "../../rpc/tls/localhost.crt");
 export const KEY = join(import.meta.dirname, "../../rpc/tls/localhost.key");

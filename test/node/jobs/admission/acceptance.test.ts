@@ -1,17 +1,17 @@
 import { describe, expect, it, vi } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { outlookOf, refusalByBudget } from "../../../../node/jobs/admission/budgetOutlook.ts";
-import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
-import { cohortSecurityOf } from "../../../../node/jobs/admission/cohortSecurity.ts";
-import { minParticipantsOf, participationOf } from "../../../../node/jobs/admission/selection.ts";
-import { rulesSchema } from "../../../../protocols/federation/index.ts";
-import { checkAnyJob } from "../../../../src/catalog/specification.ts";
-import { queryEpsilonOf } from "../../../../src/catalog/techniques.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import type { ChangeRecord } from "../../../../src/privacy/budget/changes.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { flowerJob } from "../../../src/techniques/training/ownLoop/flowerSites.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { outlookOf, refusalByBudget } from "#node/jobs/admission/budgetOutlook.ts";
+import { requireCharter } from "#node/jobs/admission/charterFloor.ts";
+import { cohortSecurityOf } from "#node/jobs/admission/cohortSecurity.ts";
+import { minParticipantsOf, participationOf } from "#node/jobs/admission/selection.ts";
+import { rulesSchema } from "#protocols/federation/index.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { queryEpsilonOf } from "#src/catalog/techniques.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import type { ChangeRecord } from "#src/privacy/budget/changes.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { flowerJob } from "#test/src/techniques/training/ownLoop/flowerSites.ts";
 import { charter, judge, keys, organizations, spec } from "../judging.ts";
 
 describe("an organization's answer to a proposed job", () => {

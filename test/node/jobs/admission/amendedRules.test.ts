@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { requireAmendedRules } from "../../../../node/jobs/admission/amendedRules.ts";
-import { digitsJob } from "../../../src/techniques/training/federation.ts";
+import { requireAmendedRules } from "#node/jobs/admission/amendedRules.ts";
+import { digitsJob } from "#test/src/techniques/training/federation.ts";
 import { charter, judge, organizations, spec } from "../judging.ts";
 
 const OPEN = { requireDifferentialPrivacy: false, techniques: ["none"] };

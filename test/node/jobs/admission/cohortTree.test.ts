@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
-import { cohortSecurityOf } from "../../../../node/jobs/admission/cohortSecurity.ts";
-import { cohortTreeOf } from "../../../../node/jobs/admission/cohortTree.ts";
-import { participationOf } from "../../../../node/jobs/admission/selection.ts";
-import { rulesSchema } from "../../../../protocols/federation/charter/rules.ts";
-import type { Charter } from "../../../../protocols/federation/index.ts";
-import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { TREE_JOB } from "../../../src/techniques/training/treeJob.ts";
+import { cohortSecurityOf } from "#node/jobs/admission/cohortSecurity.ts";
+import { cohortTreeOf } from "#node/jobs/admission/cohortTree.ts";
+import { participationOf } from "#node/jobs/admission/selection.ts";
+import { rulesSchema } from "#protocols/federation/charter/rules.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { TREE_JOB } from "#test/src/techniques/training/treeJob.ts";
 
 function jobWith(aggregation: Record<string, unknown>) {
 	return resolveJobSpec(checkJobSpec({ ...TREE_JOB, aggregation }));

@@ -3,7 +3,7 @@ import { expect, it, vi } from "vitest";
 import { type Member, startMembers } from "../containment/member.ts";
 
 // One job costs about 0.8 of a budget of 1.
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => {
+vi.mock("#src/catalog/allTechniques.ts", async (original) => {
 	const { tally } = await import("../containment/faultyTechnique.ts");
 	const total = [{ partition: "train", event: { kind: "gaussian", noiseMultiplier: 6.5 } }] as const;
 	const jobPlan: typeof tally.jobPlan = (...given) => ({ ...tally.jobPlan(...given), total });

@@ -1,8 +1,8 @@
 /** A dataset can be removed and added again after a job was accepted. */
 import { expect, it } from "vitest";
-import { LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
-import type { ChargedJob } from "../../../../node/jobs/tasks/roundCharges.ts";
-import { digitsJob } from "../../../src/techniques/training/federation.ts";
+import { LocalWork } from "#node/jobs/tasks/localWork.ts";
+import type { ChargedJob } from "#node/jobs/tasks/roundCharges.ts";
+import { digitsJob } from "#test/src/techniques/training/federation.ts";
 
 const digits = digitsJob();
 /** Its public batch has room for 1,000 training records. */

@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
-import { declaredSize, largestDeclared, outgrown } from "../../../../node/jobs/admission/declaredSize.ts";
-import { signResponse, verifyResponse } from "../../../../protocols/agreement/messages.ts";
-import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { disclosureOf, techniqueOf } from "../../../../src/catalog/techniques.ts";
-import { catalog } from "../../../../src/data/catalog.ts";
-import { planJob } from "../../../src/catalog/jobPlan.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { declaredSize, largestDeclared, outgrown } from "#node/jobs/admission/declaredSize.ts";
+import { signResponse, verifyResponse } from "#protocols/agreement/messages.ts";
+import { stateDisclosure } from "#src/catalog/disclosureText.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { disclosureOf, techniqueOf } from "#src/catalog/techniques.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
 
 const key = signingKeyFromSeed(generateIdentitySeed());
 const who = { participants: 3, corruption: 0, minimumSurvivors: 3 };

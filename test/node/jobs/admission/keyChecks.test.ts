@@ -1,8 +1,8 @@
 /** Who sees a report on keys, and how often a node's keys can decide whether a job waits. */
 import { expect, it } from "vitest";
-import { KeyChecks } from "../../../../node/jobs/admission/keyChecks.ts";
-import { checkAnyJob } from "../../../../src/catalog/specification.ts";
-import { type KeyPass, passOverKeys } from "../../../../src/techniques/psi/lists/keyPasses.ts";
+import { KeyChecks } from "#node/jobs/admission/keyChecks.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { type KeyPass, passOverKeys } from "#src/techniques/psi/lists/keyPasses.ts";
 
 function checksOf(keys: readonly string[]) {
 	const dataset = { description: { key: "id" }, addedAt: "first", passes: 0 };

@@ -2,8 +2,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { KeyQuota, keysPerYearOf } from "../../../../node/jobs/admission/keyQuota.ts";
-import { openStore, type Store } from "../../../../node/store/index.ts";
+import { KeyQuota, keysPerYearOf } from "#node/jobs/admission/keyQuota.ts";
+import { openStore, type Store } from "#node/store/index.ts";
 
 let directory: string;
 let store: Store;

@@ -3,10 +3,10 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { Datasets } from "../../../../node/data/datasets.ts";
-import { refusalByMinimum, requireMinimumRecords } from "../../../../node/jobs/admission/minimumRecords.ts";
-import { openStore, type Store } from "../../../../node/store/index.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import { refusalByMinimum, requireMinimumRecords } from "#node/jobs/admission/minimumRecords.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
 import { charterOf } from "../oneNode.ts";
 import { STUDY, schema, TRAINING } from "../runs/wardJobs.ts";
 

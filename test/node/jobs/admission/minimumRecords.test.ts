@@ -3,17 +3,17 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { addCharterWarnings } from "../../../../node/data/charterWarnings.ts";
-import { Datasets } from "../../../../node/data/datasets.ts";
-import { requireCurrentFit } from "../../../../node/jobs/admission/currentFit.ts";
+import { addCharterWarnings } from "#node/data/charterWarnings.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import { requireCurrentFit } from "#node/jobs/admission/currentFit.ts";
 import {
 	cohortMinimumNotices,
 	refusalByMinimum,
 	requireMinimumRecords,
-} from "../../../../node/jobs/admission/minimumRecords.ts";
-import { openStore, type Store } from "../../../../node/store/index.ts";
-import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+} from "#node/jobs/admission/minimumRecords.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { stateDisclosure } from "#src/catalog/disclosureText.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
 import { charterOf } from "../oneNode.ts";
 import { QUERY, STUDY, schema, TRAINING } from "../runs/wardJobs.ts";
 

@@ -1,9 +1,9 @@
 /** A member that claims an old build must not weaken an exact study unnoticed. */
 import { expect, it } from "vitest";
-import { proposedJob } from "../../../../node/jobs/proposedJob.ts";
-import { noticesOf } from "../../../../node/jobs/status/jobViews.ts";
-import { SPOKEN } from "../../../../protocols/version.ts";
-import { GLMS, jobOf } from "../../../src/techniques/study/pooledTable.ts";
+import { proposedJob } from "#node/jobs/proposedJob.ts";
+import { noticesOf } from "#node/jobs/status/jobViews.ts";
+import { SPOKEN } from "#protocols/version.ts";
+import { GLMS, jobOf } from "#test/src/techniques/study/pooledTable.ts";
 
 const LOSS = expect.stringContaining("counts below the smallest cell");
 const STUDY = {

@@ -1,10 +1,10 @@
 /** Which part of a held study a node accepts, and runs. */
 import { expect, it } from "vitest";
-import { minimumRecordsNotices } from "../../../../node/jobs/admission/minimumRecords.ts";
-import { membersOfPart, misfitOf, requireSameRecords } from "../../../../node/jobs/admission/partRules.ts";
-import type { StudyNote } from "../../../../node/jobs/admission/studyNotes.ts";
-import { runnableWithout, studyPart } from "../../../../src/techniques/study/held/studyPart.ts";
-import { jobOf, schemaOf } from "../../../src/techniques/study/trial/trying.ts";
+import { minimumRecordsNotices } from "#node/jobs/admission/minimumRecords.ts";
+import { membersOfPart, misfitOf, requireSameRecords } from "#node/jobs/admission/partRules.ts";
+import type { StudyNote } from "#node/jobs/admission/studyNotes.ts";
+import { runnableWithout, studyPart } from "#src/techniques/study/held/studyPart.ts";
+import { jobOf, schemaOf } from "#test/src/techniques/study/trial/trying.ts";
 
 const MEMBERS = ["author", "other", "us"];
 const table = { kind: "table_one", columns: ["age"] };

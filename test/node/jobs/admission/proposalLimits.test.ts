@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { hasRoom, outdated } from "../../../../node/jobs/admission/proposalLimits.ts";
+import { hasRoom, outdated } from "#node/jobs/admission/proposalLimits.ts";
 
 const HOUR_MS = 3_600_000;
 

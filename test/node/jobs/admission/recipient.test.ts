@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
-import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
-import { requireOwnRecipient } from "../../../../node/jobs/admission/recipient.ts";
-import { countNeededToStart } from "../../../../node/jobs/admission/selection.ts";
-import { requireSumProtection, withSumProtection } from "../../../../node/jobs/admission/sumProtection.ts";
-import { requireEnoughUpgraded } from "../../../../node/jobs/admission/upgrades.ts";
-import { SPOKEN } from "../../../../protocols/version.ts";
-import { plainDisclosure } from "../../../../src/catalog/plainDisclosure.ts";
-import { digitsJob } from "../../../src/techniques/training/federation.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { requireCharter } from "#node/jobs/admission/charterFloor.ts";
+import { requireOwnRecipient } from "#node/jobs/admission/recipient.ts";
+import { countNeededToStart } from "#node/jobs/admission/selection.ts";
+import { requireSumProtection, withSumProtection } from "#node/jobs/admission/sumProtection.ts";
+import { requireEnoughUpgraded } from "#node/jobs/admission/upgrades.ts";
+import { SPOKEN } from "#protocols/version.ts";
+import { plainDisclosure } from "#src/catalog/plainDisclosure.ts";
+import { digitsJob } from "#test/src/techniques/training/federation.ts";
 import { charterOf } from "../oneNode.ts";
 
 const keys = Array.from({ length: 10 }, () => signingKeyFromSeed(generateIdentitySeed()));

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { affordableFor } from "../../../../node/jobs/admission/deliveries.ts";
-import { checkAnyJob } from "../../../../src/catalog/specification.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { affordableFor } from "#node/jobs/admission/deliveries.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 
 const DAY_MS = 86_400_000;
 

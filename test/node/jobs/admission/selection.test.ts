@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { declaredFor, participationOf } from "../../../../node/jobs/admission/selection.ts";
-import { quorum } from "../../../../protocols/decision/index.ts";
-import { type Charter, corruptionOf, rulesSchema } from "../../../../protocols/federation/index.ts";
-import { selectionSchema } from "../../../../src/jobs/keys/selectionChoice.ts";
-import { digitsJob } from "../../../src/techniques/training/federation.ts";
+import { declaredFor, participationOf } from "#node/jobs/admission/selection.ts";
+import { quorum } from "#protocols/decision/index.ts";
+import { type Charter, corruptionOf, rulesSchema } from "#protocols/federation/index.ts";
+import { selectionSchema } from "#src/jobs/keys/selectionChoice.ts";
+import { digitsJob } from "#test/src/techniques/training/federation.ts";
 
 const own = { region: "north", size: "medium" };
 const by = (characteristic: string) =>

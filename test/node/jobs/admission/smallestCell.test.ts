@@ -1,15 +1,15 @@
 /** The charter's smallest cell, and the schema's identifying columns. */
 import { expect, it } from "vitest";
-import { requireUpgradedMembers } from "../../../../node/federation/rules/enlargement.ts";
-import { amendedRules } from "../../../../node/federation/rules/rulesFile.ts";
-import { refusalByAmendment } from "../../../../node/jobs/admission/amendedRules.ts";
-import { floorViolation } from "../../../../node/jobs/admission/charterFloor.ts";
-import { proposedJob } from "../../../../node/jobs/proposedJob.ts";
-import { readableWithout } from "../../../../protocols/offers/offerList.ts";
-import { SPOKEN } from "../../../../protocols/version.ts";
-import { resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { capabilitiesOf } from "../../../../src/catalog/techniques.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { requireUpgradedMembers } from "#node/federation/rules/enlargement.ts";
+import { amendedRules } from "#node/federation/rules/rulesFile.ts";
+import { refusalByAmendment } from "#node/jobs/admission/amendedRules.ts";
+import { floorViolation } from "#node/jobs/admission/charterFloor.ts";
+import { proposedJob } from "#node/jobs/proposedJob.ts";
+import { readableWithout } from "#protocols/offers/offerList.ts";
+import { SPOKEN } from "#protocols/version.ts";
+import { resolveSpecification } from "#src/catalog/specification.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import { charter } from "../judging.ts";
 
 const schemaWith = (identifying?: object) =>

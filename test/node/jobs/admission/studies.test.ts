@@ -4,17 +4,17 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { nodeConfigSchema } from "../../../../node/config/schema.ts";
-import { judgeJob } from "../../../../node/jobs/admission/acceptance.ts";
-import { costsOf } from "../../../../node/jobs/admission/budgetOutlook.ts";
-import { LocalStates } from "../../../../node/jobs/tasks/localStates.ts";
-import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
-import { openStore, type Store } from "../../../../node/store/index.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { sealByProtocol } from "../../../../src/privacy/kernel/sealing.ts";
-import { planJob } from "../../../src/catalog/jobPlan.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { nodeConfigSchema } from "#node/config/schema.ts";
+import { judgeJob } from "#node/jobs/admission/acceptance.ts";
+import { costsOf } from "#node/jobs/admission/budgetOutlook.ts";
+import { LocalStates } from "#node/jobs/tasks/localStates.ts";
+import { RoundCharges } from "#node/jobs/tasks/roundCharges.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { sealByProtocol } from "#src/privacy/kernel/sealing.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
 import { charter } from "../judging.ts";
 
 const description = datasetSchemaShape.parse({

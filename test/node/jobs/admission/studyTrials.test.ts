@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { StudyNote } from "../../../../node/jobs/admission/studyNotes.ts";
-import { StudyTrials } from "../../../../node/jobs/admission/studyTrials.ts";
-import type { TrialQuestion } from "../../../../src/techniques/study/trial/question.ts";
-import { jobOf, schemaOf } from "../../../src/techniques/study/trial/trying.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { StudyNote } from "#node/jobs/admission/studyNotes.ts";
+import { StudyTrials } from "#node/jobs/admission/studyTrials.ts";
+import type { TrialQuestion } from "#src/techniques/study/trial/question.ts";
+import { jobOf, schemaOf } from "#test/src/techniques/study/trial/trying.ts";
 
 vi.mock("node:timers/promises", async (original) => {
 	const timers = await original<typeof import("node:timers/promises")>();

@@ -1,18 +1,14 @@
 /** What the sums of a small federation withstand, and that a submitter cannot ask for less. */
 
 import { describe, expect, test } from "vitest";
-import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
-import { minParticipantsOf } from "../../../../node/jobs/admission/selection.ts";
-import {
-	countUsuallyNeeded,
-	deriveSumTerms,
-	withSumProtection,
-} from "../../../../node/jobs/admission/sumProtection.ts";
-import { countNeeded } from "../../../../protocols/aggregation/index.ts";
-import { capabilitiesOf, disclosureOf } from "../../../../src/catalog/techniques.ts";
-import { ASSUMPTIONS } from "../../../../src/jobs/disclosure.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { planJob } from "../../../src/catalog/jobPlan.ts";
+import { requireCharter } from "#node/jobs/admission/charterFloor.ts";
+import { minParticipantsOf } from "#node/jobs/admission/selection.ts";
+import { countUsuallyNeeded, deriveSumTerms, withSumProtection } from "#node/jobs/admission/sumProtection.ts";
+import { countNeeded } from "#protocols/aggregation/index.ts";
+import { capabilitiesOf, disclosureOf } from "#src/catalog/techniques.ts";
+import { ASSUMPTIONS } from "#src/jobs/disclosure.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
 import { charter, judge, keys, spec } from "../judging.ts";
 
 const PAIR = { minimumCohort: 2, sumsOfTwo: true };

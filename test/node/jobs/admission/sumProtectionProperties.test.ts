@@ -2,22 +2,18 @@
 
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { judgeJob } from "../../../../node/jobs/admission/acceptance.ts";
-import { minParticipantsOf, participationOf } from "../../../../node/jobs/admission/selection.ts";
-import { fastSetOf } from "../../../../protocols/aggregation/fast/rules.ts";
-import { acceptancesNeeded } from "../../../../protocols/agreement/validity.ts";
-import { type Charter, corruptionOf, electorateOf } from "../../../../protocols/federation/index.ts";
-import {
-	checkAnyJob,
-	type ResolvedSpecification,
-	resolveSpecification,
-} from "../../../../src/catalog/specification.ts";
-import { disclosureOf, traitsOf } from "../../../../src/catalog/techniques.ts";
-import type { Participation } from "../../../../src/jobs/participation.ts";
-import { splitShare } from "../../../../src/privacy/noiseShares.ts";
-import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { judgeJob } from "#node/jobs/admission/acceptance.ts";
+import { minParticipantsOf, participationOf } from "#node/jobs/admission/selection.ts";
+import { fastSetOf } from "#protocols/aggregation/fast/rules.ts";
+import { acceptancesNeeded } from "#protocols/agreement/validity.ts";
+import { type Charter, corruptionOf, electorateOf } from "#protocols/federation/index.ts";
+import { checkAnyJob, type ResolvedSpecification, resolveSpecification } from "#src/catalog/specification.ts";
+import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { splitShare } from "#src/privacy/noiseShares.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import { charter, organizations, spec } from "../judging.ts";
 
 const PRIVACY = { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 };

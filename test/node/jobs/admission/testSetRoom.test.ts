@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { requireCurrentFit } from "../../../../node/jobs/admission/currentFit.ts";
-import { oversizedTestSet } from "../../../../node/jobs/admission/testSetRoom.ts";
-import { techniqueOf } from "../../../../src/catalog/techniques.ts";
-import { planJob } from "../../../src/catalog/jobPlan.ts";
+import { requireCurrentFit } from "#node/jobs/admission/currentFit.ts";
+import { oversizedTestSet } from "#node/jobs/admission/testSetRoom.ts";
+import { techniqueOf } from "#src/catalog/techniques.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
 import { judge, spec } from "../judging.ts";
 
 const WHO = { participants: 5, corruption: 1, minimumSurvivors: 4 };

@@ -1,13 +1,13 @@
 /** An analyst's limit on an access token covers the jobs that the token submits. */
 import { expect, it, vi } from "vitest";
-import type { CallContext } from "../../../../node/api/call.ts";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
+import type { CallContext } from "#node/api/call.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import { tally } from "../containment/faultyTechnique.ts";
 import { startMembers } from "../containment/member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("../containment/faultyTechnique.ts")).tally,
 }));

@@ -1,22 +1,22 @@
 /** The unit of privacy at submission and acceptance, and in what an approver or a model's user reads. */
 
 import { describe, expect, it } from "vitest";
-import { costsOf, outlookOf, refusalByBudget } from "../../../../node/jobs/admission/budgetOutlook.ts";
-import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
-import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
-import { refusalByMemory } from "../../../../node/jobs/admission/resourceLimits.ts";
-import { cardFacts } from "../../../../node/models/card.ts";
-import type { LoadedModel } from "../../../../node/models/recordedModels.ts";
-import { rulesSchema } from "../../../../protocols/federation/index.ts";
-import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { unitRefusalByPolicy } from "../../../../src/jobs/keys/unitRules.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { excessNotice } from "../../../../src/privacy/budget/excess.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
-import { tightAnswer } from "../../../../src/privacy/budget/statement.ts";
-import { organizationCosts } from "../../../../src/privacy/budget/units.ts";
-import { planJob } from "../../../src/catalog/jobPlan.ts";
+import { costsOf, outlookOf, refusalByBudget } from "#node/jobs/admission/budgetOutlook.ts";
+import { requireCharter } from "#node/jobs/admission/charterFloor.ts";
+import type { JobPolicy } from "#node/jobs/admission/judgement.ts";
+import { refusalByMemory } from "#node/jobs/admission/resourceLimits.ts";
+import { cardFacts } from "#node/models/card.ts";
+import type { LoadedModel } from "#node/models/recordedModels.ts";
+import { rulesSchema } from "#protocols/federation/index.ts";
+import { stateDisclosure } from "#src/catalog/disclosureText.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { unitRefusalByPolicy } from "#src/jobs/keys/unitRules.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { excessNotice } from "#src/privacy/budget/excess.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { tightAnswer } from "#src/privacy/budget/statement.ts";
+import { organizationCosts } from "#src/privacy/budget/units.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
 import { charter, judge, keys, spec } from "../judging.ts";
 
 type Job = ReturnType<typeof spec>;

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { oversizedTestSet } from "../../../../node/jobs/admission/testSetRoom.ts";
-import { coarseSumNotices, widened } from "../../../../node/jobs/admission/widening.ts";
-import { checkAnyJob, checkSignedJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed, capabilitiesOf } from "../../../../src/catalog/techniques.ts";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import { planJob } from "../../../src/catalog/jobPlan.ts";
-import { sitesOf } from "../../../src/techniques/wideSumsForTests.ts";
+import { oversizedTestSet } from "#node/jobs/admission/testSetRoom.ts";
+import { coarseSumNotices, widened } from "#node/jobs/admission/widening.ts";
+import { checkAnyJob, checkSignedJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed, capabilitiesOf } from "#src/catalog/techniques.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
+import { sitesOf } from "#test/src/techniques/wideSumsForTests.ts";
 
 const description = {
 	name: "wide",

@@ -1,15 +1,15 @@
 /** What a job's error or abort leaves behind: in the audit log, in limits, and in what others read. */
 import { afterEach, expect, it, vi } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { problemOf } from "../../../../node/api/http/problems.ts";
-import { AttendedClock } from "../../../../node/jobs/runtime/attendedClock.ts";
-import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
-import { describeError, restoreError } from "../../../../node/workers/messages.ts";
-import { Membership } from "../../../../protocols/training/membership.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { problemOf } from "#node/api/http/problems.ts";
+import { AttendedClock } from "#node/jobs/runtime/attendedClock.ts";
+import type { WorkerTask } from "#node/jobs/tasks/trainingTasks.ts";
+import { describeError, restoreError } from "#node/workers/messages.ts";
+import { Membership } from "#protocols/training/membership.ts";
 import { faults, tally } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

@@ -1,13 +1,13 @@
 /** A single-organization job releases nothing after its abort, or before its previous round is recorded. */
 import { afterEach, expect, it, vi } from "vitest";
-import type { JobsOptions } from "../../../../node/jobs/jobsOptions.ts";
-import { ownCharter } from "../../../../node/jobs/singleOrganization.ts";
-import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
-import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
+import type { JobsOptions } from "#node/jobs/jobsOptions.ts";
+import { ownCharter } from "#node/jobs/singleOrganization.ts";
+import { RoundCharges } from "#node/jobs/tasks/roundCharges.ts";
+import type { WorkerTask } from "#node/jobs/tasks/trainingTasks.ts";
 import { tally } from "./faultyTechnique.ts";
 import { startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

@@ -1,16 +1,16 @@
 /** An upgrade that changes a technique's disclosure statement does not change what its jobs were approved under. */
 import { afterEach, expect, it, vi } from "vitest";
-import type { JobDetail } from "../../../../node/api/jobs/jobs.ts";
-import { FormerJobs, keepFormerJobs } from "../../../../node/jobs/formerJobs.ts";
-import { jobDocument } from "../../../../node/jobs/reporting/jobDocument.ts";
-import { withRecordedStatement } from "../../../../node/jobs/status/approvedStatement.ts";
-import { correctionOf } from "../../../../src/audit/disclosureCorrection.ts";
-import type { StatedDisclosure, StatedItem } from "../../../../src/audit/statedDisclosure.ts";
-import { htmlOf } from "../../../../src/documents/html.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
+import { FormerJobs, keepFormerJobs } from "#node/jobs/formerJobs.ts";
+import { jobDocument } from "#node/jobs/reporting/jobDocument.ts";
+import { withRecordedStatement } from "#node/jobs/status/approvedStatement.ts";
+import { correctionOf } from "#src/audit/disclosureCorrection.ts";
+import type { StatedDisclosure, StatedItem } from "#src/audit/statedDisclosure.ts";
+import { htmlOf } from "#src/documents/html.ts";
 import { tally } from "./faultyTechnique.ts";
 import { startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

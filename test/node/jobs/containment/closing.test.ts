@@ -1,14 +1,14 @@
 /** Ended jobs are closed, cost a start nothing, and stay whole for every reader. */
 import { afterEach, expect, it, vi } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { newestOf } from "../../../../node/api/jobs/jobList.ts";
-import { MAX_LEASES_PER_PEER } from "../../../../node/jobs/peerLeases.ts";
-import { COLLECTIONS } from "../../../../node/store/collection.ts";
-import { roundKey } from "../../../../node/store/roundKeys.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { newestOf } from "#node/api/jobs/jobList.ts";
+import { MAX_LEASES_PER_PEER } from "#node/jobs/peerLeases.ts";
+import { COLLECTIONS } from "#node/store/collection.ts";
+import { roundKey } from "#node/store/roundKeys.ts";
 import { faults, tally } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

@@ -1,14 +1,14 @@
 /** A job can fail, but it cannot stop its node, wait without a cause, or return from an abort. */
 import { describe, expect, it, vi } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { RecordKind } from "../../../../node/api/restoreRules.ts";
-import { CrashCounts } from "../../../../node/jobs/state/crashCounts.ts";
-import { StoreFailure } from "../../../../node/store/storeFailure.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { RecordKind } from "#node/api/restoreRules.ts";
+import { CrashCounts } from "#node/jobs/state/crashCounts.ts";
+import { StoreFailure } from "#node/store/storeFailure.ts";
 import { faults } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

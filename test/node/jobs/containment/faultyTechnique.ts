@@ -1,9 +1,9 @@
 /** The sample technique, with errors on demand. A job named `fixed` needs all of its participants. */
 
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import type { SumPlan, SumTasks } from "../../../../src/jobs/sumRounds.ts";
-import { tally as sample } from "../../../samples/tally/technique.ts";
-import { exactContribution } from "../../../src/privacy/kernel/unpaid.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { SumPlan, SumTasks } from "#src/jobs/sumRounds.ts";
+import { tally as sample } from "#test/samples/tally/technique.ts";
+import { exactContribution } from "#test/src/privacy/kernel/unpaid.ts";
 
 export type Place =
 	"resolved" | "unfit" | "initialState" | "contribute" | "aggregate" | "apply" | "answer" | "present";

@@ -1,10 +1,10 @@
 /** Jobs on a member whose disk is full. */
 import { expect, it, vi } from "vitest";
-import { DiskFull } from "../../../../node/api/diskFull.ts";
+import { DiskFull } from "#node/api/diskFull.ts";
 import { faults } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

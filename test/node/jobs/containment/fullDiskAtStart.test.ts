@@ -1,14 +1,14 @@
 /** Jobs that start, leave the queue or are resumed while a member's disk is full. */
 import { afterEach, expect, it, vi } from "vitest";
 import type { ZodObject } from "zod";
-import { CrashCounts } from "../../../../node/jobs/state/crashCounts.ts";
-import { JobStates } from "../../../../node/jobs/state/jobStates.ts";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import { CrashCounts } from "#node/jobs/state/crashCounts.ts";
+import { JobStates } from "#node/jobs/state/jobStates.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 import { faults, tally } from "./faultyTechnique.ts";
 import { datasets, type Member, startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => {
+vi.mock("#src/catalog/allTechniques.ts", async (original) => {
 	const { z } = await import("zod");
 	const { tally } = await import("./faultyTechnique.ts");
 	const schema = (tally.schema as unknown as ZodObject).extend({ recipient: z.string().optional() });

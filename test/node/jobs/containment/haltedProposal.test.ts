@@ -2,7 +2,7 @@
 import { expect, it, vi } from "vitest";
 import { type Member, startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

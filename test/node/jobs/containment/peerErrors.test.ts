@@ -1,6 +1,6 @@
 /** The code in another party's `end` message is unverified, so it must not decide what this node does. */
 import { expect, it, onTestFinished, vi } from "vitest";
-import { encodeMpcMessage } from "../../../../protocols/mpc/index.ts";
+import { encodeMpcMessage } from "#protocols/mpc/index.ts";
 import { ComputingNodes } from "../runs/computingNodes.ts";
 
 const schema = {

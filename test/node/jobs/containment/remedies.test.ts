@@ -1,11 +1,11 @@
 /** Jobs that a lack of disk space has ended, and the new jobs that their errors ask for. */
 import { describe, expect, it, vi } from "vitest";
-import { removedJobs } from "../../../../node/models/removedJobs.ts";
+import { removedJobs } from "#node/models/removedJobs.ts";
 import { provoke } from "../../provokedError.ts";
 import { faults } from "./faultyTechnique.ts";
 import { startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

@@ -1,11 +1,11 @@
 /** What a halted job claims of the budget once it is resumed. */
 import { afterEach, expect, it, vi } from "vitest";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 import { tally } from "./faultyTechnique.ts";
 import { startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

@@ -1,12 +1,12 @@
 /** A member that has proof of its own rollback. */
 import { expect, it, vi } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 import { faults } from "./faultyTechnique.ts";
 import { startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

@@ -1,13 +1,13 @@
 /** A job that was set aside still ends for the other members, and an abort of it is final. */
 import { expect, it, vi } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { Jobs } from "../../../../node/jobs/jobs.ts";
-import { nobodyElse } from "../../../../node/jobs/singleOrganization.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { Jobs } from "#node/jobs/jobs.ts";
+import { nobodyElse } from "#node/jobs/singleOrganization.ts";
 import { faults } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

@@ -1,11 +1,11 @@
 /** Proposals that wait for people, expire, or are finished without a member. */
 import { afterEach, expect, it, vi } from "vitest";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 import { faults, tally } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

@@ -1,13 +1,13 @@
 /** A differentially private sum of labels. The job's name chooses a mistake that its author makes. */
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { aggregated } from "../../../../src/jobs/commonDisclosures.ts";
-import { sumOverUnits, type Unit } from "../../../../src/jobs/kernel/sumOverUnits.ts";
-import type { SumPlan, SumTasks } from "../../../../src/jobs/sumRounds.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { PARTITIONS } from "../../../../src/privacy/budget/records.ts";
-import { sensitivityOf } from "../../../../src/privacy/kernel/unitSums.ts";
-import { planNoiseShares } from "../../../../src/privacy/noiseShares.ts";
-import { tally as sample } from "../../../samples/tally/technique.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { aggregated } from "#src/jobs/commonDisclosures.ts";
+import { sumOverUnits, type Unit } from "#src/jobs/kernel/sumOverUnits.ts";
+import type { SumPlan, SumTasks } from "#src/jobs/sumRounds.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import { sensitivityOf } from "#src/privacy/kernel/unitSums.ts";
+import { planNoiseShares } from "#src/privacy/noiseShares.ts";
+import { tally as sample } from "#test/samples/tally/technique.ts";
 
 const SUM = { length: 2, bound: 1, scale: 1000, coordinateBound: 2 ** 24, modulusBits: 32 } as const;
 const PRIVACY = { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 } as const;

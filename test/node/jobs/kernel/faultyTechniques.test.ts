@@ -3,7 +3,7 @@ import { expect, it, vi } from "vitest";
 import { datasets, type Member, startMembers } from "../containment/member.ts";
 import { NOISE_MULTIPLIER } from "./faultyTechnique.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	tally: (await import("./faultyTechnique.ts")).tally,
 }));

@@ -1,14 +1,14 @@
 import { describe, expect, test } from "vitest";
-import type { CallContext } from "../../../../node/api/call.ts";
-import type { JobDetail, RoundView } from "../../../../node/api/jobs/jobs.ts";
-import { fieldRows } from "../../../../node/jobs/reporting/fieldRows.ts";
-import { JobReports } from "../../../../node/jobs/reporting/jobReports.ts";
-import { learningFigures } from "../../../../node/jobs/reporting/learning.ts";
-import { escapeXml } from "../../../../src/charts/svg.ts";
-import { fittedTables } from "../../../../src/documents/columnWidths.ts";
-import type { CoxFit } from "../../../../src/techniques/study/contract/answer.ts";
-import { detailOfStudy } from "../../../src/techniques/study/presentation/jobDetail.ts";
-import { ANALYSES, finishedStudy } from "../../../src/techniques/study/presentation/studies.ts";
+import type { CallContext } from "#node/api/call.ts";
+import type { JobDetail, RoundView } from "#node/api/jobs/jobs.ts";
+import { fieldRows } from "#node/jobs/reporting/fieldRows.ts";
+import { JobReports } from "#node/jobs/reporting/jobReports.ts";
+import { learningFigures } from "#node/jobs/reporting/learning.ts";
+import { escapeXml } from "#src/charts/svg.ts";
+import { fittedTables } from "#src/documents/columnWidths.ts";
+import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
+import { detailOfStudy } from "#test/src/techniques/study/presentation/jobDetail.ts";
+import { ANALYSES, finishedStudy } from "#test/src/techniques/study/presentation/studies.ts";
 
 const HOSTILE = '=1+1,"<script>alert(1)</script>';
 const study = finishedStudy(ANALYSES);

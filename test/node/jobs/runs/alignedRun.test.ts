@@ -1,8 +1,8 @@
 /** Jobs that release 0.1 began, when all organizations had the same keys. Others are in test/daemon/vertical.test.ts. */
 import { expect, it } from "vitest";
-import { aligned } from "../../../../node/jobs/runs/psi/alignedRun.ts";
-import type { Run, StartedJob } from "../../../../node/jobs/runs/run.ts";
-import { type CommonOrder, orderByKey } from "../../../../src/techniques/psi/keyRecords.ts";
+import { aligned } from "#node/jobs/runs/psi/alignedRun.ts";
+import type { Run, StartedJob } from "#node/jobs/runs/run.ts";
+import { type CommonOrder, orderByKey } from "#src/techniques/psi/keyRecords.ts";
 
 const KEYS = ["c", "a", "b"];
 

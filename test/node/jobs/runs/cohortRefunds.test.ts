@@ -1,20 +1,20 @@
 /** Over a tree of cohorts, only the decision of a site's own cohort proves that an attempt was never opened. */
 import { describe, expect, it } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { readExecuted } from "../../../../node/budget/executed.ts";
-import { BUDGET_KIND } from "../../../../node/budget/ledgerRecords.ts";
-import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
-import { LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
-import { assignCohorts } from "../../../../protocols/aggregation/hierarchy/index.ts";
-import { graphSeedOf } from "../../../../protocols/aggregation/index.ts";
-import { encodeWriteAhead as encodeAgreed } from "../../../../protocols/agreement/writeAhead.ts";
-import { decodeWriteAhead, encodeWriteAhead } from "../../../../protocols/training/writeAhead.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { auditLedger } from "../../../../src/privacy/budget/audit.ts";
-import { parseEntry } from "../../../../src/privacy/budget/records.ts";
-import { JobSimulation } from "../../../protocols/training/jobSimulation.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { readExecuted } from "#node/budget/executed.ts";
+import { BUDGET_KIND } from "#node/budget/ledgerRecords.ts";
+import { TrainingWork } from "#node/jobs/runs/training/trainingWork.ts";
+import { LocalWork } from "#node/jobs/tasks/localWork.ts";
+import { assignCohorts } from "#protocols/aggregation/hierarchy/index.ts";
+import { graphSeedOf } from "#protocols/aggregation/index.ts";
+import { encodeWriteAhead as encodeAgreed } from "#protocols/agreement/writeAhead.ts";
+import { decodeWriteAhead, encodeWriteAhead } from "#protocols/training/writeAhead.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { auditLedger } from "#src/privacy/budget/audit.ts";
+import { parseEntry } from "#src/privacy/budget/records.ts";
+import { JobSimulation } from "#test/protocols/training/jobSimulation.ts";
 
 const TREE = { cohortSize: 4, toleratedDropout: 0.25 };
 const AWAY_MS = 20_000;

@@ -1,6 +1,6 @@
 /** A job with a compact state records most of its models only on demand. */
 import { expect, it, onTestFinished, vi } from "vitest";
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 
 const schema = {

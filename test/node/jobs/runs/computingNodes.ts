@@ -4,26 +4,22 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { vi } from "vitest";
-import {
-	generateIdentitySeed,
-	type SigningKey,
-	signingKeyFromSeed,
-} from "../../../../crypto/primitives/identity.ts";
-import type { JsonObject } from "../../../../node/api/common.ts";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { Datasets } from "../../../../node/data/datasets.ts";
-import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
-import { Jobs } from "../../../../node/jobs/jobs.ts";
-import type { JobsOptions } from "../../../../node/jobs/jobsOptions.ts";
-import type { RoundModel } from "../../../../node/jobs/runs/run.ts";
-import type { Network } from "../../../../node/network/port.ts";
-import { openStore, type Store } from "../../../../node/store/index.ts";
-import type { Charter } from "../../../../protocols/federation/index.ts";
-import { parseAnyJob } from "../../../../src/catalog/specification.ts";
-import type { Dataset } from "../../../../src/data/dataset.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
-import { columnIn, type KeyPass, passOverKeys } from "../../../../src/techniques/psi/lists/keyPasses.ts";
-import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
+import { generateIdentitySeed, type SigningKey, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import type { JsonObject } from "#node/api/common.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import type { JobPolicy } from "#node/jobs/admission/judgement.ts";
+import { Jobs } from "#node/jobs/jobs.ts";
+import type { JobsOptions } from "#node/jobs/jobsOptions.ts";
+import type { RoundModel } from "#node/jobs/runs/run.ts";
+import type { Network } from "#node/network/port.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import type { Charter } from "#protocols/federation/index.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { columnIn, type KeyPass, passOverKeys } from "#src/techniques/psi/lists/keyPasses.ts";
+import { realClock, SimulatedWorld } from "#testnet/simulate/network.ts";
 import { jobsOptions, NO_TRAINERS } from "../jobsOptions.ts";
 import { charterOf } from "../oneNode.ts";
 

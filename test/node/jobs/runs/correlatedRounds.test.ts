@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { CorrelatedRounds } from "../../../../node/jobs/runs/training/correlatedRounds.ts";
-import { type CombinedSum, combine } from "../../../../src/privacy/correlatedNoise/encoder.ts";
-import type { CorrelationStrategy } from "../../../../src/privacy/correlatedNoise/strategy.ts";
+import { CorrelatedRounds } from "#node/jobs/runs/training/correlatedRounds.ts";
+import { type CombinedSum, combine } from "#src/privacy/correlatedNoise/encoder.ts";
+import type { CorrelationStrategy } from "#src/privacy/correlatedNoise/strategy.ts";
 
 const TREE: CorrelationStrategy = { kind: "tree", minimumSeparation: 4, coefficients: new Float64Array() };
 const BANDED: CorrelationStrategy = {

@@ -1,17 +1,17 @@
 /** One site of a job with correlated noise at epsilon 4, whose rounds a test computes and sends in any order. */
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
-import { withSumProtection } from "../../../../node/jobs/admission/sumProtection.ts";
-import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
-import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
-import { seal } from "../../../../src/privacy/kernel/sealing.ts";
-import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../src/techniques/training/release/globalState.ts";
-import { planJob } from "../../../src/catalog/jobPlan.ts";
-import { digitsJob, digitsSites } from "../../../src/techniques/training/federation.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { requireCharter } from "#node/jobs/admission/charterFloor.ts";
+import { withSumProtection } from "#node/jobs/admission/sumProtection.ts";
+import { TrainingWork } from "#node/jobs/runs/training/trainingWork.ts";
+import { RoundCharges } from "#node/jobs/tasks/roundCharges.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { seal } from "#src/privacy/kernel/sealing.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
+import { digitsJob, digitsSites } from "#test/src/techniques/training/federation.ts";
 import type { charter } from "../judging.ts";
 
 export const ROUNDS = 16;

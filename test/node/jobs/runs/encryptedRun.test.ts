@@ -1,6 +1,6 @@
 /** Nodes that compute under encryption: from a job's file to what people read. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 /** So many that the fifth which is held out tells the accuracy, whichever records a job holds out. */

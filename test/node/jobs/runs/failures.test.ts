@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { endsJobHere, jobErrorOf } from "../../../../node/jobs/runs/failures.ts";
-import { Withdrawals } from "../../../../node/jobs/runtime/withdrawals.ts";
-import { describeError, restoreError } from "../../../../node/workers/messages.ts";
-import { applyGradient, initialOptimizerState } from "../../../../src/learning/optimizer.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { endsJobHere, jobErrorOf } from "#node/jobs/runs/failures.ts";
+import { Withdrawals } from "#node/jobs/runtime/withdrawals.ts";
+import { describeError, restoreError } from "#node/workers/messages.ts";
+import { applyGradient, initialOptimizerState } from "#src/learning/optimizer.ts";
 
 const fromWorker = (error: unknown) => restoreError(describeError(error));
 

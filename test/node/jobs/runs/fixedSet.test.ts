@@ -3,16 +3,16 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { Jobs } from "../../../../node/jobs/jobs.ts";
-import { failureOf } from "../../../../node/jobs/runs/training/fixedSet.ts";
-import { openStore, type Store } from "../../../../node/store/index.ts";
-import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
-import { keysForTests } from "../../../protocols/aggregation/cohortSimulation.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { Jobs } from "#node/jobs/jobs.ts";
+import { failureOf } from "#node/jobs/runs/training/fixedSet.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { keysForTests } from "#test/protocols/aggregation/cohortSimulation.ts";
+import { realClock, SimulatedWorld } from "#testnet/simulate/network.ts";
 import { jobsOptions, NO_TRAINERS } from "../jobsOptions.ts";
 import { charterOf } from "../oneNode.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => ({
+vi.mock("#src/catalog/allTechniques.ts", async (original) => ({
 	...(await original<object>()),
 	...(await import("./fixedSetTechnique.ts")),
 }));

@@ -1,9 +1,9 @@
 /** A technique with a fixed set and up to four rounds. It finishes with the second, unless the job is named `endless`. */
 
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import type { SumTasks } from "../../../../src/jobs/sumRounds.ts";
-import { tally as sample } from "../../../samples/tally/technique.ts";
-import { exactContribution } from "../../../src/privacy/kernel/unpaid.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { SumTasks } from "#src/jobs/sumRounds.ts";
+import { tally as sample } from "#test/samples/tally/technique.ts";
+import { exactContribution } from "#test/src/privacy/kernel/unpaid.ts";
 
 const ROUNDS = 4;
 /** The last state of the job named `large` has this much padding, so that it is kept on disk. */

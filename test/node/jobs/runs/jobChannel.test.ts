@@ -1,7 +1,7 @@
 /** What a job's protocol says goes out once, however often it is asked for again. */
 import { expect, it } from "vitest";
-import { JobChannel } from "../../../../node/jobs/runs/jobChannel.ts";
-import type { Packet } from "../../../../node/network/port.ts";
+import { JobChannel } from "#node/jobs/runs/jobChannel.ts";
+import type { Packet } from "#node/network/port.ts";
 
 it("sends a payload that is on its way no second time, and again when it is asked for later", async () => {
 	const sent: { to: string; packet: Packet; arrive: () => void }[] = [];

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { scoreFile } from "../../../../node/cli/models/verticalScores.ts";
-import type { VerticalTreesModel } from "../../../../src/techniques/vertical/trees/model.ts";
+import { scoreFile } from "#node/cli/models/verticalScores.ts";
+import type { VerticalTreesModel } from "#src/techniques/vertical/trees/model.ts";
 import { ComputingNodes, type TableFile } from "./computingNodes.ts";
 
 const PATIENTS = Array.from({ length: 300 }, (_, i) => i + 1);

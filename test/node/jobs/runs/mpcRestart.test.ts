@@ -1,7 +1,7 @@
 /** A restart in a job that draws rows of each person. Two opened draws would reveal more than one charge covers. */
 import { expect, it, onTestFinished, vi } from "vitest";
-import { decodeMpcMessage } from "../../../../protocols/mpc/index.ts";
-import { mpcWorkerTasks } from "../../../../src/techniques/mpc/workerTasks.ts";
+import { decodeMpcMessage } from "#protocols/mpc/index.ts";
+import { mpcWorkerTasks } from "#src/techniques/mpc/workerTasks.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 
 const schema = {

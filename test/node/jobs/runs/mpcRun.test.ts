@@ -1,13 +1,13 @@
 /** Nodes that compute on shares together: from a job's file to what people read, through the real thread, ledger and disk. */
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { readExecuted } from "../../../../node/budget/executed.ts";
-import { MpcWork } from "../../../../node/jobs/runs/mpc/mpcWork.ts";
-import { decodeMpcMessage, encodeMpcMessage } from "../../../../protocols/mpc/index.ts";
-import { parseAnyJob } from "../../../../src/catalog/specification.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { readExecuted } from "#node/budget/executed.ts";
+import { MpcWork } from "#node/jobs/runs/mpc/mpcWork.ts";
+import { decodeMpcMessage, encodeMpcMessage } from "#protocols/mpc/index.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 const FILE = `

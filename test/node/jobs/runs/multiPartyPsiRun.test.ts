@@ -1,9 +1,9 @@
 /** Three nodes that find the records which all of them have, and a fourth that looks on. */
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { parseAnyJob } from "../../../../src/catalog/specification.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 const PATIENTS = [

@@ -1,6 +1,6 @@
 /** Peers can end a round while this node still trains for it. With correlated noise, that must not begin a new history. */
 import { expect, test } from "vitest";
-import { JobSimulation } from "../../../protocols/training/jobSimulation.ts";
+import { JobSimulation } from "#test/protocols/training/jobSimulation.ts";
 import { charter } from "../judging.ts";
 import { correlatedSite, ROUNDS } from "./correlatedSite.ts";
 

@@ -1,9 +1,9 @@
 /** What interrupts a job between a round's certificate and its records, which wait for the next input. */
 import { afterEach, expect, it, vi } from "vitest";
-import { RecordKeeping } from "../../../../node/jobs/state/recordKeeping.ts";
+import { RecordKeeping } from "#node/jobs/state/recordKeeping.ts";
 import { datasets, type Member, startMembers } from "../containment/member.ts";
 
-vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => {
+vi.mock("#src/catalog/allTechniques.ts", async (original) => {
 	const { tally } = await import("../kernel/faultyTechnique.ts");
 	const rounds = 4;
 	const repeated: typeof tally = {

@@ -2,13 +2,13 @@
 import { readdir, readFile, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { readExecuted } from "../../../../node/budget/executed.ts";
-import { psiRuns } from "../../../../node/jobs/runs/psi/psiRun.ts";
-import { parseAnyJob } from "../../../../src/catalog/specification.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { ChunkFile } from "../../../../src/techniques/psi/lists/chunkFile.ts";
-import type { PsiJob } from "../../../../src/techniques/psi/specification.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { readExecuted } from "#node/budget/executed.ts";
+import { psiRuns } from "#node/jobs/runs/psi/psiRun.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { ChunkFile } from "#src/techniques/psi/lists/chunkFile.ts";
+import type { PsiJob } from "#src/techniques/psi/specification.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 const FILE = `

@@ -3,13 +3,13 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { commonList } from "../../../../crypto/psi/commonList.ts";
-import { namesOf } from "../../../../crypto/psi/keyedValues.ts";
-import { hashKey } from "../../../../crypto/psi/keyHash.ts";
-import { PsiFiles } from "../../../../node/jobs/runs/psi/psiFiles.ts";
-import { commonOrder, KEYS_AS_WRITTEN, keyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { commonList } from "#crypto/psi/commonList.ts";
+import { namesOf } from "#crypto/psi/keyedValues.ts";
+import { hashKey } from "#crypto/psi/keyHash.ts";
+import { PsiFiles } from "#node/jobs/runs/psi/psiFiles.ts";
+import { commonOrder, KEYS_AS_WRITTEN, keyRecords } from "#src/techniques/psi/keyRecords.ts";
 
 it("resumes an exchange only if its key list records the current normalization", async () => {
 	const directory = await mkdtemp(join(tmpdir(), "althing-psi-"));

@@ -1,9 +1,9 @@
 /** An organization with many keys queries a small registry: the job's bound, the yearly quota, and approval by a person. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { setIntersection } from "../../../../src/techniques/psi/technique.ts";
+import type { JobPolicy } from "#node/jobs/admission/judgement.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { setIntersection } from "#src/techniques/psi/technique.ts";
 import { ComputingNodes, type Registered } from "./computingNodes.ts";
 
 function numbers(rows: number, column: string): Registered {

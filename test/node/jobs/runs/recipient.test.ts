@@ -1,11 +1,11 @@
 /** A member without records, the first node, submits jobs for the others' records. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { readExecuted } from "../../../../node/budget/executed.ts";
-import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
-import { RoundHistory } from "../../../../node/jobs/state/roundHistory.ts";
-import { removedJobs } from "../../../../node/models/removedJobs.ts";
-import { historyOf } from "../../../../src/compliance/registers/history.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { readExecuted } from "#node/budget/executed.ts";
+import type { JobPolicy } from "#node/jobs/admission/judgement.ts";
+import { RoundHistory } from "#node/jobs/state/roundHistory.ts";
+import { removedJobs } from "#node/models/removedJobs.ts";
+import { historyOf } from "#src/compliance/registers/history.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 import { NOISE, QUERY, REGRESSION, STUDY, schema, TRAINING, WAIT, writeTable } from "./wardJobs.ts";
 

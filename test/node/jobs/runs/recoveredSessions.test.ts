@@ -1,6 +1,6 @@
 /** A node stops between a computation's journal record and its session record. */
 import { expect, it, onTestFinished, vi } from "vitest";
-import { RecordKeeping } from "../../../../node/jobs/state/recordKeeping.ts";
+import { RecordKeeping } from "#node/jobs/state/recordKeeping.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 
 const SLOW = { tags: "slow", timeout: 60_000 };

@@ -1,11 +1,11 @@
 /** Attempts that may have been answered stay charged, and a job that they take above its epsilon says so. */
 import { expect, it, onTestFinished, vi } from "vitest";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { PsiKeys } from "../../../../node/jobs/runs/psi/psiKeys.ts";
-import { SharedTrainingWork } from "../../../../node/jobs/runs/training/sharedTrainingWork.ts";
-import { LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { PsiKeys } from "#node/jobs/runs/psi/psiKeys.ts";
+import { SharedTrainingWork } from "#node/jobs/runs/training/sharedTrainingWork.ts";
+import { LocalWork } from "#node/jobs/tasks/localWork.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 
 const FILE = `

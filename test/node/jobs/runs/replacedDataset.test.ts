@@ -3,11 +3,11 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Budgets } from "../../../../node/budget/budgets.ts";
-import { Datasets } from "../../../../node/data/datasets.ts";
-import { LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
-import { isFree } from "../../../../src/privacy/budget/charges.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Budgets } from "#node/budget/budgets.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import { LocalWork } from "#node/jobs/tasks/localWork.ts";
+import { isFree } from "#src/privacy/budget/charges.ts";
 import { ComputingNodes, type TableFile } from "./computingNodes.ts";
 import { ROWS, STUDY, schema, TRAINING } from "./wardJobs.ts";
 

@@ -1,6 +1,6 @@
 /** A node restarts after it has paid for a round, and before anyone has its vector. */
 import { expect, it, onTestFinished, vi } from "vitest";
-import { isFree } from "../../../../src/privacy/budget/charges.ts";
+import { isFree } from "#src/privacy/budget/charges.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 
 const schema = {

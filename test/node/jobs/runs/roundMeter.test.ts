@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { RoundMeter } from "../../../../node/jobs/runs/roundMeter.ts";
+import { RoundMeter } from "#node/jobs/runs/roundMeter.ts";
 
 function meterAt() {
 	let nowMs = 0;

@@ -4,27 +4,23 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import {
-	generateIdentitySeed,
-	type SigningKey,
-	signingKeyFromSeed,
-} from "../../../../crypto/primitives/identity.ts";
-import { LocalBudgetService } from "../../../../node/budget/budgetService.ts";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { Jobs } from "../../../../node/jobs/jobs.ts";
-import { recordedJob } from "../../../../node/jobs/runs/settlement.ts";
-import { SharedTrainingWork } from "../../../../node/jobs/runs/training/sharedTrainingWork.ts";
-import { RecordKeeping } from "../../../../node/jobs/state/recordKeeping.ts";
-import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
-import { openStore, type Store } from "../../../../node/store/index.ts";
-import { parseAnyJob } from "../../../../src/catalog/specification.ts";
-import { JobCache } from "../../../../src/jobs/jobCache.ts";
-import type { RoundOutput } from "../../../../src/jobs/sumRounds.ts";
-import { float32FromBytes, float32ToBytes } from "../../../../src/learning/littleEndian.ts";
-import type { Noised } from "../../../../src/privacy/kernel/opaque.ts";
-import { seal, unseal } from "../../../../src/privacy/kernel/sealing.ts";
-import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
-import { digitsJob, digitsSites } from "../../../src/techniques/training/federation.ts";
+import { generateIdentitySeed, type SigningKey, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { LocalBudgetService } from "#node/budget/budgetService.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { Jobs } from "#node/jobs/jobs.ts";
+import { recordedJob } from "#node/jobs/runs/settlement.ts";
+import { SharedTrainingWork } from "#node/jobs/runs/training/sharedTrainingWork.ts";
+import { RecordKeeping } from "#node/jobs/state/recordKeeping.ts";
+import type { WorkerTask } from "#node/jobs/tasks/trainingTasks.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import type { RoundOutput } from "#src/jobs/sumRounds.ts";
+import { float32FromBytes, float32ToBytes } from "#src/learning/littleEndian.ts";
+import type { Noised } from "#src/privacy/kernel/opaque.ts";
+import { seal, unseal } from "#src/privacy/kernel/sealing.ts";
+import { digitsJob, digitsSites } from "#test/src/techniques/training/federation.ts";
+import { realClock, SimulatedWorld } from "#testnet/simulate/network.ts";
 import { jobsOptions, NO_TRAINERS, onThisThread } from "../jobsOptions.ts";
 import { charterOf } from "../oneNode.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from "vitest";
-import { createOutput } from "../../../../node/cli/common/output.ts";
-import { jobText } from "../../../../node/cli/jobs/jobText.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { jobText } from "#node/cli/jobs/jobText.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 
 const schema = {

@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { Datasets } from "../../../../node/data/datasets.ts";
-import * as minimum from "../../../../node/jobs/admission/minimumRecords.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import * as minimum from "#node/jobs/admission/minimumRecords.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 import { WAIT, schema as ward } from "./wardJobs.ts";
 

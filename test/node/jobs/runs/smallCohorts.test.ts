@@ -3,9 +3,9 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { Datasets } from "../../../../node/data/datasets.ts";
-import * as minimum from "../../../../node/jobs/admission/minimumRecords.ts";
-import { LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import * as minimum from "#node/jobs/admission/minimumRecords.ts";
+import { LocalWork } from "#node/jobs/tasks/localWork.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 import { TRAINING, schema as ward } from "./wardJobs.ts";
 

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { Datasets } from "../../../../node/data/datasets.ts";
+import { Datasets } from "#node/data/datasets.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 import { ROWS, STUDY, schema, WAIT, writeTable } from "./wardJobs.ts";
 

@@ -1,34 +1,30 @@
 /** A participant that is behind fetches a large state, from holders that may lie or stop. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { sha256 } from "../../../../crypto/primitives/hash.ts";
-import {
-	decodeWithin,
-	MAX_WHOLE_BYTES,
-	StateSource,
-} from "../../../../node/jobs/runs/training/stateSource.ts";
-import { EffectCollector } from "../../../../protocols/effects.ts";
-import { type Checkpoint, checkpointAfter } from "../../../../protocols/training/checkpoint.ts";
-import type { Collector } from "../../../../protocols/training/contract.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { decodeWithin, MAX_WHOLE_BYTES, StateSource } from "#node/jobs/runs/training/stateSource.ts";
+import { EffectCollector } from "#protocols/effects.ts";
+import { type Checkpoint, checkpointAfter } from "#protocols/training/checkpoint.ts";
+import type { Collector } from "#protocols/training/contract.ts";
 import {
 	decodeTrainingMessage,
 	encodeTrainingMessage,
 	type RoundResult,
 	resultHash,
 	type TrainingMessage,
-} from "../../../../protocols/training/index.ts";
-import { ASK_MS, CatchUp } from "../../../../protocols/training/recovery/catchUp.ts";
-import { REPEAT_MS } from "../../../../protocols/training/recovery/partTransfer.ts";
-import { Recovery } from "../../../../protocols/training/recovery/recovery.ts";
-import { CHECK_AFTER_MS } from "../../../../protocols/training/recovery/stateFetch.ts";
+} from "#protocols/training/index.ts";
+import { ASK_MS, CatchUp } from "#protocols/training/recovery/catchUp.ts";
+import { REPEAT_MS } from "#protocols/training/recovery/partTransfer.ts";
+import { Recovery } from "#protocols/training/recovery/recovery.ts";
+import { CHECK_AFTER_MS } from "#protocols/training/recovery/stateFetch.ts";
 import {
 	STATE_PART_BYTES as PART,
 	PARTS_AT_ONCE,
 	partCount,
 	partOf,
-} from "../../../../protocols/training/stateParts.ts";
-import type { Capability } from "../../../../protocols/version.ts";
+} from "#protocols/training/stateParts.ts";
+import type { Capability } from "#protocols/version.ts";
 
 interface Sent {
 	readonly message: TrainingMessage;

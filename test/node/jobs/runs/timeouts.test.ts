@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { timeoutsOf } from "../../../../node/jobs/runs/training/timeouts.ts";
-import { DEFAULT_TIMING } from "../../../../protocols/aggregation/index.ts";
-import { digitsJob } from "../../../src/techniques/training/federation.ts";
+import { timeoutsOf } from "#node/jobs/runs/training/timeouts.ts";
+import { DEFAULT_TIMING } from "#protocols/aggregation/index.ts";
+import { digitsJob } from "#test/src/techniques/training/federation.ts";
 
 const timeouts = (aggregation: object, participants?: number) =>
 	timeoutsOf(digitsJob({ privacy: { mechanism: "none" }, aggregation }), DEFAULT_TIMING, participants);

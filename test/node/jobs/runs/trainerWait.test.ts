@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { TrainerWait } from "../../../../node/jobs/runs/training/trainerWait.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { TrainerWait } from "#node/jobs/runs/training/trainerWait.ts";
 
 /** Retries a step that fails once with `code`. */
 function failingOnce(code: string, hasTrainer = true) {

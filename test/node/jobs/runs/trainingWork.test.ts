@@ -1,19 +1,19 @@
 /** What a round's work charges with correlated noise, through retries, refusals and lost workers. */
 
 import { describe, expect, it } from "vitest";
-import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
-import type { SettledRound } from "../../../../node/jobs/tasks/localStates.ts";
-import { LocalWork, type LocalWorkOptions } from "../../../../node/jobs/tasks/localWork.ts";
-import type { ChargedJob } from "../../../../node/jobs/tasks/roundCharges.ts";
-import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
-import type { ContributeTask } from "../../../../src/jobs/sumRounds.ts";
-import type { CorrelationHistory } from "../../../../src/privacy/correlatedNoise/encoder.ts";
-import { combine } from "../../../../src/privacy/correlatedNoise/encoder.ts";
-import { Receipt } from "../../../../src/privacy/kernel/release.ts";
-import { sealByProtocol } from "../../../../src/privacy/kernel/sealing.ts";
-import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
-import { planJob } from "../../../src/catalog/jobPlan.ts";
-import { digitsJob, WHO } from "../../../src/techniques/training/federation.ts";
+import { TrainingWork } from "#node/jobs/runs/training/trainingWork.ts";
+import type { SettledRound } from "#node/jobs/tasks/localStates.ts";
+import { LocalWork, type LocalWorkOptions } from "#node/jobs/tasks/localWork.ts";
+import type { ChargedJob } from "#node/jobs/tasks/roundCharges.ts";
+import type { WorkerTask } from "#node/jobs/tasks/trainingTasks.ts";
+import type { ContributeTask } from "#src/jobs/sumRounds.ts";
+import type { CorrelationHistory } from "#src/privacy/correlatedNoise/encoder.ts";
+import { combine } from "#src/privacy/correlatedNoise/encoder.ts";
+import { Receipt } from "#src/privacy/kernel/release.ts";
+import { sealByProtocol } from "#src/privacy/kernel/sealing.ts";
+import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
+import { digitsJob, WHO } from "#test/src/techniques/training/federation.ts";
 
 const spec = digitsJob({
 	training: { rounds: 12 },

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { UnsentUpdates } from "../../../../node/jobs/runs/training/unsentUpdates.ts";
-import type { RoundResult } from "../../../../protocols/training/index.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { UnsentUpdates } from "#node/jobs/runs/training/unsentUpdates.ts";
+import type { RoundResult } from "#protocols/training/index.ts";
 
 const self = "self" as PeerId;
 const decided = (round: number, outcome: "released" | "void", survivors: readonly string[]): RoundResult =>

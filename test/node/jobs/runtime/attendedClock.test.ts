@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { AttendedClock } from "../../../../node/jobs/runtime/attendedClock.ts";
+import { AttendedClock } from "#node/jobs/runtime/attendedClock.ts";
 
 it("runs with the wall clock while the loop comes round, and stands still while it is held up", () => {
 	let wallMs = 1000;

@@ -1,12 +1,12 @@
 /** The cause that a stalled job reports, from what its run lacks and what the other participants have answered. */
 import { expect, test } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { explainShortfall } from "../../../../node/jobs/runs/training/roundMinimum.ts";
-import { type Absence, Absences } from "../../../../node/jobs/runtime/absences.ts";
-import { Departures } from "../../../../node/jobs/runtime/departures.ts";
-import { jobNow } from "../../../../node/jobs/status/jobNow.ts";
-import { findShortfall, type SumTerms } from "../../../../protocols/aggregation/index.ts";
-import { digitsJob } from "../../../src/techniques/training/federation.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { explainShortfall } from "#node/jobs/runs/training/roundMinimum.ts";
+import { type Absence, Absences } from "#node/jobs/runtime/absences.ts";
+import { Departures } from "#node/jobs/runtime/departures.ts";
+import { jobNow } from "#node/jobs/status/jobNow.ts";
+import { findShortfall, type SumTerms } from "#protocols/aggregation/index.ts";
+import { digitsJob } from "#test/src/techniques/training/federation.ts";
 
 const PEERS = ["a", "b", "c"];
 const TWO_OF_THREE = { minimumSurvivors: 2 };

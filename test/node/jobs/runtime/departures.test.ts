@@ -1,13 +1,13 @@
 /** Jobs whose member is expelled: before the start, in the queue, while running and while a node is down. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { lackedForRounds } from "../../../../node/jobs/runs/training/roundMinimum.ts";
-import { RecordKeeping } from "../../../../node/jobs/state/recordKeeping.ts";
-import { assignCohorts } from "../../../../protocols/aggregation/hierarchy/index.ts";
-import { findShortfall } from "../../../../protocols/aggregation/index.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { keysForTests } from "../../../protocols/aggregation/cohortSimulation.ts";
-import { digitsJob } from "../../../src/techniques/training/federation.ts";
+import { lackedForRounds } from "#node/jobs/runs/training/roundMinimum.ts";
+import { RecordKeeping } from "#node/jobs/state/recordKeeping.ts";
+import { assignCohorts } from "#protocols/aggregation/hierarchy/index.ts";
+import { findShortfall } from "#protocols/aggregation/index.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { keysForTests } from "#test/protocols/aggregation/cohortSimulation.ts";
+import { digitsJob } from "#test/src/techniques/training/federation.ts";
 import { charterOf } from "../oneNode.ts";
 import { ComputingNodes } from "../runs/computingNodes.ts";
 

@@ -1,14 +1,14 @@
 /** Which jobs count against the exact results that a data set may give. */
 import { expect, it } from "vitest";
-import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
-import { TravelingCode } from "../../../../node/jobs/admission/travelingCode.ts";
-import { JobDecisions } from "../../../../node/jobs/jobDecisions.ts";
-import { exactResultsBefore } from "../../../../node/jobs/runtime/exactResults.ts";
-import type { JobRuntime } from "../../../../node/jobs/runtime/jobRuntime.ts";
-import { noticesOf } from "../../../../node/jobs/status/jobViews.ts";
-import { checkAnyJob } from "../../../../src/catalog/specification.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { planJob } from "../../../src/catalog/jobPlan.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { TravelingCode } from "#node/jobs/admission/travelingCode.ts";
+import { JobDecisions } from "#node/jobs/jobDecisions.ts";
+import { exactResultsBefore } from "#node/jobs/runtime/exactResults.ts";
+import type { JobRuntime } from "#node/jobs/runtime/jobRuntime.ts";
+import { noticesOf } from "#node/jobs/status/jobViews.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
 import { charterOf } from "../oneNode.ts";
 
 const LAST_YEAR = new Date(Date.now() - 366 * 24 * 3600 * 1000).toISOString();

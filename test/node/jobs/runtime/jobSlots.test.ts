@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { JobSlots } from "../../../../node/jobs/runtime/jobSlots.ts";
+import { JobSlots } from "#node/jobs/runtime/jobSlots.ts";
 
 const PATIENCE = { firstRoundMs: 10, anyRoundMs: 100 };
 const request = (jobId: string, createdAt = "2026") => ({ jobId, proposal: { createdAt } });

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { checkKeyHolders } from "../../../../node/jobs/runtime/startBeacons.ts";
+import { checkKeyHolders } from "#node/jobs/runtime/startBeacons.ts";
 
 /** Returns what member a says about an old draw with a key that a, b and c hold. */
 function check({

@@ -4,18 +4,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Level } from "level";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
-import type { RoundView } from "../../../../node/api/jobs/jobs.ts";
-import type { RecordKind } from "../../../../node/api/restoreRules.ts";
-import { RoundHistory } from "../../../../node/jobs/state/roundHistory.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import type { RoundView } from "#node/api/jobs/jobs.ts";
+import type { RecordKind } from "#node/api/restoreRules.ts";
+import { RoundHistory } from "#node/jobs/state/roundHistory.ts";
 import {
 	type ArchivePosition,
 	type JournalLocation,
 	openStore,
 	type Store,
 	summariseJournal,
-} from "../../../../node/store/index.ts";
-import type { RoundResult } from "../../../../protocols/training/index.ts";
+} from "#node/store/index.ts";
+import type { RoundResult } from "#protocols/training/index.ts";
 
 const key = new Uint8Array(32).fill(9);
 const { peer } = signingKeyFromSeed(generateIdentitySeed());

@@ -1,8 +1,8 @@
 /** What members read when one of them declines analysis 2 while another holds analysis 3. */
 import { expect, it } from "vitest";
-import type { StudyNote } from "../../../../node/jobs/admission/studyNotes.ts";
-import { heldView } from "../../../../node/jobs/status/heldViews.ts";
-import { jobOf, schemaOf } from "../../../src/techniques/study/trial/trying.ts";
+import type { StudyNote } from "#node/jobs/admission/studyNotes.ts";
+import { heldView } from "#node/jobs/status/heldViews.ts";
+import { jobOf, schemaOf } from "#test/src/techniques/study/trial/trying.ts";
 
 const TABLE = { kind: "table_one", columns: ["age"] };
 const spec = jobOf(schemaOf({ age: [20, 30] }), { analyses: [TABLE, TABLE, TABLE] });

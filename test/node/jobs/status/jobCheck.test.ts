@@ -2,8 +2,8 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { readOpenJobFile } from "../../../../node/cli/jobs/jobFile.ts";
-import { checkJobFile } from "../../../../node/jobs/status/jobCheck.ts";
+import { readOpenJobFile } from "#node/cli/jobs/jobFile.ts";
+import { checkJobFile } from "#node/jobs/status/jobCheck.ts";
 
 const FILE =
 	"{ name: rows, technique: query, data: { set: visits }, query: { kind: count, privacy: { epsilon: 1, delta: 1e-6 } } }";

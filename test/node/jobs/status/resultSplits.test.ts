@@ -1,10 +1,10 @@
 import { expect, test, vi } from "vitest";
-import type { JobState } from "../../../../node/api/jobs/jobs.ts";
-import { buildId } from "../../../../node/build.ts";
-import { ResultSplits } from "../../../../node/jobs/status/resultSplits.ts";
-import type { PeerRelease } from "../../../../node/network/port.ts";
-import { SOFTWARE } from "../../../../node/version.ts";
-import { checkSignedJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+import type { JobState } from "#node/api/jobs/jobs.ts";
+import { buildId } from "#node/build.ts";
+import { ResultSplits } from "#node/jobs/status/resultSplits.ts";
+import type { PeerRelease } from "#node/network/port.ts";
+import { SOFTWARE } from "#node/version.ts";
+import { checkSignedJob, resolveSpecification } from "#src/catalog/specification.ts";
 
 const [ONE, OTHER] = ["a".repeat(64), "b".repeat(64)];
 const PEERS = ["north", "south", "east", "west"];

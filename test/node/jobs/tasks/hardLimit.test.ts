@@ -1,17 +1,17 @@
 /** A training never costs a node more than its plan, however often the node restarts or its peers repeat a round. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import type { FastSet } from "../../../../crypto/aggregation/fastSums.ts";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { describeOmittedRounds, hasHardLimit } from "../../../../node/jobs/tasks/hardLimit.ts";
-import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { JobCache } from "../../../../src/jobs/jobCache.ts";
-import { Noise } from "../../../../src/privacy/kernel/noise.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { encodeGlobalState, initialState } from "../../../../src/techniques/training/release/globalState.ts";
-import { training } from "../../../../src/techniques/training/technique.ts";
-import { trainingWorkerTasks } from "../../../../src/techniques/training/workerTasks.ts";
-import { planJob, tableOf } from "../../../src/jobs/kernel/site.ts";
+import type { FastSet } from "#crypto/aggregation/fastSums.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { describeOmittedRounds, hasHardLimit } from "#node/jobs/tasks/hardLimit.ts";
+import { RoundCharges } from "#node/jobs/tasks/roundCharges.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import { Noise } from "#src/privacy/kernel/noise.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { encodeGlobalState, initialState } from "#src/techniques/training/release/globalState.ts";
+import { training } from "#src/techniques/training/technique.ts";
+import { trainingWorkerTasks } from "#src/techniques/training/workerTasks.ts";
+import { planJob, tableOf } from "#test/src/jobs/kernel/site.ts";
 import { spec as digitsJob } from "../judging.ts";
 
 const ROUNDS = 4;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { JobUses } from "../../../../node/jobs/tasks/jobUse.ts";
+import { JobUses } from "#node/jobs/tasks/jobUse.ts";
 
 it("what jobs take of the threads is counted for each, failures included, until they end", async () => {
 	const uses = new JobUses();

@@ -3,10 +3,10 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { LocalStates } from "../../../../node/jobs/tasks/localStates.ts";
-import { openStore, type Store } from "../../../../node/store/store.ts";
-import type { RoundResult } from "../../../../protocols/training/index.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { LocalStates } from "#node/jobs/tasks/localStates.ts";
+import { openStore, type Store } from "#node/store/store.ts";
+import type { RoundResult } from "#protocols/training/index.ts";
 
 const SELF = "self" as PeerId;
 const OTHER = "other" as PeerId;

@@ -2,9 +2,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { RegisteredDataset } from "../../../../node/data/registered.ts";
-import { requirePinnedData, requirePinnedKeys } from "../../../../node/jobs/tasks/pinnedData.ts";
-import { openStore } from "../../../../node/store/index.ts";
+import type { RegisteredDataset } from "#node/data/registered.ts";
+import { requirePinnedData, requirePinnedKeys } from "#node/jobs/tasks/pinnedData.ts";
+import { openStore } from "#node/store/index.ts";
 
 const dataset = (changes: object = {}) =>
 	({

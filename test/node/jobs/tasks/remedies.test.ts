@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { timeLimitsOf } from "../../../../node/jobs/admission/timeLimits.ts";
-import { LocalWork } from "../../../../node/jobs/tasks/localWork.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { digitsJob } from "../../../src/techniques/training/federation.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { timeLimitsOf } from "#node/jobs/admission/timeLimits.ts";
+import { LocalWork } from "#node/jobs/tasks/localWork.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { digitsJob } from "#test/src/techniques/training/federation.ts";
 import { PLAIN } from "../../data/deliveries/visits.ts";
 import { provoke } from "../../provokedError.ts";
 

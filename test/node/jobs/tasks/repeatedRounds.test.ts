@@ -1,15 +1,15 @@
 /** A node pays for every vector that leaves it, whatever the protocol has been made to believe. */
 import { describe, expect, test } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { settlementOf } from "../../../../node/jobs/runs/settlement.ts";
-import { TrainingWork } from "../../../../node/jobs/runs/training/trainingWork.ts";
-import { Withdrawals } from "../../../../node/jobs/runtime/withdrawals.ts";
-import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import type { Specification } from "../../../../src/jobs/specification.ts";
-import { gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
-import { sealByProtocol } from "../../../../src/privacy/kernel/sealing.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { settlementOf } from "#node/jobs/runs/settlement.ts";
+import { TrainingWork } from "#node/jobs/runs/training/trainingWork.ts";
+import { Withdrawals } from "#node/jobs/runtime/withdrawals.ts";
+import { RoundCharges } from "#node/jobs/tasks/roundCharges.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { gaussian, selfComposed } from "#src/privacy/accounting/events.ts";
+import { sealByProtocol } from "#src/privacy/kernel/sealing.ts";
 import { spec } from "../judging.ts";
 
 const OF_TWO = { assumedCorrupt: 1, minimumSurvivors: 2 };

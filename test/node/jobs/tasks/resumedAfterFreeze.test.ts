@@ -1,11 +1,11 @@
 /** Lifting a freeze resumes a job by itself, which must not give the partner a second vector for one round. */
 import { expect, test } from "vitest";
-import type { AlthingError } from "../../../../crypto/error.ts";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { Withdrawals } from "../../../../node/jobs/runtime/withdrawals.ts";
-import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { sealByProtocol } from "../../../../src/privacy/kernel/sealing.ts";
+import type { AlthingError } from "#crypto/error.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { Withdrawals } from "#node/jobs/runtime/withdrawals.ts";
+import { RoundCharges } from "#node/jobs/tasks/roundCharges.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { sealByProtocol } from "#src/privacy/kernel/sealing.ts";
 import { spec } from "../judging.ts";
 
 test("a pair's round has one vector, although a freeze refused its second attempt", async () => {

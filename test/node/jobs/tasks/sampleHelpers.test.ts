@@ -1,23 +1,23 @@
 /** A large sample's sum is the same on several threads as on one, and is never released with a part missing or doubled. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { createSampleHelpers } from "../../../../node/jobs/tasks/sampleHelpers.ts";
-import { JobCache } from "../../../../src/jobs/jobCache.ts";
-import { sumSample } from "../../../../src/jobs/kernel/sampleSums.ts";
-import { Sampler } from "../../../../src/jobs/kernel/samples.ts";
+import { createSampleHelpers } from "#node/jobs/tasks/sampleHelpers.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import { sumSample } from "#src/jobs/kernel/sampleSums.ts";
+import { Sampler } from "#src/jobs/kernel/samples.ts";
 import {
 	type PartialSum,
 	type SampleHelpers,
 	type SharedSample,
 	sumChunks,
-} from "../../../../src/jobs/kernel/sharedSums.ts";
-import type { RowStatistic } from "../../../../src/jobs/kernel/statistic.ts";
-import { takeSum } from "../../../../src/privacy/kernel/custody.ts";
-import { whole } from "../../../../src/privacy/values.ts";
-import { additiveStatistic } from "../../../../src/techniques/training/additive/additiveRound.ts";
-import { encodeGlobalState } from "../../../../src/techniques/training/release/globalState.ts";
-import { training } from "../../../../src/techniques/training/technique.ts";
-import type { trainingWorkerTasks } from "../../../../src/techniques/training/workerTasks.ts";
-import { planJob } from "../../../src/jobs/kernel/site.ts";
+} from "#src/jobs/kernel/sharedSums.ts";
+import type { RowStatistic } from "#src/jobs/kernel/statistic.ts";
+import { takeSum } from "#src/privacy/kernel/custody.ts";
+import { whole } from "#src/privacy/values.ts";
+import { additiveStatistic } from "#src/techniques/training/additive/additiveRound.ts";
+import { encodeGlobalState } from "#src/techniques/training/release/globalState.ts";
+import { training } from "#src/techniques/training/technique.ts";
+import type { trainingWorkerTasks } from "#src/techniques/training/workerTasks.ts";
+import { planJob } from "#test/src/jobs/kernel/site.ts";
 import {
 	batchOf,
 	drawsOf,
@@ -25,7 +25,7 @@ import {
 	jobOf,
 	numbers,
 	TWO_CLASSES,
-} from "../../../src/techniques/training/additive/fitting.ts";
+} from "#test/src/techniques/training/additive/fitting.ts";
 
 const ROWS = 10_000;
 const job = jobOf(numbers(2, [-9, 9]), TWO_CLASSES, {

@@ -1,7 +1,7 @@
 /** A hospital table, and jobs that derive columns from it. */
-import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { derivationKeys } from "../../../../src/data/features/derivationKeys.ts";
-import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { derivationKeys } from "#src/data/features/derivationKeys.ts";
+import { type DatasetSchema, registeredSchemaShape } from "#src/data/schema.ts";
 
 const admissions = registeredSchemaShape.parse({
 	name: "admissions",

@@ -2,18 +2,14 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { codesOf } from "../../../../node/models/rows.ts";
-import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
-import { importOnnx } from "../../../../src/learning/formats/onnx/onnx.ts";
-import { exportTreesOnnx } from "../../../../src/techniques/trees/formats/onnx.ts";
-import { exportXgboost } from "../../../../src/techniques/trees/formats/xgboost.ts";
-import { TREE_KINDS } from "../../../../src/techniques/trees/job/treeJob.ts";
-import { predict } from "../../../../src/techniques/trees/model/treeModel.ts";
-import {
-	awkwardRows,
-	describedFor,
-	drawnModel,
-} from "../../../src/techniques/trees/explanation/drawnModels.ts";
+import { codesOf } from "#node/models/rows.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { importOnnx } from "#src/learning/formats/onnx/onnx.ts";
+import { exportTreesOnnx } from "#src/techniques/trees/formats/onnx.ts";
+import { exportXgboost } from "#src/techniques/trees/formats/xgboost.ts";
+import { TREE_KINDS } from "#src/techniques/trees/job/treeJob.ts";
+import { predict } from "#src/techniques/trees/model/treeModel.ts";
+import { awkwardRows, describedFor, drawnModel } from "#test/src/techniques/trees/explanation/drawnModels.ts";
 import { csvText, expectAnswers, HAS_RUNTIMES } from "./python.ts";
 
 const trees = drawnModel("boosted_trees", "binary");

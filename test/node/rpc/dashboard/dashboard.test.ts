@@ -3,7 +3,7 @@ import { readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { createRpcClient } from "../../../../node/rpc/client.ts";
+import { createRpcClient } from "#node/rpc/client.ts";
 import { runCli } from "../../cli/cli.ts";
 import { type Harness, post, send, startHarness } from "../harness.ts";
 

@@ -1,13 +1,13 @@
 /** Sign-in with OpenID Connect, over the wire of a real server and against a real provider. */
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import type { AuditLog } from "../../../../node/api/compliance/auditLog.ts";
-import { Repeats } from "../../../../node/audit/repeats.ts";
-import { type OidcSettings, oidcSettings } from "../../../../node/config/oidc.ts";
-import { freePort } from "../../../../node/network/freePort.ts";
-import { CallEntries } from "../../../../node/rpc/auditEntries.ts";
-import { personOf, roleOf } from "../../../../node/rpc/dashboard/oidc/claims.ts";
-import { parseActor } from "../../../../src/audit/actor.ts";
-import type { NewEntry } from "../../../../src/audit/entry.ts";
+import type { AuditLog } from "#node/api/compliance/auditLog.ts";
+import { Repeats } from "#node/audit/repeats.ts";
+import { type OidcSettings, oidcSettings } from "#node/config/oidc.ts";
+import { freePort } from "#node/network/freePort.ts";
+import { CallEntries } from "#node/rpc/auditEntries.ts";
+import { personOf, roleOf } from "#node/rpc/dashboard/oidc/claims.ts";
+import { parseActor } from "#src/audit/actor.ts";
+import type { NewEntry } from "#src/audit/entry.ts";
 import { runCli } from "../../cli/cli.ts";
 import { type Harness, post, send, startHarness } from "../harness.ts";
 import { CLIENT_SECRET, newKey, type OpenIdProvider, resigned, startProvider } from "./openIdProvider.ts";

@@ -2,9 +2,9 @@
 import { connect } from "node:net";
 import { createServer } from "node:tls";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
-import { requireUsable } from "../../../../node/rpc/dashboard/oidc/provider.ts";
-import { OidcSignIn } from "../../../../node/rpc/dashboard/oidc/signIn.ts";
-import { missingListener } from "../../../../node/rpc/dashboard/onDemand.ts";
+import { requireUsable } from "#node/rpc/dashboard/oidc/provider.ts";
+import { OidcSignIn } from "#node/rpc/dashboard/oidc/signIn.ts";
+import { missingListener } from "#node/rpc/dashboard/onDemand.ts";
 import { listen } from "../../integrations/alerts/receivers.ts";
 import { AUTHORITY, identity, startProxy, walledConnector } from "../../outbound/fixtures.ts";
 import { silentLog } from "../harness.ts";

@@ -10,7 +10,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import Provider from "oidc-provider";
-import { type OidcSettings, oidcSettings } from "../../../../node/config/oidc.ts";
+import { type OidcSettings, oidcSettings } from "#node/config/oidc.ts";
 
 export const CLIENT_SECRET = "a secret+of/the:client";
 const FORM = `<!doctype html><link rel="icon" href="data:,"><form><input name="account"><button>Log in</button></form>`;

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import type { Caller } from "../../../../node/api/call.ts";
-import type { AuditLog } from "../../../../node/api/compliance/auditLog.ts";
-import { Sessions } from "../../../../node/rpc/dashboard/sessions.ts";
+import type { Caller } from "#node/api/call.ts";
+import type { AuditLog } from "#node/api/compliance/auditLog.ts";
+import { Sessions } from "#node/rpc/dashboard/sessions.ts";
 
 const ANN: Caller = { tokenId: "a1", tokenName: "ann", role: "privacy_officer" };
 const append = vi.fn<AuditLog["append"]>();

@@ -2,10 +2,10 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import type { AuditLog } from "../../../../node/api/compliance/auditLog.ts";
-import { ADMIN_TOKEN_FILE } from "../../../../node/api/paths.ts";
-import { oidcSettings } from "../../../../node/config/oidc.ts";
-import { freePort } from "../../../../node/network/freePort.ts";
+import type { AuditLog } from "#node/api/compliance/auditLog.ts";
+import { ADMIN_TOKEN_FILE } from "#node/api/paths.ts";
+import { oidcSettings } from "#node/config/oidc.ts";
+import { freePort } from "#node/network/freePort.ts";
 import { send, startHarness } from "../harness.ts";
 
 const DAY_MS = 86_400_000;

@@ -2,13 +2,13 @@ import { mkdtemp, readFile, rm, stat, truncate, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { merkleRoot } from "../../../../crypto/primitives/merkle.ts";
-import type { RecordKind } from "../../../../node/api/restoreRules.ts";
-import { ENTRY_KIND, MARK_KIND, type Mark } from "../../../../node/store/auditLog/tiles.ts";
-import { openStore, rewriteStore, type Store, summariseJournal } from "../../../../node/store/index.ts";
-import { decodeEntry } from "../../../../src/audit/entry.ts";
-import { type EntryFilter, matches } from "../../../../src/audit/entryFilter.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { merkleRoot } from "#crypto/primitives/merkle.ts";
+import type { RecordKind } from "#node/api/restoreRules.ts";
+import { ENTRY_KIND, MARK_KIND, type Mark } from "#node/store/auditLog/tiles.ts";
+import { openStore, rewriteStore, type Store, summariseJournal } from "#node/store/index.ts";
+import { decodeEntry } from "#src/audit/entry.ts";
+import { type EntryFilter, matches } from "#src/audit/entryFilter.ts";
 
 const key = new Uint8Array(32).fill(7);
 let directory: string;

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { leafHash, merkleRoot } from "../../../../crypto/primitives/merkle.ts";
-import { RECENT_ENTRIES, TILE_ENTRIES, TILE_HEIGHT } from "../../../../node/store/auditLog/tiles.ts";
-import { TileTree } from "../../../../node/store/auditLog/tileTree.ts";
+import { leafHash, merkleRoot } from "#crypto/primitives/merkle.ts";
+import { RECENT_ENTRIES, TILE_ENTRIES, TILE_HEIGHT } from "#node/store/auditLog/tiles.ts";
+import { TileTree } from "#node/store/auditLog/tileTree.ts";
 
 const SIZE = 2 * RECENT_ENTRIES + 5 * TILE_ENTRIES + 77;
 const LEAVES = Array.from({ length: SIZE }, (_, index) => Buffer.from(String(index)));

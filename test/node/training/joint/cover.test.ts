@@ -1,26 +1,26 @@
 /** What one approval with a file covers, whatever its proposer submits next. */
 
 import { describe, expect, it } from "vitest";
-import { costsOf } from "../../../../node/jobs/admission/budgetOutlook.ts";
-import type { Follower } from "../../../../node/jobs/admission/followUps.ts";
-import { requireWaitable } from "../../../../node/jobs/admission/waiting.ts";
-import { buildMeasuringJob } from "../../../../node/training/agree/agreedTraining.ts";
-import { buildCover } from "../../../../node/training/agree/cover.ts";
-import { FileApprovals } from "../../../../node/training/agree/fileApprovals.ts";
-import { type JointRun, JointRuns } from "../../../../node/training/runs/runs.ts";
-import { buildJobDescription } from "../../../../node/training/train/cardText.ts";
-import { SPOKEN } from "../../../../protocols/version.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed, techniqueOf, traitsOf } from "../../../../src/catalog/techniques.ts";
-import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import type { FilterLimits } from "../../../../src/privacy/accounting/filter.ts";
-import { JobTotals } from "../../../../src/privacy/budget/jobTotals.ts";
-import { PARTITIONS } from "../../../../src/privacy/budget/records.ts";
-import type { Measuring } from "../../../../src/techniques/queries/followedBy.ts";
-import { multiplierOf } from "../../../../src/techniques/queries/plan.ts";
-import { plannedJob } from "../../../../src/techniques/training/job/plannedJob.ts";
+import { costsOf } from "#node/jobs/admission/budgetOutlook.ts";
+import type { Follower } from "#node/jobs/admission/followUps.ts";
+import { requireWaitable } from "#node/jobs/admission/waiting.ts";
+import { buildMeasuringJob } from "#node/training/agree/agreedTraining.ts";
+import { buildCover } from "#node/training/agree/cover.ts";
+import { FileApprovals } from "#node/training/agree/fileApprovals.ts";
+import { type JointRun, JointRuns } from "#node/training/runs/runs.ts";
+import { buildJobDescription } from "#node/training/train/cardText.ts";
+import { SPOKEN } from "#protocols/version.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import type { FilterLimits } from "#src/privacy/accounting/filter.ts";
+import { JobTotals } from "#src/privacy/budget/jobTotals.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import type { Measuring } from "#src/techniques/queries/followedBy.ts";
+import { multiplierOf } from "#src/techniques/queries/plan.ts";
+import { plannedJob } from "#src/techniques/training/job/plannedJob.ts";
 
 const number = { kind: "number", bounds: [0, 128], missing: 1, unreadable: "missing" };
 const columns = { age: number, weight: number, ill: { kind: "category", values: ["no", "yes"] } };

@@ -1,10 +1,10 @@
 /** The columns that version 0.4.0 proposes for the generated patients. Its categories are hashed. */
-import { WIDE } from "../../../../node/data/measuring/ranges.ts";
-import { bucketName } from "../../../../src/data/features/bucketName.ts";
-import { bucketOfText } from "../../../../src/data/features/buckets.ts";
-import { CYCLES } from "../../../../src/data/features/timestamps.ts";
-import { MARKS_BESIDE_NA, VALUE_WORDS } from "../../../../src/data/features/valueWords.ts";
-import { registeredSchemaShape } from "../../../../src/data/schema.ts";
+import { WIDE } from "#node/data/measuring/ranges.ts";
+import { bucketName } from "#src/data/features/bucketName.ts";
+import { bucketOfText } from "#src/data/features/buckets.ts";
+import { CYCLES } from "#src/data/features/timestamps.ts";
+import { MARKS_BESIDE_NA, VALUE_WORDS } from "#src/data/features/valueWords.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
 
 export const bucketsOf = (...texts: string[]) => texts.map((text) => bucketName(bucketOfText(text))).sort();
 const NUMBER = {

@@ -1,5 +1,5 @@
 /** Generated patients, as differently kept registries would export them. */
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 
 export interface Habits {
 	readonly seed: number;

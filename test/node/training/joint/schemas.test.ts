@@ -1,23 +1,19 @@
 import { describe, expect, it } from "vitest";
-import { deriveJobName } from "../../../../node/training/agree/proposing.ts";
-import { matchFile } from "../../../../node/training/match/matchFile.ts";
-import { listSettledColumns, settleSchema } from "../../../../node/training/measure/settledSchema.ts";
-import {
-	collectOwnTexts,
-	findDifferences,
-	listBucketLabels,
-} from "../../../../node/training/member/differences.ts";
-import { describeUnits } from "../../../../node/training/member/ownComparison.ts";
-import { bucketOfText } from "../../../../src/data/features/buckets.ts";
-import { codeOf } from "../../../../src/data/features/cellCodes.ts";
-import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
-import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
-import { VALUE_STEPS } from "../../../../src/privacy/kernel/cells.ts";
-import { columnsAnswer } from "../../../../src/techniques/queries/columnGrids.ts";
-import { measuredColumnsOf } from "../../../../src/techniques/queries/followedBy.ts";
-import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
-import { sumRecords } from "../../../../src/techniques/queries/streamedSums.ts";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+import { deriveJobName } from "#node/training/agree/proposing.ts";
+import { matchFile } from "#node/training/match/matchFile.ts";
+import { listSettledColumns, settleSchema } from "#node/training/measure/settledSchema.ts";
+import { collectOwnTexts, findDifferences, listBucketLabels } from "#node/training/member/differences.ts";
+import { describeUnits } from "#node/training/member/ownComparison.ts";
+import { bucketOfText } from "#src/data/features/buckets.ts";
+import { codeOf } from "#src/data/features/cellCodes.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { type DatasetSchema, registeredSchemaShape } from "#src/data/schema.ts";
+import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
+import { columnsAnswer } from "#src/techniques/queries/columnGrids.ts";
+import { measuredColumnsOf } from "#src/techniques/queries/followedBy.ts";
+import { parseQuerySpec } from "#src/techniques/queries/spec.ts";
+import { sumRecords } from "#src/techniques/queries/streamedSums.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { bucketsOf, buildSchema, COLUMNS } from "./hashedProposal.ts";
 import { type Habits, patientsCsv } from "./patients.ts";
 

@@ -4,19 +4,19 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { formatFit, formatMappingFile } from "../../../../node/cli/data/fitText.ts";
+import { formatFit, formatMappingFile } from "#node/cli/data/fitText.ts";
 import {
 	applyAnswers,
 	askAboutFit,
 	describeNextCommand,
 	hasOnlyDoubts,
-} from "../../../../node/cli/data/offeringMapping.ts";
-import { addCounts } from "../../../../node/data/describing/columnLook.ts";
-import { type MatchOptions, matchFile } from "../../../../node/training/match/matchFile.ts";
-import { describeCoarseRange, findCoarseRange, readNumbers } from "../../../../node/training/match/ranges.ts";
-import { judgeMatch, summarizeUnresolved } from "../../../../node/training/member/fileCheck.ts";
-import { mappingShapeFor } from "../../../../src/data/mapping/check.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+} from "#node/cli/data/offeringMapping.ts";
+import { addCounts } from "#node/data/describing/columnLook.ts";
+import { type MatchOptions, matchFile } from "#node/training/match/matchFile.ts";
+import { describeCoarseRange, findCoarseRange, readNumbers } from "#node/training/match/ranges.ts";
+import { judgeMatch, summarizeUnresolved } from "#node/training/member/fileCheck.ts";
+import { mappingShapeFor } from "#src/data/mapping/check.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 
 type Table = Record<string, readonly string[]>;
 

@@ -4,7 +4,7 @@ import {
 	describeFileRemedy,
 	explainClosedJob,
 	explainCompletedMeasurement,
-} from "../../../../node/training/member/closedJob.ts";
+} from "#node/training/member/closedJob.ts";
 
 const [FIRST, SECOND] = ["a".repeat(12), "b".repeat(12)];
 const completed = { id: FIRST, state: "completed", decision: "accepted" } as const;

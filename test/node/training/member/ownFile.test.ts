@@ -3,18 +3,14 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { Datasets } from "../../../../node/data/datasets.ts";
-import { accountOf } from "../../../../node/data/registered.ts";
-import { openStore, type Store } from "../../../../node/store/index.ts";
-import { matchGivenFile } from "../../../../node/training/member/fileCheck.ts";
-import {
-	findEarlierMapping,
-	prepareRegistration,
-	registerFile,
-} from "../../../../node/training/member/ownFile.ts";
-import { TASKS } from "../../../../node/training/runs/tasks.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { Datasets } from "#node/data/datasets.ts";
+import { accountOf } from "#node/data/registered.ts";
+import { openStore, type Store } from "#node/store/index.ts";
+import { matchGivenFile } from "#node/training/member/fileCheck.ts";
+import { findEarlierMapping, prepareRegistration, registerFile } from "#node/training/member/ownFile.ts";
+import { TASKS } from "#node/training/runs/tasks.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "althing-"));
 const [path, copy] = [join(folder, "visits.csv"), join(folder, "copy.csv")];

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
-import { assignCohorts, dealingHash } from "../../../../protocols/aggregation/hierarchy/cohortAssignment.ts";
+import { packRing, unpackRing } from "#crypto/masking/ringPacking.ts";
+import { assignCohorts, dealingHash } from "#protocols/aggregation/hierarchy/cohortAssignment.ts";
 import {
 	add,
 	additionFlaw,
@@ -11,8 +11,8 @@ import {
 	nameOf,
 	type Path,
 	treeFlaw,
-} from "../../../../protocols/aggregation/hierarchy/combination.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+} from "#protocols/aggregation/hierarchy/combination.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const SHAPE = { length: 13, modulusBits: 12 };
 

@@ -1,11 +1,11 @@
 /** The attack of a combiner that wants to choose a tree's total. */
-import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
-import { Attestations } from "../../../../protocols/aggregation/hierarchy/attestations.ts";
-import { add, additionsHashOf } from "../../../../protocols/aggregation/hierarchy/combination.ts";
-import type { TreeMessageOf } from "../../../../protocols/aggregation/hierarchy/messages.ts";
-import { rootSlot } from "../../../../protocols/aggregation/hierarchy/statements.ts";
-import type { PeerId } from "../../../../protocols/contract.ts";
-import type { SignedStatement } from "../../../../protocols/decision/index.ts";
+import { packRing, unpackRing } from "#crypto/masking/ringPacking.ts";
+import { Attestations } from "#protocols/aggregation/hierarchy/attestations.ts";
+import { add, additionsHashOf } from "#protocols/aggregation/hierarchy/combination.ts";
+import type { TreeMessageOf } from "#protocols/aggregation/hierarchy/messages.ts";
+import { rootSlot } from "#protocols/aggregation/hierarchy/statements.ts";
+import type { PeerId } from "#protocols/contract.ts";
+import type { SignedStatement } from "#protocols/decision/index.ts";
 import { type HierarchySimulation, LENGTH, MODULUS_BITS, ROUND } from "./hierarchySimulation.ts";
 
 const SHAPE = { length: LENGTH, modulusBits: MODULUS_BITS };

@@ -1,15 +1,15 @@
 /** Whole trees of cohorts in the simulator: latency, crashes, restarts from what was written, liars above the sessions. */
 import { z } from "zod";
-import { joined } from "../../../../crypto/encoding/byteParts.ts";
-import { decodeCanonical, encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
-import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
+import { joined } from "#crypto/encoding/byteParts.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
 import {
 	assignCohorts,
 	decodeTreeMessage,
 	encodeTreeMessage,
 	type TreeMessage,
 	TreeSum,
-} from "../../../../protocols/aggregation/hierarchy/index.ts";
+} from "#protocols/aggregation/hierarchy/index.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,
@@ -20,10 +20,10 @@ import {
 	type SumRecord,
 	sumMessages,
 	sumRecordSchema,
-} from "../../../../protocols/aggregation/index.ts";
-import type { AssignedCohort } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
-import type { Effects, PeerId } from "../../../../protocols/contract.ts";
-import { MachineSimulation } from "../../../../testnet/simulate/machines.ts";
+} from "#protocols/aggregation/index.ts";
+import type { AssignedCohort } from "#protocols/aggregation/sum/treeProtocol.ts";
+import type { Effects, PeerId } from "#protocols/contract.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { seededRandomForTests } from "../../federation/simulation.ts";
 import { contradictionsForTests } from "../../training/contradiction.ts";
 import { keysForTests } from "../cohortSimulation.ts";

@@ -1,10 +1,10 @@
 import { beforeEach, expect, test, vi } from "vitest";
-import { attest } from "../../../../protocols/aggregation/hierarchy/attestations.ts";
-import { dealingHash } from "../../../../protocols/aggregation/hierarchy/cohortAssignment.ts";
-import { convictionSlot, convictionValue } from "../../../../protocols/aggregation/hierarchy/statements.ts";
-import { decodeMessage } from "../../../../protocols/aggregation/index.ts";
-import type { PeerId } from "../../../../protocols/contract.ts";
-import { certificateOf } from "../../../../protocols/decision/index.ts";
+import { attest } from "#protocols/aggregation/hierarchy/attestations.ts";
+import { dealingHash } from "#protocols/aggregation/hierarchy/cohortAssignment.ts";
+import { convictionSlot, convictionValue } from "#protocols/aggregation/hierarchy/statements.ts";
+import { decodeMessage } from "#protocols/aggregation/index.ts";
+import type { PeerId } from "#protocols/contract.ts";
+import { certificateOf } from "#protocols/decision/index.ts";
 import { HierarchySimulation, ROUND } from "./hierarchySimulation.ts";
 
 const dealing = vi.hoisted(() => ({ count: 0 }));
@@ -13,8 +13,8 @@ beforeEach(() => {
 });
 
 /** The first dealer shares another self seed than it commits to. It is the first coordinator to send a roster. */
-vi.mock("../../../../crypto/sharing/verifiableSharing.ts", async (original) => {
-	const real = await original<typeof import("../../../../crypto/sharing/verifiableSharing.ts")>();
+vi.mock("#crypto/sharing/verifiableSharing.ts", async (original) => {
+	const real = await original<typeof import("#crypto/sharing/verifiableSharing.ts")>();
 	return {
 		...real,
 		dealShares: (request: Parameters<typeof real.dealShares>[0]) => {

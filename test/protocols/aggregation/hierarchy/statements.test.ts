@@ -1,16 +1,16 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { attest } from "../../../../protocols/aggregation/hierarchy/attestations.ts";
+import { attest } from "#protocols/aggregation/hierarchy/attestations.ts";
 import {
 	certifiedBy,
 	cohortSlot,
 	isMajority,
 	rootSlot,
 	survivorsOf,
-} from "../../../../protocols/aggregation/hierarchy/statements.ts";
-import { OWN_COMPUTATIONS } from "../../../../protocols/aggregation/index.ts";
-import type { AssignedCohort } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
-import { certificateOf as certificateBy } from "../../../../protocols/decision/index.ts";
+} from "#protocols/aggregation/hierarchy/statements.ts";
+import { OWN_COMPUTATIONS } from "#protocols/aggregation/index.ts";
+import type { AssignedCohort } from "#protocols/aggregation/sum/treeProtocol.ts";
+import { certificateOf as certificateBy } from "#protocols/decision/index.ts";
 import { keysForTests } from "../cohortSimulation.ts";
 
 const NAME = { federationId: "ab".repeat(32), jobId: "job", round: 3 };

@@ -1,8 +1,8 @@
 /** A whole tree in the simulator: three cohorts of eight, with latency, dropout and liars. */
 import { describe, expect, test } from "vitest";
-import { attest } from "../../../../protocols/aggregation/hierarchy/attestations.ts";
-import { rootSlot } from "../../../../protocols/aggregation/hierarchy/statements.ts";
-import type { PeerId } from "../../../../protocols/contract.ts";
+import { attest } from "#protocols/aggregation/hierarchy/attestations.ts";
+import { rootSlot } from "#protocols/aggregation/hierarchy/statements.ts";
+import type { PeerId } from "#protocols/contract.ts";
 import { forgeRoot } from "./forgedRoot.ts";
 import { HierarchySimulation, nameForTests, ROUND } from "./hierarchySimulation.ts";
 

@@ -1,20 +1,20 @@
 /** A member is convicted by its own signed statement only: never by a coordinator's word, a missing value or bad luck. */
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { packRing } from "../../../../crypto/masking/ringPacking.ts";
-import { rosterOf, type Sharing } from "../../../../protocols/aggregation/cohort/cohort.ts";
-import { cohortGraph } from "../../../../protocols/aggregation/cohort/cohortGraph.ts";
-import type { ValidationRules } from "../../../../protocols/aggregation/configuration/validationRules.ts";
-import type { AggregationTaskResult } from "../../../../protocols/aggregation/index.ts";
-import { outcomeOf } from "../../../../protocols/aggregation/inputValidation/afterUnmasking.ts";
-import { evaluate } from "../../../../protocols/aggregation/inputValidation/evaluation.ts";
-import { ProofCache } from "../../../../protocols/aggregation/inputValidation/proofCache.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { packRing } from "#crypto/masking/ringPacking.ts";
+import { rosterOf, type Sharing } from "#protocols/aggregation/cohort/cohort.ts";
+import { cohortGraph } from "#protocols/aggregation/cohort/cohortGraph.ts";
+import type { ValidationRules } from "#protocols/aggregation/configuration/validationRules.ts";
+import type { AggregationTaskResult } from "#protocols/aggregation/index.ts";
+import { outcomeOf } from "#protocols/aggregation/inputValidation/afterUnmasking.ts";
+import { evaluate } from "#protocols/aggregation/inputValidation/evaluation.ts";
+import { ProofCache } from "#protocols/aggregation/inputValidation/proofCache.ts";
 import {
 	basisOf,
 	commitmentOf,
 	type ValidationScope,
-} from "../../../../protocols/aggregation/inputValidation/transcript.ts";
-import type { Advert, Bundle, MessageOf } from "../../../../protocols/aggregation/wire/messages.ts";
+} from "#protocols/aggregation/inputValidation/transcript.ts";
+import type { Advert, Bundle, MessageOf } from "#protocols/aggregation/wire/messages.ts";
 import { type CohortOptions, CohortSimulation } from "../cohortSimulation.ts";
 import { blamed, corrupt, reproposed } from "../corruption.ts";
 

@@ -3,11 +3,11 @@
  * survivors, the same sum within rounding, round by round, whoever is found out on the way.
  */
 import { describe, expect, test } from "vitest";
-import { ProtocolRounds } from "../../../../bench/robustness/protocolRounds.ts";
-import { medianOf } from "../../../../crypto/aggregation/orderStatistics.ts";
-import { norm, type Vectors } from "../../../../src/techniques/training/robustness/vectors.ts";
-import { type AttackName, vectorAttacks } from "../../../../testnet/attacks/vectorAttacks.ts";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+import { ProtocolRounds } from "#bench/robustness/protocolRounds.ts";
+import { medianOf } from "#crypto/aggregation/orderStatistics.ts";
+import { norm, type Vectors } from "#src/techniques/training/robustness/vectors.ts";
+import { type AttackName, vectorAttacks } from "#testnet/attacks/vectorAttacks.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 
 const SITES = 12;
 const ATTACKERS = 2;

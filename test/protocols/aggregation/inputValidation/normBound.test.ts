@@ -1,26 +1,26 @@
 /** Inputs screened through the real protocol: who is left out, who is named, and that nobody honest ever is. */
 import { describe, expect, test } from "vitest";
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
-import { SHORT_VECTOR_PROOF_BYTES } from "../../../../crypto/proofs/shortVectorProof.ts";
-import type { ValidationRules } from "../../../../protocols/aggregation/configuration/validationRules.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { packRing, unpackRing } from "#crypto/masking/ringPacking.ts";
+import { SHORT_VECTOR_PROOF_BYTES } from "#crypto/proofs/shortVectorProof.ts";
+import type { ValidationRules } from "#protocols/aggregation/configuration/validationRules.ts";
 import {
 	type AggregationMessage,
 	type AggregationTask,
 	type AggregationTaskResult,
 	encodeMessage,
 	runAggregationTask,
-} from "../../../../protocols/aggregation/index.ts";
-import { proveNorm } from "../../../../protocols/aggregation/tasks/normProof.ts";
-import { MAX_COMPLETE_COHORT } from "../../../../protocols/aggregation/wire/limits.ts";
+} from "#protocols/aggregation/index.ts";
+import { proveNorm } from "#protocols/aggregation/tasks/normProof.ts";
+import { MAX_COMPLETE_COHORT } from "#protocols/aggregation/wire/limits.ts";
 import {
 	type InputMeta,
 	MAX_DISPUTES,
 	MAX_MESSAGE_BYTES,
 	type ValidationStatement,
-} from "../../../../protocols/aggregation/wire/messages.ts";
-import { vectorHash } from "../../../../protocols/aggregation/wire/sessionId.ts";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+} from "#protocols/aggregation/wire/messages.ts";
+import { vectorHash } from "#protocols/aggregation/wire/sessionId.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { CohortSimulation, keysForTests } from "../cohortSimulation.ts";
 import { corrupt, resign } from "../corruption.ts";
 import { runSharedTask } from "../sharedWork.ts";

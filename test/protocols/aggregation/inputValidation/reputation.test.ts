@@ -1,12 +1,12 @@
 /** Reputation through the real protocol: who is left out of a sum, and what lies about one's agreement come to. */
 import { describe, expect, test } from "vitest";
-import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
-import { SIGN_PROJECTIONS } from "../../../../crypto/masking/signProjection.ts";
-import { DIRECTION_LENGTH } from "../../../../protocols/aggregation/configuration/validationRules.ts";
-import { leftOutByReputation } from "../../../../protocols/aggregation/inputValidation/reputation.ts";
-import type { ValidationStatement } from "../../../../protocols/aggregation/wire/messages.ts";
-import { signStatement } from "../../../../protocols/aggregation/wire/statements.ts";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+import { packRing, unpackRing } from "#crypto/masking/ringPacking.ts";
+import { SIGN_PROJECTIONS } from "#crypto/masking/signProjection.ts";
+import { DIRECTION_LENGTH } from "#protocols/aggregation/configuration/validationRules.ts";
+import { leftOutByReputation } from "#protocols/aggregation/inputValidation/reputation.ts";
+import type { ValidationStatement } from "#protocols/aggregation/wire/messages.ts";
+import { signStatement } from "#protocols/aggregation/wire/statements.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { CohortSimulation } from "../cohortSimulation.ts";
 
 const LENGTH = 60;

@@ -1,6 +1,6 @@
 /** Large vectors over slow links. */
 import { expect, it } from "vitest";
-import { vectorTimeMs } from "../../../../protocols/aggregation/runtime/vectorTime.ts";
+import { vectorTimeMs } from "#protocols/aggregation/runtime/vectorTime.ts";
 import { CohortSimulation } from "../cohortSimulation.ts";
 
 it("gives phases the time that large vectors take, and small ones none", () => {

@@ -1,12 +1,12 @@
 /** Vectors that are worked on piece by piece come to what they would as a whole. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { roundedDirection } from "../../../../crypto/masking/directionProjection.ts";
-import { applyMasks } from "../../../../crypto/masking/maskStream.ts";
-import { packRing, unpackRing } from "../../../../crypto/masking/ringPacking.ts";
-import { projectRing } from "../../../../crypto/masking/ringProjection.ts";
-import { projectSigns } from "../../../../crypto/masking/signProjection.ts";
-import { sha256 } from "../../../../crypto/primitives/hash.ts";
+import { roundedDirection } from "#crypto/masking/directionProjection.ts";
+import { applyMasks } from "#crypto/masking/maskStream.ts";
+import { packRing, unpackRing } from "#crypto/masking/ringPacking.ts";
+import { projectRing } from "#crypto/masking/ringProjection.ts";
+import { projectSigns } from "#crypto/masking/signProjection.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
 import {
 	type AggregationTask,
 	aggregateInPieces,
@@ -14,8 +14,8 @@ import {
 	type PieceResult,
 	runPiece,
 	type VectorPiece,
-} from "../../../../protocols/aggregation/index.ts";
-import { projectionSeed } from "../../../../protocols/aggregation/wire/sessionId.ts";
+} from "#protocols/aggregation/index.ts";
+import { projectionSeed } from "#protocols/aggregation/wire/sessionId.ts";
 
 /** More than two pieces, and no round number of anything. */
 const LENGTH = 2 ** 21 + 4321;

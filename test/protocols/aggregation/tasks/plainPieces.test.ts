@@ -2,8 +2,8 @@
 import { createCipheriv } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { runPiece } from "../../../../protocols/aggregation/index.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { runPiece } from "#protocols/aggregation/index.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const keyOf = (byte: number) => new Uint8Array(32).fill(byte);
 const SEED = keyOf(200);

@@ -1,13 +1,9 @@
 import { expect, test, vi } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
-import type { PublicComputations } from "../../../../protocols/aggregation/wire/computations.ts";
-import {
-	type Advert,
-	decodeMessage,
-	encodeMessage,
-} from "../../../../protocols/aggregation/wire/messages.ts";
-import { canonical, isAuthentic, signStatement } from "../../../../protocols/aggregation/wire/statements.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import type { PublicComputations } from "#protocols/aggregation/wire/computations.ts";
+import { type Advert, decodeMessage, encodeMessage } from "#protocols/aggregation/wire/messages.ts";
+import { canonical, isAuthentic, signStatement } from "#protocols/aggregation/wire/statements.ts";
 import { CohortSimulation, keysForTests } from "../cohortSimulation.ts";
 
 const key = keysForTests(1)[0] as SigningKey;

@@ -1,8 +1,8 @@
 /** Members that hold a dealt key and ask each other for uses of it, in the simulator. */
 
-import type { SigningKey } from "../../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import type { PeerId } from "../../../../protocols/contract.ts";
+import type { SigningKey } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { PeerId } from "#protocols/contract.ts";
 import {
 	type CurrentKey,
 	decodeKeyRequestMessage,
@@ -12,9 +12,9 @@ import {
 	type KeyUse,
 	type RequestOutput,
 	type Verdict,
-} from "../../../../protocols/threshold/requests/index.ts";
-import { MachineSimulation } from "../../../../testnet/simulate/machines.ts";
-import { type DealtKey, dealKey } from "../../../crypto/threshold/dealtKey.ts";
+} from "#protocols/threshold/requests/index.ts";
+import { type DealtKey, dealKey } from "#test/crypto/threshold/dealtKey.ts";
+import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../../aggregation/cohortSimulation.ts";
 
 export interface RequestSettings {

@@ -1,17 +1,17 @@
 import { describe, expect, test } from "vitest";
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../../crypto/error.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { peerIdFromPublicKey, verifySignature } from "../../../../crypto/primitives/identity.ts";
-import { sealKey } from "../../../../crypto/threshold/encryption.ts";
-import { publicKey } from "../../../../crypto/threshold/keyset.ts";
-import { KEPT_PARTS } from "../../../../protocols/threshold/requests/earlyShares.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { hasCode } from "#crypto/error.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { peerIdFromPublicKey, verifySignature } from "#crypto/primitives/identity.ts";
+import { sealKey } from "#crypto/threshold/encryption.ts";
+import { publicKey } from "#crypto/threshold/keyset.ts";
+import { KEPT_PARTS } from "#protocols/threshold/requests/earlyShares.ts";
 import {
 	type KeyRequestMessage,
 	type KeyUse,
 	provesWrongAnswer,
-} from "../../../../protocols/threshold/requests/index.ts";
-import { dealKey } from "../../../crypto/threshold/dealtKey.ts";
+} from "#protocols/threshold/requests/index.ts";
+import { dealKey } from "#test/crypto/threshold/dealtKey.ts";
 import { RequestSimulation } from "./requestSimulation.ts";
 
 const STATEMENT = new TextEncoder().encode("version 3 of the charter");

@@ -1,15 +1,15 @@
 /** The analysis `prevalence`, a sample for CONTRIBUTING.md. Its imports also resolve in src/techniques/study/prevalence. */
 import { z } from "zod";
-import { levelIn } from "../../../../src/techniques/study/cohort/needs.ts";
-import { type AnalysisKind, analysisName } from "../../../../src/techniques/study/contract/kind.ts";
-import type { StudySetting } from "../../../../src/techniques/study/contract/table.ts";
-import { type Binary, binaryOf, columnOf } from "../../../../src/techniques/study/formula/columns.ts";
-import { summedColumn } from "../../../../src/techniques/study/summedSets.ts";
+import { levelIn } from "#src/techniques/study/cohort/needs.ts";
+import { type AnalysisKind, analysisName } from "#src/techniques/study/contract/kind.ts";
+import type { StudySetting } from "#src/techniques/study/contract/table.ts";
+import { type Binary, binaryOf, columnOf } from "#src/techniques/study/formula/columns.ts";
+import { summedColumn } from "#src/techniques/study/summedSets.ts";
 import { prevalenceFindings } from "./findings.ts";
 import { estimatePrevalence, type Prevalence } from "./prevalence.ts";
 import { prevalenceCells, prevalencePresentation } from "./section.ts";
 
-declare module "../../../../src/techniques/study/contract/answer.ts" {
+declare module "#src/techniques/study/contract/answer.ts" {
 	interface ResultsByKind {
 		prevalence: Prevalence;
 	}

@@ -1,10 +1,10 @@
 /** The share of records that have a condition, with Wilson's interval. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { ExactAnalysis, ExactSum, Steps } from "../../../../src/techniques/study/contract/analysis.ts";
-import type { Counted, Estimate } from "../../../../src/techniques/study/contract/answer.ts";
-import type { StudySetting, StudyTable } from "../../../../src/techniques/study/contract/table.ts";
-import type { Binary } from "../../../../src/techniques/study/formula/columns.ts";
-import { shareInterval } from "../../../../src/techniques/study/noisyCounts/estimates.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { ExactAnalysis, ExactSum, Steps } from "#src/techniques/study/contract/analysis.ts";
+import type { Counted, Estimate } from "#src/techniques/study/contract/answer.ts";
+import type { StudySetting, StudyTable } from "#src/techniques/study/contract/table.ts";
+import type { Binary } from "#src/techniques/study/formula/columns.ts";
+import { shareInterval } from "#src/techniques/study/noisyCounts/estimates.ts";
 import { prevalenceFindings } from "./findings.ts";
 
 export interface Prevalence extends Counted {

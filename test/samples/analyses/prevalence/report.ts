@@ -1,10 +1,10 @@
 /** The tidy row and the figure of a prevalence. */
-import { pagedFigures } from "../../../../src/charts/figure.ts";
-import { forestPlots } from "../../../../src/charts/forestPlot.ts";
-import type { KindReport } from "../../../../src/techniques/study/contract/presentation.ts";
-import { labelOf } from "../../../../src/techniques/study/presentation/context.ts";
-import { fixed } from "../../../../src/techniques/study/presentation/numbers.ts";
-import { forestPlace } from "../../../../src/techniques/study/presentation/siteTables.ts";
+import { pagedFigures } from "#src/charts/figure.ts";
+import { forestPlots } from "#src/charts/forestPlot.ts";
+import type { KindReport } from "#src/techniques/study/contract/presentation.ts";
+import { labelOf } from "#src/techniques/study/presentation/context.ts";
+import { fixed } from "#src/techniques/study/presentation/numbers.ts";
+import { forestPlace } from "#src/techniques/study/presentation/siteTables.ts";
 import type { Prevalence } from "./prevalence.ts";
 import { showShare } from "./section.ts";
 

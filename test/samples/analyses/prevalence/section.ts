@@ -1,18 +1,10 @@
 /** The table and the methods sentence of a prevalence. */
-import type { Estimate } from "../../../../src/techniques/study/contract/answer.ts";
-import type { AnalysisSpec } from "../../../../src/techniques/study/contract/kind.ts";
-import type {
-	Context,
-	KindPresentation,
-	SmallCells,
-} from "../../../../src/techniques/study/contract/presentation.ts";
-import { labelOf } from "../../../../src/techniques/study/presentation/context.ts";
-import { percentText } from "../../../../src/techniques/study/presentation/numbers.ts";
-import {
-	HIDDEN,
-	hiddenNotes,
-	shownEvents,
-} from "../../../../src/techniques/study/presentation/smallCells.ts";
+import type { Estimate } from "#src/techniques/study/contract/answer.ts";
+import type { AnalysisSpec } from "#src/techniques/study/contract/kind.ts";
+import type { Context, KindPresentation, SmallCells } from "#src/techniques/study/contract/presentation.ts";
+import { labelOf } from "#src/techniques/study/presentation/context.ts";
+import { percentText } from "#src/techniques/study/presentation/numbers.ts";
+import { HIDDEN, hiddenNotes, shownEvents } from "#src/techniques/study/presentation/smallCells.ts";
 import type { Prevalence } from "./prevalence.ts";
 
 export const prevalencePresentation: KindPresentation<AnalysisSpec, Prevalence> = {

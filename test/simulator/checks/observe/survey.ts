@@ -1,6 +1,6 @@
 /** The state of every job at every running node, at one moment. */
-import type { JobNow, JobStatus } from "../../../../node/api/jobs/jobStatus.ts";
-import type { JobSummary } from "../../../../node/api/jobs/jobs.ts";
+import type { JobNow, JobStatus } from "#node/api/jobs/jobStatus.ts";
+import type { JobSummary } from "#node/api/jobs/jobs.ts";
 import type { Site } from "../../runtime/index.ts";
 import type { Witness } from "./witness.ts";
 import { ask } from "./world.ts";

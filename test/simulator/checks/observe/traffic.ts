@@ -1,5 +1,5 @@
 /** What the packets show about each job. It uses the product's CBOR decoder, and none of its schemas or rules. */
-import { decodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
+import { decodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
 import type { SentPacket, Simulation, Site } from "../../runtime/index.ts";
 
 interface Privacy {

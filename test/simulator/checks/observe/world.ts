@@ -1,5 +1,5 @@
 /** The truth about machines and links, which the scenario decides and the nodes can only infer. */
-import type { RpcClient } from "../../../../node/rpc/client.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
 import type { Site } from "../../runtime/index.ts";
 import type { ActionRecord, FaultRecord, Run } from "../../scenarios/history.ts";
 import type { Action, Fault } from "../../scenarios/scenario.ts";

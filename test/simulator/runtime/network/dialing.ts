@@ -1,11 +1,11 @@
 /** What a node learns from dialing: addresses, and the failures that its status and `doctor` show. */
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { dialFinding, NO_ADDRESS, TURNED_AWAY } from "../../../../node/network/diagnosis/findings.ts";
-import type { ProbeResult } from "../../../../node/network/libp2p/discovery/prober.ts";
-import { DEFAULT_LIMITS } from "../../../../node/network/libp2p/options.ts";
-import type { LinkFailure } from "../../../../node/network/port.ts";
-import { OutboundError } from "../../../../node/outbound/failure.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import { dialFinding, NO_ADDRESS, TURNED_AWAY } from "#node/network/diagnosis/findings.ts";
+import type { ProbeResult } from "#node/network/libp2p/discovery/prober.ts";
+import { DEFAULT_LIMITS } from "#node/network/libp2p/options.ts";
+import type { LinkFailure } from "#node/network/port.ts";
+import { OutboundError } from "#node/outbound/failure.ts";
 import type { Endpoint, NetworkHost } from "./internet.ts";
 
 const PORT = 4001;

@@ -1,9 +1,9 @@
 /** Connects the nodes of one scenario, and shows every packet to its taps. */
-import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import type { NetworkOptions } from "../../../../node/network/libp2p/options.ts";
-import type { Packet } from "../../../../node/network/port.ts";
-import { SimulatedWorld } from "../../../../testnet/simulate/network.ts";
-import type { LinkCondition } from "../../../../testnet/simulate/routes.ts";
+import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { NetworkOptions } from "#node/network/libp2p/options.ts";
+import type { Packet } from "#node/network/port.ts";
+import { SimulatedWorld } from "#testnet/simulate/network.ts";
+import type { LinkCondition } from "#testnet/simulate/routes.ts";
 import type { Host, SimulatedProcess, System } from "../system/process.ts";
 import { Wires } from "./wires.ts";
 

@@ -1,18 +1,18 @@
 /** Takes the place of node/network/libp2p/index.ts: the simulated network, with what the daemon needs beyond the port. */
-import { rememberHash, sha256 } from "../../../../crypto/primitives/hash.ts";
-import { type PeerId, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
-import { buildId } from "../../../../node/build.ts";
-import { PeerVersions } from "../../../../node/network/libp2p/links/peerVersions.ts";
-import type { NetworkStatus } from "../../../../node/network/libp2p/network.ts";
-import { DEFAULT_LIMITS, type NetworkOptions } from "../../../../node/network/libp2p/options.ts";
-import type { Network, Packet, PeerState } from "../../../../node/network/port.ts";
-import { SPOKEN } from "../../../../protocols/version.ts";
-import type { SimulatedNetwork } from "../../../../testnet/simulate/network.ts";
+import { rememberHash, sha256 } from "#crypto/primitives/hash.ts";
+import { type PeerId, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { buildId } from "#node/build.ts";
+import { PeerVersions } from "#node/network/libp2p/links/peerVersions.ts";
+import type { NetworkStatus } from "#node/network/libp2p/network.ts";
+import { DEFAULT_LIMITS, type NetworkOptions } from "#node/network/libp2p/options.ts";
+import type { Network, Packet, PeerState } from "#node/network/port.ts";
+import { SPOKEN } from "#protocols/version.ts";
+import type { SimulatedNetwork } from "#testnet/simulate/network.ts";
 import { currentProcess, type SimulatedProcess } from "../system/process.ts";
 import { Dialing, formatAddress } from "./dialing.ts";
 import type { Endpoint, Internet, NetworkHost } from "./internet.ts";
 
-export { requireListenable } from "../../../../node/network/libp2p/discovery/addresses.ts";
+export { requireListenable } from "#node/network/libp2p/discovery/addresses.ts";
 
 export async function createLibp2pNetwork(options: NetworkOptions): Promise<Network> {
 	return new NodeNetwork(currentProcess() as SimulatedProcess, options);

@@ -2,8 +2,8 @@
  * The paths between sites, and when the nodes notice a fault on them. The times follow node/network/libp2p: a silent link
  * is closed by its heartbeat, and a lost one is dialed again with a growing pause.
  */
-import { DEFAULT_LIMITS } from "../../../../node/network/libp2p/options.ts";
-import { type LinkCondition, namePair } from "../../../../testnet/simulate/routes.ts";
+import { DEFAULT_LIMITS } from "#node/network/libp2p/options.ts";
+import { type LinkCondition, namePair } from "#testnet/simulate/routes.ts";
 import type { System } from "../system/process.ts";
 
 /** A firewall either rejects packets, which the sender learns at once, or drops them. */

@@ -1,5 +1,5 @@
 /** The simulated time of one scenario, and the loop that runs its events one at a time. */
-import { EventQueue } from "../../../../testnet/simulate/eventQueue.ts";
+import { EventQueue } from "#testnet/simulate/eventQueue.ts";
 
 const realImmediate = setImmediate;
 const realTimeout = setTimeout;

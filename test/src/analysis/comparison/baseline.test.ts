@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
-import { baseline } from "../../../../src/analysis/comparison/baseline/baseline.ts";
-import { maxSampledRows } from "../../../../src/analysis/comparison/localComparison.ts";
-import { measure } from "../../../../src/analysis/measures.ts";
-import { unlistedCode } from "../../../../src/data/features/buckets.ts";
-import { FeatureEncoder } from "../../../../src/data/features/featureEncoder.ts";
-import { registeredSchemaShape } from "../../../../src/data/schema.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { baseline } from "#src/analysis/comparison/baseline/baseline.ts";
+import { maxSampledRows } from "#src/analysis/comparison/localComparison.ts";
+import { measure } from "#src/analysis/measures.ts";
+import { unlistedCode } from "#src/data/features/buckets.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 
 const NUMBER = { kind: "number", bounds: [-1, 1] };
 const random = seededRandomForTests(1);

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { comparePredictions } from "../../../../src/analysis/comparison/paired.ts";
-import { readScores } from "../../../../src/analysis/validation/scoreColumn.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
-import { type ComparedMeasures, judged } from "../../../../src/learning/measures/comparison.ts";
-import { compareRows } from "../../../../src/learning/performance/localMeasures.ts";
-import cases from "../../../vectors/paired-intervals/cases.json" with { type: "json" };
+import { comparePredictions } from "#src/analysis/comparison/paired.ts";
+import { readScores } from "#src/analysis/validation/scoreColumn.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { type ComparedMeasures, judged } from "#src/learning/measures/comparison.ts";
+import { compareRows } from "#src/learning/performance/localMeasures.ts";
+import cases from "#test/vectors/paired-intervals/cases.json" with { type: "json" };
 
 const WORDING = { rival: "yours", counted: "records" };
 

@@ -1,23 +1,19 @@
 /** The models that `althing train` chooses, audited through their real rounds. A correct one fails with probability 1e-6. */
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { attackSums } from "../../../../src/analysis/privacyAudit/attacks.ts";
-import { mislabelledCanaries } from "../../../../src/analysis/privacyAudit/canaries.ts";
-import { observeDiracCanaries } from "../../../../src/analysis/privacyAudit/diracCanaries.ts";
-import {
-	auditTraining,
-	claimOf,
-	type TrainingRun,
-} from "../../../../src/analysis/privacyAudit/trainingAudit.ts";
-import { runTrial } from "../../../../src/analysis/privacyAudit/trialRounds.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
-import { withDefaultCalibration } from "../../../../src/techniques/training/job/automaticChoice.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import type { SharedNoise } from "../../../../src/techniques/training/job/privacyChoice.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+import { attackSums } from "#src/analysis/privacyAudit/attacks.ts";
+import { mislabelledCanaries } from "#src/analysis/privacyAudit/canaries.ts";
+import { observeDiracCanaries } from "#src/analysis/privacyAudit/diracCanaries.ts";
+import { auditTraining, claimOf, type TrainingRun } from "#src/analysis/privacyAudit/trainingAudit.ts";
+import { runTrial } from "#src/analysis/privacyAudit/trialRounds.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { withDefaultCalibration } from "#src/techniques/training/job/automaticChoice.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import type { SharedNoise } from "#src/techniques/training/job/privacyChoice.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 
 const kernel = vi.hoisted(() => ({ bound: 1 }));
-vi.mock(import("../../../../src/privacy/kernel/unitSums.ts"), async (original) => {
+vi.mock(import("#src/privacy/kernel/unitSums.ts"), async (original) => {
 	const real = await original();
 	const clippedSum: typeof real.clippedSum = (sum, ...rest) =>
 		real.clippedSum({ ...sum, bound: kernel.bound }, ...rest);

@@ -3,9 +3,9 @@
  * probability at most 1e-6; the broken ones here are caught with probability above 1 - 1e-9.
  */
 import { describe, expect, it } from "vitest";
-import { poissonSample } from "../../../../src/data/batches/poissonSampling.ts";
-import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import { tableGaussian } from "../../../../src/privacy/samplers/tableGaussian.ts";
+import { poissonSample } from "#src/data/batches/poissonSampling.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { tableGaussian } from "#src/privacy/samplers/tableGaussian.ts";
 import { auditMechanism } from "./mechanismAudit.ts";
 
 const words = new RandomWords();

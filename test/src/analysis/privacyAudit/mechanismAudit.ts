@@ -7,11 +7,8 @@
  * The bound is rigorous: the event is fixed before the samples that measure it are looked at.
  * Passing proves nothing; a violation is one with probability 1 - significance.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
-import {
-	clopperPearsonUpper,
-	requireSignificance,
-} from "../../../../src/analysis/privacyAudit/clopperPearson.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { clopperPearsonUpper, requireSignificance } from "#src/analysis/privacyAudit/clopperPearson.ts";
 
 export interface MechanismAuditRequest {
 	/** One output of the mechanism on the first data set, as a number or a label. */

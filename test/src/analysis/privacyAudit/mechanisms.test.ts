@@ -4,11 +4,11 @@
  * against an eighth of the claim show that the audit is able to see.
  */
 import { describe, expect, it } from "vitest";
-import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
-import type { PrivacyEvent } from "../../../../src/privacy/accounting/events.ts";
-import { exponentialMechanism } from "../../../../src/privacy/mechanisms/exponential.ts";
-import { privateQuantile } from "../../../../src/privacy/mechanisms/privateQuantile.ts";
-import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import type { PrivacyEvent } from "#src/privacy/accounting/events.ts";
+import { exponentialMechanism } from "#src/privacy/mechanisms/exponential.ts";
+import { privateQuantile } from "#src/privacy/mechanisms/privateQuantile.ts";
+import { parseQuerySpec } from "#src/techniques/queries/spec.ts";
 import { localQuery } from "../../techniques/queries/contribution.ts";
 import { peopleRecords, population } from "../../techniques/queries/recordsForTests.ts";
 import { auditMechanism } from "./mechanismAudit.ts";

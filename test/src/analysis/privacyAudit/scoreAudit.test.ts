@@ -1,12 +1,12 @@
 /** The verdict on scores whose law is known: N(mu, 1) for canaries that were in, N(0, 1) for the others. */
 import { describe, expect, it } from "vitest";
-import { auditScores } from "../../../../src/analysis/privacyAudit/scoreAudit.ts";
-import { claimsOf, curveOfClaims } from "../../../../src/analysis/privacyAudit/tradeoffCurve.ts";
-import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { gaussianMu } from "../../../../src/privacy/accounting/gaussianTradeoff.ts";
-import { normalCdf, normalQuantile } from "../../../../src/statistics/normal.ts";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+import { auditScores } from "#src/analysis/privacyAudit/scoreAudit.ts";
+import { claimsOf, curveOfClaims } from "#src/analysis/privacyAudit/tradeoffCurve.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { gaussianMu } from "#src/privacy/accounting/gaussianTradeoff.ts";
+import { normalCdf, normalQuantile } from "#src/statistics/normal.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 
 const DELTA = 1e-6;
 const random = seededRandomForTests(21);

@@ -4,18 +4,18 @@ import {
 	logBinomialLowerTail,
 	logBinomialMass,
 	logBinomialUpperTail,
-} from "../../../../src/analysis/privacyAudit/binomial.ts";
-import { clopperPearsonUpper } from "../../../../src/analysis/privacyAudit/clopperPearson.ts";
-import { oneRunEpsilonLower, oneRunPValue } from "../../../../src/analysis/privacyAudit/oneRun.ts";
+} from "#src/analysis/privacyAudit/binomial.ts";
+import { clopperPearsonUpper } from "#src/analysis/privacyAudit/clopperPearson.ts";
+import { oneRunEpsilonLower, oneRunPValue } from "#src/analysis/privacyAudit/oneRun.ts";
 import {
 	gaussianMinFalsePositiveRate,
 	oneRunGaussianEpsilonLower,
 	refutesTradeoff,
-} from "../../../../src/analysis/privacyAudit/oneRunTradeoff.ts";
-import { epsilonOfMu, gaussianMu } from "../../../../src/privacy/accounting/gaussianTradeoff.ts";
-import { normalCdf, normalQuantile } from "../../../../src/statistics/normal.ts";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+} from "#src/analysis/privacyAudit/oneRunTradeoff.ts";
+import { epsilonOfMu, gaussianMu } from "#src/privacy/accounting/gaussianTradeoff.ts";
+import { normalCdf, normalQuantile } from "#src/statistics/normal.ts";
+import { sampleSize } from "#test/sampleSize.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { vectors } from "../../privacy/vectors.ts";
 
 describe("binomial tails", () => {

@@ -7,27 +7,23 @@
  */
 
 import { afterAll, describe, expect, it } from "vitest";
-import { type Canaries, mislabelledCanaries } from "../../../../src/analysis/privacyAudit/canaries.ts";
+import { type Canaries, mislabelledCanaries } from "#src/analysis/privacyAudit/canaries.ts";
 import {
 	auditTraining,
 	claimOf,
 	type TrainingAudit,
 	type TrainingRun,
-} from "../../../../src/analysis/privacyAudit/trainingAudit.ts";
-import type { SumVectors } from "../../../../src/analysis/privacyAudit/trialRounds.ts";
-import { requireNoViolation } from "../../../../src/analysis/privacyAudit/violation.ts";
-import type { Clipping } from "../../../../src/learning/clipping.ts";
-import { type Batch, createTrainer, type Trainer } from "../../../../src/learning/trainer.ts";
-import {
-	checkJobSpec,
-	type ResolvedJobSpec,
-	resolveJobSpec,
-} from "../../../../src/techniques/training/job/jobSpec.ts";
-import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
-import { CohortSimulation } from "../../../protocols/aggregation/cohortSimulation.ts";
+} from "#src/analysis/privacyAudit/trainingAudit.ts";
+import type { SumVectors } from "#src/analysis/privacyAudit/trialRounds.ts";
+import { requireNoViolation } from "#src/analysis/privacyAudit/violation.ts";
+import type { Clipping } from "#src/learning/clipping.ts";
+import { type Batch, createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
+import { CohortSimulation } from "#test/protocols/aggregation/cohortSimulation.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 
 const SIGNIFICANCE = 1e-6;
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };

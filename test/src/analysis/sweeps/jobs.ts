@@ -1,10 +1,10 @@
 /** Small jobs, and sweeps whose scores come from a formula. */
-import { type SimulatedJob, simulatedJob } from "../../../../src/analysis/simulation/simulatedJob.ts";
-import { epsilonOf, type Setting } from "../../../../src/analysis/sweeps/setting.ts";
-import { type Space, spaceOf } from "../../../../src/analysis/sweeps/space.ts";
-import type { Sweep, TrialRequest, TrialResult } from "../../../../src/analysis/sweeps/sweep.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { type SimulatedJob, simulatedJob } from "#src/analysis/simulation/simulatedJob.ts";
+import { epsilonOf, type Setting } from "#src/analysis/sweeps/setting.ts";
+import { type Space, spaceOf } from "#src/analysis/sweeps/space.ts";
+import type { Sweep, TrialRequest, TrialResult } from "#src/analysis/sweeps/sweep.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 
 export const PRIVACY = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6, samplingRate: 0.5 };
 export const DESCRIPTION = {

@@ -1,13 +1,13 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { curveOf } from "../../../../src/analysis/sweeps/curve.ts";
-import { frontierOf, kneeOf, type Point, paretoOf } from "../../../../src/analysis/sweeps/pareto.ts";
-import { jobAt, type Setting, writtenSetting } from "../../../../src/analysis/sweeps/setting.ts";
-import { candidatesOf, type Space, spaceOf } from "../../../../src/analysis/sweeps/space.ts";
-import { meanOf } from "../../../../src/analysis/sweeps/sweep.ts";
-import { tuneFor } from "../../../../src/analysis/sweeps/target.ts";
-import { tunedFile } from "../../../../src/analysis/sweeps/tunedFile.ts";
-import { parseAnyJob } from "../../../../src/catalog/specification.ts";
+import { curveOf } from "#src/analysis/sweeps/curve.ts";
+import { frontierOf, kneeOf, type Point, paretoOf } from "#src/analysis/sweeps/pareto.ts";
+import { jobAt, type Setting, writtenSetting } from "#src/analysis/sweeps/setting.ts";
+import { candidatesOf, type Space, spaceOf } from "#src/analysis/sweeps/space.ts";
+import { meanOf } from "#src/analysis/sweeps/sweep.ts";
+import { tuneFor } from "#src/analysis/sweeps/target.ts";
+import { tunedFile } from "#src/analysis/sweeps/tunedFile.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
 import { formulaSweep, jobWith } from "./jobs.ts";
 
 const EFFORT = { candidates: 27, seeds: 10 };

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { haltonPoints } from "../../../../src/analysis/sweeps/halton.ts";
-import { sensitivityOf } from "../../../../src/analysis/sweeps/sensitivity.ts";
-import { sobolIndices } from "../../../../src/analysis/sweeps/sobol.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { haltonPoints } from "#src/analysis/sweeps/halton.ts";
+import { sensitivityOf } from "#src/analysis/sweeps/sensitivity.ts";
+import { sobolIndices } from "#src/analysis/sweeps/sobol.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { formulaSweep } from "./jobs.ts";
 
 /** Ishigami and Homma's function with a = 7 and b = 0.1, whose partial variances have a closed form. */

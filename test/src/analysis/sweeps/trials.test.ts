@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { deal } from "../../../../src/analysis/simulation/partition.ts";
-import type { SimulatedJob } from "../../../../src/analysis/simulation/simulatedJob.ts";
-import { syntheticRecords } from "../../../../src/analysis/simulation/syntheticRecords.ts";
-import { epsilonOf, type Setting } from "../../../../src/analysis/sweeps/setting.ts";
-import type { MeasuredTrial } from "../../../../src/analysis/sweeps/sweep.ts";
-import { TrialMeter } from "../../../../src/analysis/sweeps/trialMeter.ts";
+import { deal } from "#src/analysis/simulation/partition.ts";
+import type { SimulatedJob } from "#src/analysis/simulation/simulatedJob.ts";
+import { syntheticRecords } from "#src/analysis/simulation/syntheticRecords.ts";
+import { epsilonOf, type Setting } from "#src/analysis/sweeps/setting.ts";
+import type { MeasuredTrial } from "#src/analysis/sweeps/sweep.ts";
+import { TrialMeter } from "#src/analysis/sweeps/trialMeter.ts";
 import { DESCRIPTION, jobWith, PRIVACY } from "./jobs.ts";
 
 const who = { participants: 3, corruption: 0, minimumSurvivors: 3 };

@@ -1,23 +1,19 @@
 /** The model that travels with a federated validation: what it carries, and what a member refuses to apply. */
 import { describe, expect, it } from "vitest";
-import { refusalByPolicy } from "../../../../node/jobs/admission/policyChecks.ts";
-import { describeStoredModel } from "../../../../src/analysis/validation/modelOutputs.ts";
-import { packModel, type StoredModel } from "../../../../src/analysis/validation/packedModel.ts";
-import { addModelColumns, openStudyScorer } from "../../../../src/analysis/validation/studyScorer.ts";
-import { disclosureOf, traitsOf } from "../../../../src/catalog/techniques.ts";
-import { registeredSchemaOf } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { encodeModel } from "../../../../src/techniques/boostedSplines/model/encoding.ts";
-import type { BoostedSplinesModel } from "../../../../src/techniques/boostedSplines/model/model.ts";
-import { encodeJobState } from "../../../../src/techniques/boostedSplines/rounds/jobState.ts";
-import type { StudyPredictions } from "../../../../src/techniques/study/contract/predictions.ts";
-import { tableOf } from "../../../../src/techniques/trees/job/table.ts";
-import { initialTreeState } from "../../../../src/techniques/trees/rounds/schedule.ts";
-import {
-	encodeTreeState,
-	type TreeState,
-	withTree,
-} from "../../../../src/techniques/trees/state/treeState.ts";
+import { refusalByPolicy } from "#node/jobs/admission/policyChecks.ts";
+import { describeStoredModel } from "#src/analysis/validation/modelOutputs.ts";
+import { packModel, type StoredModel } from "#src/analysis/validation/packedModel.ts";
+import { addModelColumns, openStudyScorer } from "#src/analysis/validation/studyScorer.ts";
+import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
+import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { encodeModel } from "#src/techniques/boostedSplines/model/encoding.ts";
+import type { BoostedSplinesModel } from "#src/techniques/boostedSplines/model/model.ts";
+import { encodeJobState } from "#src/techniques/boostedSplines/rounds/jobState.ts";
+import type { StudyPredictions } from "#src/techniques/study/contract/predictions.ts";
+import { tableOf } from "#src/techniques/trees/job/table.ts";
+import { initialTreeState } from "#src/techniques/trees/rounds/schedule.ts";
+import { encodeTreeState, type TreeState, withTree } from "#src/techniques/trees/state/treeState.ts";
 import { resolveJob } from "../../techniques/boostedSplines/jobs.ts";
 import { fitAll, ROWS } from "../../techniques/study/models/rotterdam.ts";
 import { jobOf, sourceOf, type Table } from "../../techniques/study/trial/trying.ts";

@@ -1,14 +1,14 @@
 import { describe, expect, it, vi } from "vitest";
-import { readFonts } from "../../../../node/workers/pdfFonts.ts";
-import { LAWS } from "../../../../src/audit/declarations/laws.ts";
-import { encodeEntry } from "../../../../src/audit/entry.ts";
-import { CSV_TABLES, REPORT_FORMATS } from "../../../../src/compliance/reporting/formats.ts";
-import { recipeIn } from "../../../../src/compliance/reporting/recipe.ts";
-import { render } from "../../../../src/compliance/reporting/render.ts";
-import { type ReportOrder, ReportReader } from "../../../../src/compliance/reporting/reportReader.ts";
-import { fields } from "../../../../src/documents/blocks.ts";
-import { pdfOf } from "../../../../src/documents/pdf.ts";
-import { AREA, Typesetter } from "../../../../src/documents/typesetter.ts";
+import { readFonts } from "#node/workers/pdfFonts.ts";
+import { LAWS } from "#src/audit/declarations/laws.ts";
+import { encodeEntry } from "#src/audit/entry.ts";
+import { CSV_TABLES, REPORT_FORMATS } from "#src/compliance/reporting/formats.ts";
+import { recipeIn } from "#src/compliance/reporting/recipe.ts";
+import { render } from "#src/compliance/reporting/render.ts";
+import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
+import { fields } from "#src/documents/blocks.ts";
+import { pdfOf } from "#src/documents/pdf.ts";
+import { AREA, Typesetter } from "#src/documents/typesetter.ts";
 import { oscalErrors } from "./oscalSchema.ts";
 import { added, hashOf, logOf, requested, trained } from "./story.ts";
 

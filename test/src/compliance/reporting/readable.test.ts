@@ -1,15 +1,15 @@
 /** What an officer reads, for every check and control on logs of every outcome. */
 import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { assessmentText, controlText } from "../../../../node/cli/compliance/statusText.ts";
-import { CONTROL_STATES, LAWS, type Law } from "../../../../src/audit/declarations/laws.ts";
-import { encodeEntry } from "../../../../src/audit/entry.ts";
-import { CHECKS } from "../../../../src/compliance/checks/allChecks.ts";
-import type { Report } from "../../../../src/compliance/reporting/report.ts";
-import { type ReportOrder, ReportReader } from "../../../../src/compliance/reporting/reportReader.ts";
-import { documentOf } from "../../../../src/compliance/reporting/sections/sections.ts";
-import { WORDING } from "../../../../src/compliance/wordings.ts";
-import { type Block, linesOf, type Text } from "../../../../src/documents/blocks.ts";
+import { assessmentText, controlText } from "#node/cli/compliance/statusText.ts";
+import { CONTROL_STATES, LAWS, type Law } from "#src/audit/declarations/laws.ts";
+import { encodeEntry } from "#src/audit/entry.ts";
+import { CHECKS } from "#src/compliance/checks/allChecks.ts";
+import type { Report } from "#src/compliance/reporting/report.ts";
+import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
+import { documentOf } from "#src/compliance/reporting/sections/sections.ts";
+import { WORDING } from "#src/compliance/wordings.ts";
+import { type Block, linesOf, type Text } from "#src/documents/blocks.ts";
 import { changed, type Draft, draft, job, KEPT, STARTED, written } from "../keptLog.ts";
 import { automatic, EXACT, FAILING, PASSING, UNKNOWN } from "../outcomes.ts";
 

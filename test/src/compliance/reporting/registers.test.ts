@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { LAWS } from "../../../../src/audit/declarations/laws.ts";
-import type { Statement } from "../../../../src/audit/declarations/statement.ts";
-import type { NewEntry } from "../../../../src/audit/entry.ts";
-import type { Scope } from "../../../../src/compliance/assessment.ts";
-import { deadlineOf } from "../../../../src/compliance/registers/deadlines.ts";
-import { historyOf } from "../../../../src/compliance/registers/history.ts";
-import { registersOf } from "../../../../src/compliance/registers/registers.ts";
+import { LAWS } from "#src/audit/declarations/laws.ts";
+import type { Statement } from "#src/audit/declarations/statement.ts";
+import type { NewEntry } from "#src/audit/entry.ts";
+import type { Scope } from "#src/compliance/assessment.ts";
+import { deadlineOf } from "#src/compliance/registers/deadlines.ts";
+import { historyOf } from "#src/compliance/registers/history.ts";
+import { registersOf } from "#src/compliance/registers/registers.ts";
 import { added, hashOf, logOf, requested, trained } from "./story.ts";
 
 const registers = async (told: NewEntry[], scope: Scope = {}) =>

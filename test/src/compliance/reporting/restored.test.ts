@@ -1,12 +1,12 @@
 /** The registers of a node that was restored from a backup, or that repeated a charge. */
 import { describe, expect, it } from "vitest";
-import { encodeEntry } from "../../../../src/audit/entry.ts";
-import { csvOf } from "../../../../src/compliance/reporting/csv.ts";
-import type { Report } from "../../../../src/compliance/reporting/report.ts";
-import { type ReportOrder, ReportReader } from "../../../../src/compliance/reporting/reportReader.ts";
-import { documentOf } from "../../../../src/compliance/reporting/sections/sections.ts";
-import { WORDING } from "../../../../src/compliance/wordings.ts";
-import { htmlOf } from "../../../../src/documents/html.ts";
+import { encodeEntry } from "#src/audit/entry.ts";
+import { csvOf } from "#src/compliance/reporting/csv.ts";
+import type { Report } from "#src/compliance/reporting/report.ts";
+import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
+import { documentOf } from "#src/compliance/reporting/sections/sections.ts";
+import { WORDING } from "#src/compliance/wordings.ts";
+import { htmlOf } from "#src/documents/html.ts";
 import { changed, type Draft, day, draft, job, KEPT, STARTED, written } from "../keptLog.ts";
 
 const MORE = "only those up to the backup, and more may have left";

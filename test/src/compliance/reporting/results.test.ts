@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { LAWS } from "../../../../src/audit/declarations/laws.ts";
-import { encodeEntry } from "../../../../src/audit/entry.ts";
-import type { Report } from "../../../../src/compliance/reporting/report.ts";
-import { type ReportOrder, ReportReader } from "../../../../src/compliance/reporting/reportReader.ts";
-import { resultsDigest } from "../../../../src/compliance/reporting/results.ts";
-import { WORDING } from "../../../../src/compliance/wordings.ts";
+import { LAWS } from "#src/audit/declarations/laws.ts";
+import { encodeEntry } from "#src/audit/entry.ts";
+import type { Report } from "#src/compliance/reporting/report.ts";
+import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
+import { resultsDigest } from "#src/compliance/reporting/results.ts";
+import { WORDING } from "#src/compliance/wordings.ts";
 import { KEPT, written } from "../keptLog.ts";
 import { automatic, EXACT } from "../outcomes.ts";
 

@@ -2,17 +2,17 @@
 
 import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { readFonts } from "../../../../node/workers/pdfFonts.ts";
-import { shippedJobs } from "../../../../scripts/disclosureTables.ts";
-import { LAWS } from "../../../../src/audit/declarations/laws.ts";
-import { encodeEntry, type FactsOf, type NewEntry } from "../../../../src/audit/entry.ts";
-import { fullText } from "../../../../src/audit/statedDisclosure.ts";
-import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
-import { type Recipe, recipeIn } from "../../../../src/compliance/reporting/recipe.ts";
-import { render } from "../../../../src/compliance/reporting/render.ts";
-import { type ReportOrder, ReportReader } from "../../../../src/compliance/reporting/reportReader.ts";
-import { shownStatement } from "../../../../src/compliance/reporting/sections/statements.ts";
-import { WORDING } from "../../../../src/compliance/wordings.ts";
+import { readFonts } from "#node/workers/pdfFonts.ts";
+import { shippedJobs } from "#scripts/disclosureTables.ts";
+import { LAWS } from "#src/audit/declarations/laws.ts";
+import { encodeEntry, type FactsOf, type NewEntry } from "#src/audit/entry.ts";
+import { fullText } from "#src/audit/statedDisclosure.ts";
+import { stateDisclosure } from "#src/catalog/disclosureText.ts";
+import { type Recipe, recipeIn } from "#src/compliance/reporting/recipe.ts";
+import { render } from "#src/compliance/reporting/render.ts";
+import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
+import { shownStatement } from "#src/compliance/reporting/sections/statements.ts";
+import { WORDING } from "#src/compliance/wordings.ts";
 import { added, logOf, trained } from "./story.ts";
 
 const JOBS = shippedJobs();

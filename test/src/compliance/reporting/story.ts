@@ -1,5 +1,5 @@
 /** Logs for tests of registers and reports: one entry a day, from 1 January 2026 on. */
-import type { Entry, NewEntry } from "../../../../src/audit/entry.ts";
+import type { Entry, NewEntry } from "#src/audit/entry.ts";
 
 export const hashOf = (name: string) => Buffer.from(name.padEnd(32)).toString("hex");
 

@@ -1,11 +1,11 @@
 /** The unit of privacy in compliance reports. statements.test.ts pins the bytes of reports without persons. */
 import { expect, it } from "vitest";
-import { readFonts } from "../../../../node/workers/pdfFonts.ts";
-import { encodeEntry, type FactsOf, type NewEntry } from "../../../../src/audit/entry.ts";
-import { render } from "../../../../src/compliance/reporting/render.ts";
-import { type ReportOrder, ReportReader } from "../../../../src/compliance/reporting/reportReader.ts";
-import { WORDING } from "../../../../src/compliance/wordings.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
+import { readFonts } from "#node/workers/pdfFonts.ts";
+import { encodeEntry, type FactsOf, type NewEntry } from "#src/audit/entry.ts";
+import { render } from "#src/compliance/reporting/render.ts";
+import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
+import { WORDING } from "#src/compliance/wordings.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
 import { added, logOf, trained } from "./story.ts";
 
 async function reportOf(units: Partial<FactsOf<"budget.charged">>, order: Partial<ReportOrder> = {}) {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { GeometricSkips } from "../../../../src/data/batches/geometricSkips.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
-import { type FillWords, RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
+import { GeometricSkips } from "#src/data/batches/geometricSkips.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { type FillWords, RandomWords } from "#src/privacy/samplers/randomWords.ts";
 
 function seededWords(seed: number): RandomWords {
 	const random = seededRandomForTests(seed);

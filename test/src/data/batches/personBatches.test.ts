@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { batchOfExamples, sampleExamples } from "../../../../src/data/batches/exampleBatches.ts";
-import { PersonBatches } from "../../../../src/data/batches/personBatches.ts";
-import type { Rows } from "../../../../src/data/batches/plannedBatches.ts";
-import type { StepSampling } from "../../../../src/data/batches/streamedPass.ts";
+import { batchOfExamples, sampleExamples } from "#src/data/batches/exampleBatches.ts";
+import { PersonBatches } from "#src/data/batches/personBatches.ts";
+import type { Rows } from "#src/data/batches/plannedBatches.ts";
+import type { StepSampling } from "#src/data/batches/streamedPass.ts";
 import { seededWords } from "../seededWords.ts";
 
 const COUNTS = [1, 2, 6, 300];

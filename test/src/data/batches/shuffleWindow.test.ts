@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { Rows } from "../../../../src/data/batches/plannedBatches.ts";
-import { ShuffleWindow } from "../../../../src/data/batches/shuffleWindow.ts";
-import type { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import type { Rows } from "#src/data/batches/plannedBatches.ts";
+import { ShuffleWindow } from "#src/data/batches/shuffleWindow.ts";
+import type { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { seededWords } from "../seededWords.ts";
 
 /** Records from `first` on, whose features and label are their number. */

@@ -1,6 +1,6 @@
 /** A registered schema with every kind of column, and keys that use all of them. */
-import { derivationKeys } from "../../../../src/data/features/derivationKeys.ts";
-import { registeredSchemaShape } from "../../../../src/data/schema.ts";
+import { derivationKeys } from "#src/data/features/derivationKeys.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
 
 export const ADMISSIONS = registeredSchemaShape.parse({
 	name: "admissions",

@@ -1,13 +1,13 @@
 /** A cohort's rows and codes, and their place in the registered dataset's split. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { collectParts } from "../../../../src/data/collect.ts";
-import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
-import { cohortSizes, cohortSource } from "../../../../src/data/derivation/cohortSource.ts";
-import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { derivationKeys } from "../../../../src/data/features/derivationKeys.ts";
-import { type EffectiveSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
-import { type SplitKind, splitterOf } from "../../../../src/data/split/split.ts";
+import { collectParts } from "#src/data/collect.ts";
+import type { ColumnChunk, RecordSource } from "#src/data/columns.ts";
+import { cohortSizes, cohortSource } from "#src/data/derivation/cohortSource.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { derivationKeys } from "#src/data/features/derivationKeys.ts";
+import { type EffectiveSchema, registeredSchemaShape } from "#src/data/schema.ts";
+import { type SplitKind, splitterOf } from "#src/data/split/split.ts";
 
 const FROM = registeredSchemaShape.parse({
 	name: "pairs",

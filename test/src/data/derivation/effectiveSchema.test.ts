@@ -1,24 +1,24 @@
 /** The effective schema that a job's keys give, and the keys that are refused. */
 import { expect, it } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { MAX_SPEC_BYTES } from "../../../../protocols/agreement/messages.ts";
-import { catalog } from "../../../../src/data/catalog.ts";
-import { derivationFacts, sourceColumnsOf } from "../../../../src/data/derivation/derivationText.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { MAX_SPEC_BYTES } from "#protocols/agreement/messages.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { derivationFacts, sourceColumnsOf } from "#src/data/derivation/derivationText.ts";
 import {
 	type ColumnUse,
 	derivationKeysOf,
 	effectiveSchema,
 	MAX_POSITIONAL_COLUMNS,
-} from "../../../../src/data/derivation/effectiveSchema.ts";
-import { evaluationKeys, followsDerivation } from "../../../../src/data/derivation/narrowing.ts";
+} from "#src/data/derivation/effectiveSchema.ts";
+import { evaluationKeys, followsDerivation } from "#src/data/derivation/narrowing.ts";
 import {
 	derivationKeys,
 	MAX_DERIVATION_LENGTH,
 	MAX_DERIVED_COLUMNS,
-} from "../../../../src/data/features/derivationKeys.ts";
-import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
-import { type DatasetSchema, registeredSchemaShape } from "../../../../src/data/schema.ts";
-import { isSameShape } from "../../../../src/jobs/keys/describedRecords.ts";
+} from "#src/data/features/derivationKeys.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { type DatasetSchema, registeredSchemaShape } from "#src/data/schema.ts";
+import { isSameShape } from "#src/jobs/keys/describedRecords.ts";
 import { ADMISSIONS, COHORT } from "./admissions.ts";
 
 const derived = (keys: object, use: ColumnUse = "model", from = ADMISSIONS) =>

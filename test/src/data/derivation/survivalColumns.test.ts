@@ -1,20 +1,16 @@
 /** How a job's `time` and `event` become a label. */
 import { describe, expect, it } from "vitest";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { capabilitiesOf } from "../../../../src/catalog/techniques.ts";
-import { RecordShaper } from "../../../../src/data/columns.ts";
-import { sourceColumnsOf } from "../../../../src/data/derivation/derivationText.ts";
-import { ChunkDeriver } from "../../../../src/data/derivation/deriveChunk.ts";
-import { derivationKeysOf, effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { derivationKeys } from "../../../../src/data/features/derivationKeys.ts";
-import { columnsOf } from "../../../../src/data/features/featureColumns.ts";
-import {
-	datasetSchemaShape,
-	type EffectiveSchema,
-	registeredSchemaShape,
-} from "../../../../src/data/schema.ts";
-import { decodeTime, isEvent } from "../../../../src/data/survivalLabel.ts";
-import { modelChoices } from "../../../../src/techniques/training/job/plannedJob.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import { RecordShaper } from "#src/data/columns.ts";
+import { sourceColumnsOf } from "#src/data/derivation/derivationText.ts";
+import { ChunkDeriver } from "#src/data/derivation/deriveChunk.ts";
+import { derivationKeysOf, effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { derivationKeys } from "#src/data/features/derivationKeys.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { datasetSchemaShape, type EffectiveSchema, registeredSchemaShape } from "#src/data/schema.ts";
+import { decodeTime, isEvent } from "#src/data/survivalLabel.ts";
+import { modelChoices } from "#src/techniques/training/job/plannedJob.ts";
 
 const YES_NO = { kind: "yes-no", missing: "no" };
 const category = (...values: string[]) => ({ kind: "category", values });

@@ -1,14 +1,14 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { checkExpression } from "../../../../src/data/expressions/check.ts";
-import { evaluate } from "../../../../src/data/expressions/evaluate.ts";
-import type { ValueType } from "../../../../src/data/expressions/expression.ts";
-import * as limits from "../../../../src/data/expressions/limits.ts";
-import { parse } from "../../../../src/data/expressions/parse.ts";
-import { canonicalText } from "../../../../src/data/expressions/syntax.ts";
-import { dayOf } from "../../../../src/data/features/featureColumns.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { checkExpression } from "#src/data/expressions/check.ts";
+import { evaluate } from "#src/data/expressions/evaluate.ts";
+import type { ValueType } from "#src/data/expressions/expression.ts";
+import * as limits from "#src/data/expressions/limits.ts";
+import { parse } from "#src/data/expressions/parse.ts";
+import { canonicalText } from "#src/data/expressions/syntax.ts";
+import { dayOf } from "#src/data/features/featureColumns.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { bareCondition, typedPair } from "./generators.ts";
 import { COLUMNS, cellsOf, codesOf } from "./table.ts";
 

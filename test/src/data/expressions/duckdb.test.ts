@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
-import { hasCode } from "../../../../crypto/error.ts";
-import { checkExpression } from "../../../../src/data/expressions/check.ts";
-import type { Expression } from "../../../../src/data/expressions/expression.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { hasCode } from "#crypto/error.ts";
+import { checkExpression } from "#src/data/expressions/check.ts";
+import type { Expression } from "#src/data/expressions/expression.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { bareCondition, typedPair } from "./generators.ts";
 import { COLUMNS, cellsOf, duckTable, EDGES, type Table } from "./table.ts";
 

@@ -1,9 +1,9 @@
 /** A table of edge values, as codes and in DuckDB. */
 import { DuckDBInstance } from "@duckdb/node-api";
-import { checkExpression } from "../../../../src/data/expressions/check.ts";
-import { evaluate } from "../../../../src/data/expressions/evaluate.ts";
-import type { ValueType } from "../../../../src/data/expressions/expression.ts";
-import { dayOf } from "../../../../src/data/features/featureColumns.ts";
+import { checkExpression } from "#src/data/expressions/check.ts";
+import { evaluate } from "#src/data/expressions/evaluate.ts";
+import type { ValueType } from "#src/data/expressions/expression.ts";
+import { dayOf } from "#src/data/features/featureColumns.ts";
 
 export type Code = number | null;
 export type Table = Readonly<Record<string, readonly Code[]>>;

@@ -1,6 +1,6 @@
 /** Keeps test/vectors/expressions/vectors.json equal to DuckDB's answers. `vitest -u` rewrites the file. */
 import { expect, onTestFinished, test } from "vitest";
-import { checkExpression } from "../../../../src/data/expressions/check.ts";
+import { checkExpression } from "#src/data/expressions/check.ts";
 import type { Pair } from "./generators.ts";
 import { COLUMNS, cellsOf, codesOf, duckTable, EDGES } from "./table.ts";
 

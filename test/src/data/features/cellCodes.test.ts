@@ -1,11 +1,11 @@
 /** What a cell means: numbers, dates, categories and missing values. Expected days are Python's `date.toordinal`. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { categoryIndex } from "../../../../src/data/features/categories.ts";
-import { codeOf } from "../../../../src/data/features/cellCodes.ts";
-import { type ColumnFormat, dateFormatSchema } from "../../../../src/data/features/columnFormat.ts";
-import type { FeatureColumn } from "../../../../src/data/features/featureColumns.ts";
-import { numberIn } from "../../../../src/data/features/numberTexts.ts";
+import { categoryIndex } from "#src/data/features/categories.ts";
+import { codeOf } from "#src/data/features/cellCodes.ts";
+import { type ColumnFormat, dateFormatSchema } from "#src/data/features/columnFormat.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { numberIn } from "#src/data/features/numberTexts.ts";
 
 const UNREADABLE = Number.POSITIVE_INFINITY;
 const NUMBER = { name: "a", kind: "number", bounds: [0, 1] } satisfies FeatureColumn;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { FeatureEncoder, inputCount } from "../../../../src/data/features/featureEncoder.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { FeatureEncoder, inputCount } from "#src/data/features/featureEncoder.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 
 const schemaOf = (columns: object) =>
 	datasetSchemaShape.parse({ name: "notes", features: { scale: "unit", columns } });

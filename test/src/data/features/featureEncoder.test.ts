@@ -1,11 +1,11 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import type { Dataset } from "../../../../src/data/dataset.ts";
-import { type Features, withNames } from "../../../../src/data/features/featureColumns.ts";
-import { FeatureEncoder, inputCount } from "../../../../src/data/features/featureEncoder.ts";
-import { type DatasetSchema, datasetSchemaShape, prepare } from "../../../../src/data/schema.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { type Features, withNames } from "#src/data/features/featureColumns.ts";
+import { FeatureEncoder, inputCount } from "#src/data/features/featureEncoder.ts";
+import { type DatasetSchema, datasetSchemaShape, prepare } from "#src/data/schema.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const written = {
 	name: "patients",

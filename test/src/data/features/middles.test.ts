@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { withMiddles } from "../../../../src/data/features/middles.ts";
+import { withMiddles } from "#src/data/features/middles.ts";
 
 const age = { kind: "number", bounds: [0, 121], missing: "middle" };
 const born = { kind: "date", bounds: ["2000-01-01", "2000-01-04"], missing: "middle" };

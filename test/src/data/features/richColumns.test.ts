@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
-import { bucketName } from "../../../../src/data/features/bucketName.ts";
-import { bucketOfBits, bucketOfNumber, bucketOfText } from "../../../../src/data/features/buckets.ts";
-import { codeOf } from "../../../../src/data/features/cellCodes.ts";
-import type { ColumnFormat } from "../../../../src/data/features/columnFormat.ts";
-import { columnsOf, featuresSchema } from "../../../../src/data/features/featureColumns.ts";
-import { FeatureEncoder } from "../../../../src/data/features/featureEncoder.ts";
-import { fromSignedLog, signedLog } from "../../../../src/data/features/logarithm.ts";
-import { murmur3 } from "../../../../src/data/features/murmur3.ts";
-import { timestampText } from "../../../../src/data/features/timestamps.ts";
+import { bucketName } from "#src/data/features/bucketName.ts";
+import { bucketOfBits, bucketOfNumber, bucketOfText } from "#src/data/features/buckets.ts";
+import { codeOf } from "#src/data/features/cellCodes.ts";
+import type { ColumnFormat } from "#src/data/features/columnFormat.ts";
+import { columnsOf, featuresSchema } from "#src/data/features/featureColumns.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import { fromSignedLog, signedLog } from "#src/data/features/logarithm.ts";
+import { murmur3 } from "#src/data/features/murmur3.ts";
+import { timestampText } from "#src/data/features/timestamps.ts";
 
 const TIMESTAMP = { kind: "timestamp", bounds: ["1960-01-01", "2030-12-31"] };
 

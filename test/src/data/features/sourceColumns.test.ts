@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { AlthingError } from "../../../../crypto/error.ts";
-import { sourceColumns } from "../../../../src/data/features/sourceColumns.ts";
-import { explainForModel } from "../../../../src/data/mapping/mappedSource.ts";
-import { columnOrderWarning, datasetSchemaShape } from "../../../../src/data/schema.ts";
+import type { AlthingError } from "#crypto/error.ts";
+import { sourceColumns } from "#src/data/features/sourceColumns.ts";
+import { explainForModel } from "#src/data/mapping/mappedSource.ts";
+import { columnOrderWarning, datasetSchemaShape } from "#src/data/schema.ts";
 
 const label = { kind: "class", column: "outcome", classes: [0, 1] };
 const number = { kind: "number", bounds: [0, 1] };

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { WRITTEN, writtenOf } from "../../../../src/data/features/writtenCells.ts";
+import { WRITTEN, writtenOf } from "#src/data/features/writtenCells.ts";
 
 const bounds: [string, string] = ["1900-01-01", "2030-12-31"];
 

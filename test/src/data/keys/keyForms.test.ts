@@ -5,7 +5,7 @@ import {
 	keysARecord,
 	keysSchema,
 	normalizedKey,
-} from "../../../../src/data/keys/keyForms.ts";
+} from "#src/data/keys/keyForms.ts";
 
 const form = (keys: object) => {
 	const parsed = keysSchema.parse(keys);

@@ -1,13 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { poissonSample } from "../../../../src/data/batches/poissonSampling.ts";
-import { type Dataset, gather } from "../../../../src/data/dataset.ts";
-import { splitHeldOut } from "../../../../src/data/split/partition.ts";
-import {
-	dirichletPartitionForTestnets,
-	seededRandomForTests,
-} from "../../../../src/data/testnetPartition.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { poissonSample } from "#src/data/batches/poissonSampling.ts";
+import { type Dataset, gather } from "#src/data/dataset.ts";
+import { splitHeldOut } from "#src/data/split/partition.ts";
+import { dirichletPartitionForTestnets, seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 /** Rows [i, i^2] with label i mod 3. */
 function table(rows: number): Dataset {

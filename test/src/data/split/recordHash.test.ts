@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { KeyedRecordHash } from "../../../../src/data/split/recordHash.ts";
+import { KeyedRecordHash } from "#src/data/split/recordHash.ts";
 
 describe("the keyed hash of a record", () => {
 	it("is HMAC-SHA256 over its features and label as little-endian float32", async () => {

@@ -1,16 +1,16 @@
 /** The split by content and occurrence number, and the property on which parallel composition rests. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type PassRequest, passOver } from "../../../../src/data/batches/streamedPass.ts";
-import { collectParts } from "../../../../src/data/collect.ts";
-import type { ColumnChunk, RecordSource } from "../../../../src/data/columns.ts";
-import { OccurrenceCounter } from "../../../../src/data/occurrenceCounter.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
-import { participationSlots } from "../../../../src/data/split/participation.ts";
-import { type Split, splitterOf } from "../../../../src/data/split/split.ts";
-import { SplitSurvey } from "../../../../src/data/split/splitSurvey.ts";
-import { hashesOfKeys, KeyTally } from "../../../../src/data/survey/repeatedKeys.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { type PassRequest, passOver } from "#src/data/batches/streamedPass.ts";
+import { collectParts } from "#src/data/collect.ts";
+import type { ColumnChunk, RecordSource } from "#src/data/columns.ts";
+import { OccurrenceCounter } from "#src/data/occurrenceCounter.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { participationSlots } from "#src/data/split/participation.ts";
+import { type Split, splitterOf } from "#src/data/split/split.ts";
+import { SplitSurvey } from "#src/data/split/splitSurvey.ts";
+import { hashesOfKeys, KeyTally } from "#src/data/survey/repeatedKeys.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 /** `01` and `1` have one canonical cell, and two codes if the schema lists both. */
 type Row = readonly [cell: number, code: number, label: number];

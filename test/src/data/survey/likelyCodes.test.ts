@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { Tally } from "../../../../src/data/survey/cellTally.ts";
+import { Tally } from "#src/data/survey/cellTally.ts";
 
 it.each([
 	[[-99, 3, 4, -99], "-99"],

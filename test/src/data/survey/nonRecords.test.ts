@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { RecordSurvey } from "#src/data/survey/recordSurvey.ts";
 
 /** A ward's code, -1 if it is not listed, and two numbers. */
 type Row = readonly [number, number, number];

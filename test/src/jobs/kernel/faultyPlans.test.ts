@@ -1,14 +1,14 @@
 /** Plans and functions whose noise fits their charges, and which would still make a guarantee false. */
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { RoundCharge } from "../../../../src/jobs/charges.ts";
-import { freezePrivacyKeys } from "../../../../src/jobs/kernel/frozenKeys.ts";
-import { mapFeatures } from "../../../../src/jobs/kernel/rowSums.ts";
-import type { WriteRow } from "../../../../src/jobs/kernel/statistic.ts";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { Allowance } from "../../../../src/privacy/kernel/allowance.ts";
-import type { CellRule } from "../../../../src/privacy/kernel/cells.ts";
-import { sumCells } from "../../../../src/privacy/kernel/sumCells.ts";
-import { training } from "../../../../src/techniques/training/technique.ts";
+import type { RoundCharge } from "#src/jobs/charges.ts";
+import { freezePrivacyKeys } from "#src/jobs/kernel/frozenKeys.ts";
+import { mapFeatures } from "#src/jobs/kernel/rowSums.ts";
+import type { WriteRow } from "#src/jobs/kernel/statistic.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { Allowance } from "#src/privacy/kernel/allowance.ts";
+import type { CellRule } from "#src/privacy/kernel/cells.ts";
+import { sumCells } from "#src/privacy/kernel/sumCells.ts";
+import { training } from "#src/techniques/training/technique.ts";
 import { openSite, planJob, tableOf } from "./site.ts";
 
 const job = planJob({ model: "additive", training: { expectedBatch: undefined } });

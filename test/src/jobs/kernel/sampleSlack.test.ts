@@ -1,9 +1,9 @@
 /** A job's own delta covers the refusal of oversized samples. */
 import { expect, it, onTestFinished } from "vitest";
-import { requireDeltaRoom } from "../../../../node/jobs/admission/resourceLimits.ts";
-import { maxSampleSize } from "../../../../src/jobs/kernel/recordReach.ts";
-import { sampleSlack } from "../../../../src/jobs/kernel/sampleSlack.ts";
-import { judge, spec } from "../../../node/jobs/judging.ts";
+import { requireDeltaRoom } from "#node/jobs/admission/resourceLimits.ts";
+import { maxSampleSize } from "#src/jobs/kernel/recordReach.ts";
+import { sampleSlack } from "#src/jobs/kernel/sampleSlack.ts";
+import { judge, spec } from "#test/node/jobs/judging.ts";
 import { openSite, planJob, tableOf } from "./site.ts";
 
 /** Returns the chance that the other units fill the sample exactly, and that the last one is drawn too. */

@@ -1,15 +1,15 @@
 /** One participant of a small private job, from the worker's task to the ledger. */
-import { Budgets } from "../../../../node/budget/budgets.ts";
-import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
-import type { Dataset } from "../../../../src/data/dataset.ts";
-import type { SplitDataset } from "../../../../src/data/split/partition.ts";
-import { JobCache } from "../../../../src/jobs/jobCache.ts";
-import type { StreamedRound } from "../../../../src/jobs/passes.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { encodeGlobalState, initialState } from "../../../../src/techniques/training/release/globalState.ts";
-import { training } from "../../../../src/techniques/training/technique.ts";
-import { trainingWorkerTasks } from "../../../../src/techniques/training/workerTasks.ts";
+import { Budgets } from "#node/budget/budgets.ts";
+import { RoundCharges } from "#node/jobs/tasks/roundCharges.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import type { SplitDataset } from "#src/data/split/partition.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import type { StreamedRound } from "#src/jobs/passes.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { encodeGlobalState, initialState } from "#src/techniques/training/release/globalState.ts";
+import { training } from "#src/techniques/training/technique.ts";
+import { trainingWorkerTasks } from "#src/techniques/training/workerTasks.ts";
 
 const column = { kind: "number", bounds: [-1, 1] };
 const LABELS = {

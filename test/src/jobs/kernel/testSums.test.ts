@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { sumCurve } from "../../../../src/jobs/kernel/testSums.ts";
-import { takeSum } from "../../../../src/privacy/kernel/custody.ts";
-import { whole } from "../../../../src/privacy/values.ts";
+import { sumCurve } from "#src/jobs/kernel/testSums.ts";
+import { takeSum } from "#src/privacy/kernel/custody.ts";
+import { whole } from "#src/privacy/values.ts";
 
 const UNIT = 0.25;
 /** Records whose answers are right or wrong. */

@@ -1,16 +1,12 @@
 /** The tables, notes and figures that show a model's performance. */
 import { expect, it } from "vitest";
-import { stackFigures } from "../../../../src/charts/figure.ts";
-import { svgTree } from "../../../../src/charts/svgTree.ts";
-import { drawPerformance } from "../../../../src/jobs/results/performance/figures.ts";
-import { explainPerformance } from "../../../../src/jobs/results/performance/notes.ts";
-import {
-	formatColumn,
-	formatEstimate,
-	type ShownPerformance,
-} from "../../../../src/jobs/results/performance/shown.ts";
-import { printPerformance } from "../../../../src/jobs/results/performance/tables.ts";
-import { measureSpread } from "../../../../src/learning/performance/spread.ts";
+import { stackFigures } from "#src/charts/figure.ts";
+import { svgTree } from "#src/charts/svgTree.ts";
+import { drawPerformance } from "#src/jobs/results/performance/figures.ts";
+import { explainPerformance } from "#src/jobs/results/performance/notes.ts";
+import { formatColumn, formatEstimate, type ShownPerformance } from "#src/jobs/results/performance/shown.ts";
+import { printPerformance } from "#src/jobs/results/performance/tables.ts";
+import { measureSpread } from "#src/learning/performance/spread.ts";
 
 const HOSTILE = '<script>alert("x")</script>';
 const estimate = (value: number, reach = 0.02) => ({

@@ -1,16 +1,16 @@
 import { expect, it } from "vitest";
-import { applyMasks } from "../../../../crypto/masking/maskStream.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { applyMasks } from "#crypto/masking/maskStream.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import {
 	padToBlocks,
 	restoreRotated,
 	rotateAndRound,
 	SINGLE_ROTATION_ERROR,
-} from "../../../../src/learning/compression/rotatedRounding.ts";
-import { BLOCK_VALUES } from "../../../../src/learning/compression/spreadBlocks.ts";
-import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
-import { normOf, valuesOf } from "../../../../src/privacy/values.ts";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+} from "#src/learning/compression/rotatedRounding.ts";
+import { BLOCK_VALUES } from "#src/learning/compression/spreadBlocks.ts";
+import { fromRing } from "#src/privacy/fixedPoint.ts";
+import { normOf, valuesOf } from "#src/privacy/values.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 
 const seed = new Uint8Array(32).fill(1);

@@ -1,11 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import {
-	ROTATION_ERROR,
-	rotate,
-	rotateBack,
-	UNEVENNESS,
-} from "../../../../src/learning/compression/rotation.ts";
+import { ROTATION_ERROR, rotate, rotateBack, UNEVENNESS } from "#src/learning/compression/rotation.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 import { difference, normOf, seed, vector } from "./vectorsForTests.ts";
 

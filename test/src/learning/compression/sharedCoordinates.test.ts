@@ -4,7 +4,7 @@ import {
 	gatherCoordinates,
 	MAX_COORDINATES,
 	sharedCoordinates,
-} from "../../../../src/learning/compression/sharedCoordinates.ts";
+} from "#src/learning/compression/sharedCoordinates.ts";
 import { seed } from "./vectorsForTests.ts";
 
 const selection = fc

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { BLOCK_VALUES, changeSpreadBlocks } from "../../../../src/learning/compression/spreadBlocks.ts";
+import { BLOCK_VALUES, changeSpreadBlocks } from "#src/learning/compression/spreadBlocks.ts";
 
 it.each([
 	[1, 16],

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { convolutionalNetwork, recurrentNetwork } from "../../../../src/learning/architectures.ts";
-import { chunkSizes } from "../../../../src/learning/engine/chunkSizes.ts";
-import { multilayerPerceptron } from "../../../../src/learning/model.ts";
+import { convolutionalNetwork, recurrentNetwork } from "#src/learning/architectures.ts";
+import { chunkSizes } from "#src/learning/engine/chunkSizes.ts";
+import { multilayerPerceptron } from "#src/learning/model.ts";
 
 test("small models run in chunks of 512, larger ones in smaller chunks, any in at least one row", () => {
 	expect(chunkSizes(multilayerPerceptron(784, [256], 10, "relu"))).toEqual([32, 64, 128, 256, 512]);

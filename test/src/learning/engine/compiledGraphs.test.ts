@@ -1,6 +1,6 @@
 import type { InferenceSession } from "onnxruntime-node";
 import { expect, test } from "vitest";
-import { CompiledGraphs } from "../../../../src/learning/engine/compiledGraphs.ts";
+import { CompiledGraphs } from "#src/learning/engine/compiledGraphs.ts";
 
 /** Counts what is compiled and released; a session is only its name. */
 function counted(capacity: number) {

@@ -1,14 +1,9 @@
 /** The fast ways of the ONNX backend against TensorFlow.js, which unfolds windows and knows none of them. */
 import { expect, test } from "vitest";
 import type { z } from "zod";
-import { channelBlock } from "../../../../src/learning/engine/emitter/channelBlock.ts";
-import {
-	type modelSchema,
-	parameterCount,
-	parameterLayout,
-	parseModel,
-} from "../../../../src/learning/model.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
+import { channelBlock } from "#src/learning/engine/emitter/channelBlock.ts";
+import { type modelSchema, parameterCount, parameterLayout, parseModel } from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
 import { randomBatch, randomParameters, relativeDistance } from "../reference.ts";
 
 type Layers = z.input<typeof modelSchema>["layers"];

@@ -1,15 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { takeRows } from "../../../../src/learning/batch.ts";
-import { type Clipping, equalLayerNorms } from "../../../../src/learning/clipping.ts";
-import { groupedChunkSize } from "../../../../src/learning/engine/chunkSizes.ts";
-import { createOnnxBackend } from "../../../../src/learning/engine/onnxBackend.ts";
-import { type Model, parameterCount, parameterLayout, parseModel } from "../../../../src/learning/model.ts";
-import {
-	type BackendName,
-	type Batch,
-	createTrainer,
-	type Trainer,
-} from "../../../../src/learning/trainer.ts";
+import { takeRows } from "#src/learning/batch.ts";
+import { type Clipping, equalLayerNorms } from "#src/learning/clipping.ts";
+import { groupedChunkSize } from "#src/learning/engine/chunkSizes.ts";
+import { createOnnxBackend } from "#src/learning/engine/onnxBackend.ts";
+import { type Model, parameterCount, parameterLayout, parseModel } from "#src/learning/model.ts";
+import { type BackendName, type Batch, createTrainer, type Trainer } from "#src/learning/trainer.ts";
 import { LAYER_MODELS, recordsFor } from "../layerModels.ts";
 import { numericalGradient } from "../layerReference.ts";
 import { randomParameters, relativeDistance } from "../reference.ts";

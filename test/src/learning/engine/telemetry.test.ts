@@ -1,6 +1,6 @@
 import { InferenceSession } from "onnxruntime-node";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { createSession } from "../../../../src/learning/engine/onnxSession.ts";
+import { createSession } from "#src/learning/engine/onnxSession.ts";
 
 test("telemetry is off before the runtime is asked for a session, whatever the environment said", async () => {
 	vi.stubEnv("ORT_DISABLE_TELEMETRY", "0");

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { parameterCount, parseModel } from "../../../../src/learning/model.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
+import { parameterCount, parseModel } from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
 import { recordsFor } from "../layerModels.ts";
 import { randomParameters, relativeDistance } from "../reference.ts";
 

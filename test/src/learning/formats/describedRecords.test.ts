@@ -3,14 +3,14 @@ import * as tf from "@tensorflow/tfjs-core";
 import { loadLayersModel } from "@tensorflow/tfjs-layers";
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { describe, expect, test } from "vitest";
-import { codeOf } from "../../../../src/data/features/cellCodes.ts";
-import { FeatureEncoder, inputCount } from "../../../../src/data/features/featureEncoder.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { loadTfjs } from "../../../../src/learning/engine/tfjsBackend.ts";
-import { exportLayersModel } from "../../../../src/learning/formats/layersModel.ts";
-import { importLayersModel } from "../../../../src/learning/formats/layersModelImport.ts";
-import { exportOnnx, importOnnx } from "../../../../src/learning/formats/onnx/onnx.ts";
-import { recordsJson } from "../../../../src/learning/formats/recordsJson.ts";
+import { codeOf } from "#src/data/features/cellCodes.ts";
+import { FeatureEncoder, inputCount } from "#src/data/features/featureEncoder.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { loadTfjs } from "#src/learning/engine/tfjsBackend.ts";
+import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
+import { importLayersModel } from "#src/learning/formats/layersModelImport.ts";
+import { exportOnnx, importOnnx } from "#src/learning/formats/onnx/onnx.ts";
+import { recordsJson } from "#src/learning/formats/recordsJson.ts";
 import {
 	linearRegression,
 	logisticRegression,
@@ -19,8 +19,8 @@ import {
 	parameterCount,
 	parseModel,
 	softmaxRegression,
-} from "../../../../src/learning/model.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
+} from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
 import { randomParameters, relativeDistance } from "../reference.ts";
 
 const columns = {

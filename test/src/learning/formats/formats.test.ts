@@ -2,18 +2,13 @@ import * as tf from "@tensorflow/tfjs-core";
 import { loadLayersModel } from "@tensorflow/tfjs-layers";
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { describe, expect, test } from "vitest";
-import {
-	encodeOnnxModel,
-	floatTensor,
-	type OnnxGraph,
-	onnxNode,
-} from "../../../../src/learning/engine/onnxProtobuf.ts";
-import { loadTfjs } from "../../../../src/learning/engine/tfjsBackend.ts";
-import { exportLayersModel } from "../../../../src/learning/formats/layersModel.ts";
-import { importLayersModel } from "../../../../src/learning/formats/layersModelImport.ts";
-import { exportOnnx, importOnnx } from "../../../../src/learning/formats/onnx/onnx.ts";
-import { exportSafetensors, importSafetensors } from "../../../../src/learning/formats/safetensors.ts";
-import type { TrainedModel } from "../../../../src/learning/formats/trainedModel.ts";
+import { encodeOnnxModel, floatTensor, type OnnxGraph, onnxNode } from "#src/learning/engine/onnxProtobuf.ts";
+import { loadTfjs } from "#src/learning/engine/tfjsBackend.ts";
+import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
+import { importLayersModel } from "#src/learning/formats/layersModelImport.ts";
+import { exportOnnx, importOnnx } from "#src/learning/formats/onnx/onnx.ts";
+import { exportSafetensors, importSafetensors } from "#src/learning/formats/safetensors.ts";
+import type { TrainedModel } from "#src/learning/formats/trainedModel.ts";
 import {
 	linearRegression,
 	logisticRegression,
@@ -21,8 +16,8 @@ import {
 	multilayerPerceptron,
 	parameterCount,
 	softmaxRegression,
-} from "../../../../src/learning/model.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
+} from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
 import { randomBatch, randomParameters, relativeDistance } from "../reference.ts";
 
 const MODELS: Record<string, Model> = {

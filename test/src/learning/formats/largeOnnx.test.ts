@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { exportOnnx, importOnnx } from "../../../../src/learning/formats/onnx/onnx.ts";
-import { multilayerPerceptron, parameterCount } from "../../../../src/learning/model.ts";
+import { exportOnnx, importOnnx } from "#src/learning/formats/onnx/onnx.ts";
+import { multilayerPerceptron, parameterCount } from "#src/learning/model.ts";
 
 it("a file with over a megabyte of weights gives them back", () => {
 	const model = multilayerPerceptron(600, [500], 3, "relu");

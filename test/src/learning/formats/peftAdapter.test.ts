@@ -4,12 +4,12 @@ import {
 	peftAdapterSchema,
 	writeAdapterConfig,
 	writeAdapterModel,
-} from "../../../../src/learning/formats/peftAdapter.ts";
-import { parseModel } from "../../../../src/learning/model.ts";
+} from "#src/learning/formats/peftAdapter.ts";
+import { parseModel } from "#src/learning/model.ts";
 import {
 	dropUnsupportedAdapter,
 	findAdapterContradiction,
-} from "../../../../src/techniques/training/job/adapterChoice.ts";
+} from "#src/techniques/training/job/adapterChoice.ts";
 
 const layout: [string, number[]][] = [
 	["q.lora_A.wards.weight", [1, 2]],

@@ -2,8 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { importSafetensors } from "../../../../src/learning/formats/safetensors.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
+import { importSafetensors } from "#src/learning/formats/safetensors.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
 
 const TESTS = join(import.meta.dirname, "../../../../sdk/python/tests");
 

@@ -7,30 +7,30 @@ import { loadLayersModel } from "@tensorflow/tfjs-layers";
 import * as fc from "fast-check";
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { describe, expect, test } from "vitest";
-import { featuresOf } from "../../../../node/models/rows.ts";
-import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { bucketName } from "../../../../src/data/features/bucketName.ts";
-import { bucketOfText } from "../../../../src/data/features/buckets.ts";
-import { inputCount } from "../../../../src/data/features/featureEncoder.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { decodeOnnxModel, encodeOnnxModel } from "../../../../src/learning/engine/onnxProtobuf.ts";
-import { loadTfjs } from "../../../../src/learning/engine/tfjsBackend.ts";
-import { characterTables } from "../../../../src/learning/formats/characterTables.ts";
-import { offsetsOf } from "../../../../src/learning/formats/describedRecords.ts";
-import { exportLayersModel } from "../../../../src/learning/formats/layersModel.ts";
-import { importLayersModel } from "../../../../src/learning/formats/layersModelImport.ts";
-import { exportOnnx, importOnnx } from "../../../../src/learning/formats/onnx/onnx.ts";
+import { featuresOf } from "#node/models/rows.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { bucketName } from "#src/data/features/bucketName.ts";
+import { bucketOfText } from "#src/data/features/buckets.ts";
+import { inputCount } from "#src/data/features/featureEncoder.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { decodeOnnxModel, encodeOnnxModel } from "#src/learning/engine/onnxProtobuf.ts";
+import { loadTfjs } from "#src/learning/engine/tfjsBackend.ts";
+import { characterTables } from "#src/learning/formats/characterTables.ts";
+import { offsetsOf } from "#src/learning/formats/describedRecords.ts";
+import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
+import { importLayersModel } from "#src/learning/formats/layersModelImport.ts";
+import { exportOnnx, importOnnx } from "#src/learning/formats/onnx/onnx.ts";
 import {
 	NAME_PREFIX,
 	operatorSetFor,
 	recordInputs,
 	writeFeatures,
-} from "../../../../src/learning/formats/onnx/onnxRecords.ts";
-import { OnnxWriter } from "../../../../src/learning/formats/onnx/onnxWriter.ts";
-import { recordsJson } from "../../../../src/learning/formats/recordsJson.ts";
-import { linearRegression } from "../../../../src/learning/model.ts";
-import { scratch } from "../../../node/data/files/tables.ts";
-import { csvText, HAS_RUNTIMES, python } from "../../../node/models/trees/python.ts";
+} from "#src/learning/formats/onnx/onnxRecords.ts";
+import { OnnxWriter } from "#src/learning/formats/onnx/onnxWriter.ts";
+import { recordsJson } from "#src/learning/formats/recordsJson.ts";
+import { linearRegression } from "#src/learning/model.ts";
+import { scratch } from "#test/node/data/files/tables.ts";
+import { csvText, HAS_RUNTIMES, python } from "#test/node/models/trees/python.ts";
 
 type Row = Record<string, string>;
 

@@ -1,14 +1,14 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { distance, measure } from "../../../../src/analysis/measures.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
-import type { Predictions } from "../../../../src/learning/measures/predictions.ts";
-import { overSeeds, student95 } from "../../../../src/learning/measures/seeds.ts";
-import { type Estimated, estimated, gap } from "../../../../src/learning/measures/shares.ts";
-import { Tally } from "../../../../src/learning/measures/tally.ts";
-import type { Measures } from "../../../../src/learning/measures/testMetrics.ts";
-import { type TestMetrics, testMetricsOf } from "../../../../src/learning/measures/testMetrics.ts";
-import { normalQuantile } from "../../../../src/statistics/normal.ts";
+import { distance, measure } from "#src/analysis/measures.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import type { Predictions } from "#src/learning/measures/predictions.ts";
+import { overSeeds, student95 } from "#src/learning/measures/seeds.ts";
+import { type Estimated, estimated, gap } from "#src/learning/measures/shares.ts";
+import { Tally } from "#src/learning/measures/tally.ts";
+import type { Measures } from "#src/learning/measures/testMetrics.ts";
+import { type TestMetrics, testMetricsOf } from "#src/learning/measures/testMetrics.ts";
+import { normalQuantile } from "#src/statistics/normal.ts";
 
 const reference: {
 	cases: (Predictions & { measures: Record<keyof Measures, number> })[];

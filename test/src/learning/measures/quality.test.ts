@@ -1,21 +1,17 @@
 import { readFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { beforeEach, expect, it } from "vitest";
-import { measure } from "../../../../src/analysis/measures.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
-import { logOf } from "../../../../src/learning/measures/arithmetic.ts";
-import { type Predictions, widthOf } from "../../../../src/learning/measures/predictions.ts";
-import { classQualityOf } from "../../../../src/learning/measures/quality/classQuality.ts";
-import {
-	LOSS_BOUND,
-	MAX_RANKED_CLASSES,
-	QualityTally,
-} from "../../../../src/learning/measures/quality/qualityTally.ts";
-import { ROC_RATES } from "../../../../src/learning/measures/quality/scoreCurves.ts";
-import { estimateValueQuality } from "../../../../src/learning/measures/quality/valueQuality.ts";
-import type { Estimated } from "../../../../src/learning/measures/shares.ts";
-import { mapTotals } from "../../../../src/privacy/kernel/encodeCells.ts";
-import { normalQuantile } from "../../../../src/statistics/normal.ts";
+import { measure } from "#src/analysis/measures.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { logOf } from "#src/learning/measures/arithmetic.ts";
+import { type Predictions, widthOf } from "#src/learning/measures/predictions.ts";
+import { classQualityOf } from "#src/learning/measures/quality/classQuality.ts";
+import { LOSS_BOUND, MAX_RANKED_CLASSES, QualityTally } from "#src/learning/measures/quality/qualityTally.ts";
+import { ROC_RATES } from "#src/learning/measures/quality/scoreCurves.ts";
+import { estimateValueQuality } from "#src/learning/measures/quality/valueQuality.ts";
+import type { Estimated } from "#src/learning/measures/shares.ts";
+import { mapTotals } from "#src/privacy/kernel/encodeCells.ts";
+import { normalQuantile } from "#src/statistics/normal.ts";
 
 const { cases }: { cases: (Predictions & { measures: Record<string, number> })[] } = JSON.parse(
 	readFileSync("test/vectors/scikit-learn-measures/measures.json", "utf8"),

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { Tally } from "../../../../src/learning/measures/tally.ts";
-import { type TestMetrics, testMetricsOf } from "../../../../src/learning/measures/testMetrics.ts";
+import { Tally } from "#src/learning/measures/tally.ts";
+import { type TestMetrics, testMetricsOf } from "#src/learning/measures/testMetrics.ts";
 
 const SHAPE = { classes: 2, bounds: [0, 1], scoreBins: 4, groups: 0, sites: 0, hasReference: false } as const;
 const STEPS = 256;

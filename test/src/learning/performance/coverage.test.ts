@@ -1,8 +1,8 @@
 /** How often the 95% intervals contain the value of a large population. */
 import { expect, it } from "vitest";
-import type { Question } from "../../../../src/learning/performance/localPlan.ts";
-import { type ScoredRows, weighUnitsEqually } from "../../../../src/learning/performance/localRows.ts";
-import type { Estimate, Performance } from "../../../../src/learning/performance/report.ts";
+import type { Question } from "#src/learning/performance/localPlan.ts";
+import { type ScoredRows, weighUnitsEqually } from "#src/learning/performance/localRows.ts";
+import type { Estimate, Performance } from "#src/learning/performance/report.ts";
 import { createDraws } from "../survival/cohorts.ts";
 import { measure } from "./measure.ts";
 

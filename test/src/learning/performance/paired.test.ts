@@ -1,8 +1,8 @@
 /** Two models on the same rows, against pROC, survival and base R. */
 import { expect, it } from "vitest";
-import { compareRows } from "../../../../src/learning/performance/localMeasures.ts";
-import type { ComparedMeasures } from "../../../../src/learning/performance/report.ts";
-import vectors from "../../../vectors/paired-intervals/r.json" with { type: "json" };
+import { compareRows } from "#src/learning/performance/localMeasures.ts";
+import type { ComparedMeasures } from "#src/learning/performance/report.ts";
+import vectors from "#test/vectors/paired-intervals/r.json" with { type: "json" };
 
 type Expected = Record<string, { model: number; other: number; standardError: number; interval?: number[] }>;
 

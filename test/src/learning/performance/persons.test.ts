@@ -1,8 +1,8 @@
 /** A person with many rows, such as hourly scores, has the event in one of them. The cases then weigh far less than one each. */
 import { describe, expect, it } from "vitest";
-import { compareRows } from "../../../../src/learning/performance/localMeasures.ts";
-import { selectValues } from "../../../../src/learning/performance/localRows.ts";
-import type { Estimate } from "../../../../src/learning/performance/report.ts";
+import { compareRows } from "#src/learning/performance/localMeasures.ts";
+import { selectValues } from "#src/learning/performance/localRows.ts";
+import type { Estimate } from "#src/learning/performance/report.ts";
 import { measure } from "./measure.ts";
 import { BINARY, drawNormals, groupIntoPersons, pool } from "./pooled/pooling.ts";
 

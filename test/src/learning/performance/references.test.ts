@@ -1,16 +1,16 @@
 /** The performance of a model against other libraries (test/vectors/performance) and against its definitions. */
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { encodeSurvival } from "../../../../src/data/survivalLabel.ts";
-import { measurePerformance } from "../../../../src/learning/performance/index.ts";
-import { planFromRows } from "../../../../src/learning/performance/localPlan.ts";
+import { encodeSurvival } from "#src/data/survivalLabel.ts";
+import { measurePerformance } from "#src/learning/performance/index.ts";
+import { planFromRows } from "#src/learning/performance/localPlan.ts";
 import {
 	runOnRows,
 	type ScoredRows,
 	selectRows,
 	weighUnitsEqually,
-} from "../../../../src/learning/performance/localRows.ts";
-import type { Statistic } from "../../../../src/learning/performance/passes.ts";
+} from "#src/learning/performance/localRows.ts";
+import type { Statistic } from "#src/learning/performance/passes.ts";
 import { countConcordance, createDraws } from "../survival/cohorts.ts";
 import { measure } from "./measure.ts";
 

@@ -1,6 +1,6 @@
 /** Simulated cohorts with proportional hazards, and plain references for what is measured on them. */
-import { decodeTime, encodeSurvival, isEvent } from "../../../../src/data/survivalLabel.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { decodeTime, encodeSurvival, isEvent } from "#src/data/survivalLabel.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 
 export interface Design {
 	/** The cumulative hazard at the time 1 and the score 0. It rises in proportion to the time. */

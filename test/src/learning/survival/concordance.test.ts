@@ -1,16 +1,16 @@
 /** The concordance from a test set's rows, and from its sums with and without noise. */
 import { beforeEach, describe, expect, it } from "vitest";
-import { encodeSurvival } from "../../../../src/data/survivalLabel.ts";
-import type { Estimated } from "../../../../src/learning/measures/shares.ts";
-import { Z_95 } from "../../../../src/learning/measures/shares.ts";
+import { encodeSurvival } from "#src/data/survivalLabel.ts";
+import type { Estimated } from "#src/learning/measures/shares.ts";
+import { Z_95 } from "#src/learning/measures/shares.ts";
 import {
 	buildSurvivalGrid,
 	type SurvivalGrid,
 	SurvivalTally,
 	type TallySize,
-} from "../../../../src/learning/survival/survivalTally.ts";
-import { estimateSurvivalQuality } from "../../../../src/learning/survival/tallyQuality.ts";
-import { mapTotals } from "../../../../src/privacy/kernel/encodeCells.ts";
+} from "#src/learning/survival/survivalTally.ts";
+import { estimateSurvivalQuality } from "#src/learning/survival/tallyQuality.ts";
+import { mapTotals } from "#src/privacy/kernel/encodeCells.ts";
 import { countConcordance, createDraws, type Design, drawLabel, estimateKaplanMeier } from "./cohorts.ts";
 import { measureConcordances } from "./measureBlocks.ts";
 

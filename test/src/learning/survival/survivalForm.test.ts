@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { buildRiskPredictions } from "../../../../node/models/riskPredictions.ts";
-import { chooseHorizons, predictRisks } from "../../../../src/learning/survival/survivalForm.ts";
+import { buildRiskPredictions } from "#node/models/riskPredictions.ts";
+import { chooseHorizons, predictRisks } from "#src/learning/survival/survivalForm.ts";
 
 const FORM = { time: "days", event: "died", baseline: { times: [100, 400], cumulative: [0.1, 0.7] } };
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { allFinite } from "../../../../src/learning/finite.ts";
-import { addTo, blend, descend } from "../../../../src/learning/vectors/passes.ts";
+import { allFinite } from "#src/learning/finite.ts";
+import { addTo, blend, descend } from "#src/learning/vectors/passes.ts";
 import { randomParameters } from "../reference.ts";
 
 /** Around the ends of vectors and of blocks. */

@@ -1,16 +1,16 @@
 import { describe, expect, it } from "vitest";
-import { deltaBounds, epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
+import { deltaBounds, epsilonBounds } from "#src/privacy/accounting/accountant.ts";
 import {
 	composed,
 	gaussian,
 	type PrivacyEvent,
 	poissonSampled,
 	selfComposed,
-} from "../../../../src/privacy/accounting/events.ts";
-import { optimalCompositionEpsilon } from "../../../../src/privacy/accounting/optimalComposition.ts";
-import { pldEpsilon } from "../../../../src/privacy/accounting/pld/index.ts";
-import { epsilonFromRdp, epsilonOf, rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
-import { zcdpEpsilon } from "../../../../src/privacy/accounting/zcdp.ts";
+} from "#src/privacy/accounting/events.ts";
+import { optimalCompositionEpsilon } from "#src/privacy/accounting/optimalComposition.ts";
+import { pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
+import { epsilonFromRdp, epsilonOf, rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { zcdpEpsilon } from "#src/privacy/accounting/zcdp.ts";
 import { MECHANISMS } from "./mechanismsForTests.ts";
 
 const DELTA = 1e-6;

@@ -1,24 +1,24 @@
 import { readFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
-import { binomialGaussian } from "../../../../src/privacy/accounting/binomialEvent.ts";
-import type { BinomialParameters } from "../../../../src/privacy/accounting/binomialMixture.ts";
-import { calibrateNoiseMultiplier, roundEvent } from "../../../../src/privacy/accounting/calibration.ts";
-import { privacyEventSchema } from "../../../../src/privacy/accounting/eventSchema.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import { binomialGaussian } from "#src/privacy/accounting/binomialEvent.ts";
+import type { BinomialParameters } from "#src/privacy/accounting/binomialMixture.ts";
+import { calibrateNoiseMultiplier, roundEvent } from "#src/privacy/accounting/calibration.ts";
+import { privacyEventSchema } from "#src/privacy/accounting/eventSchema.ts";
 import {
 	gaussian,
 	MAX_SITES,
 	type PrivacyEvent,
 	poissonSampled,
 	selfComposed,
-} from "../../../../src/privacy/accounting/events.ts";
-import { directionBounds } from "../../../../src/privacy/accounting/pld/composition.ts";
-import { pldDelta, pldEpsilon } from "../../../../src/privacy/accounting/pld/index.ts";
-import { binomialGaussianPair } from "../../../../src/privacy/accounting/pld/mixturePair.ts";
-import { repeatedStepEpsilon } from "../../../../src/privacy/accounting/pld/repeatedStep.ts";
-import { curveOf, epsilonOf, rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
-import { pricesBy, UNITS } from "../../../../src/privacy/budget/proof/prices.ts";
+} from "#src/privacy/accounting/events.ts";
+import { directionBounds } from "#src/privacy/accounting/pld/composition.ts";
+import { pldDelta, pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
+import { binomialGaussianPair } from "#src/privacy/accounting/pld/mixturePair.ts";
+import { repeatedStepEpsilon } from "#src/privacy/accounting/pld/repeatedStep.ts";
+import { curveOf, epsilonOf, rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { pricesBy, UNITS } from "#src/privacy/budget/proof/prices.ts";
 
 type Directions<Value> = BinomialParameters & { readonly remove: Value; readonly add: Value };
 

@@ -1,12 +1,8 @@
 import { describe, expect, it } from "vitest";
-import {
-	calibrate,
-	calibrateNoiseMultiplier,
-	roundEvent,
-} from "../../../../src/privacy/accounting/calibration.ts";
-import { composed, gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
-import { gaussianNoiseMultiplier } from "../../../../src/privacy/accounting/gaussian.ts";
-import { pldEpsilon } from "../../../../src/privacy/accounting/pld/index.ts";
+import { calibrate, calibrateNoiseMultiplier, roundEvent } from "#src/privacy/accounting/calibration.ts";
+import { composed, gaussian, selfComposed } from "#src/privacy/accounting/events.ts";
+import { gaussianNoiseMultiplier } from "#src/privacy/accounting/gaussian.ts";
+import { pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
 import { vectors } from "../vectors.ts";
 
 const plan = { epsilon: 1, delta: 1e-6, samplingProbability: 0.1, steps: 10 };

@@ -6,11 +6,11 @@ import {
 	type PrivacyEvent,
 	poissonSampled,
 	selfComposed,
-} from "../../../../src/privacy/accounting/events.ts";
+} from "#src/privacy/accounting/events.ts";
 import {
 	optimalCompositionDelta,
 	optimalCompositionEpsilon,
-} from "../../../../src/privacy/accounting/optimalComposition.ts";
+} from "#src/privacy/accounting/optimalComposition.ts";
 import {
 	deltaFromRdp,
 	epsilonFromRdp,
@@ -18,8 +18,8 @@ import {
 	RDP_ORDERS,
 	type RdpCurve,
 	rdpOf,
-} from "../../../../src/privacy/accounting/rdp.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+} from "#src/privacy/accounting/rdp.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { vectors } from "../vectors.ts";
 import { MECHANISMS } from "./mechanismsForTests.ts";
 

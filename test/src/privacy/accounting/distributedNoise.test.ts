@@ -4,7 +4,7 @@ import {
 	distributedDiscreteGaussianEpsilon,
 	distributedSkellamEpsilon,
 	roundedL2Norm,
-} from "../../../../scripts/vectors/accounting/distributedNoise.ts";
+} from "#scripts/vectors/accounting/distributedNoise.ts";
 import { vectors } from "../vectors.ts";
 
 interface Common {

@@ -5,15 +5,9 @@ import {
 	type PrivacyEvent,
 	poissonSampled,
 	selfComposed,
-} from "../../../../src/privacy/accounting/events.ts";
-import { RdpFilter } from "../../../../src/privacy/accounting/filter.ts";
-import {
-	epsilonFromRdp,
-	epsilonOf,
-	RDP_ORDERS,
-	type RdpCurve,
-	rdpOf,
-} from "../../../../src/privacy/accounting/rdp.ts";
+} from "#src/privacy/accounting/events.ts";
+import { RdpFilter } from "#src/privacy/accounting/filter.ts";
+import { epsilonFromRdp, epsilonOf, RDP_ORDERS, type RdpCurve, rdpOf } from "#src/privacy/accounting/rdp.ts";
 
 /** A mechanism by the probabilities of its few outputs, with and without the record. */
 interface Table {

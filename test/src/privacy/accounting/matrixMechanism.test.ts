@@ -3,8 +3,8 @@ import {
 	inverseCoefficients,
 	prefixError,
 	toeplitzSensitivitySquared,
-} from "../../../../scripts/vectors/accounting/toeplitz.ts";
-import { squareRootCoefficients, treeLevels } from "../../../../src/privacy/accounting/matrixMechanism.ts";
+} from "#scripts/vectors/accounting/toeplitz.ts";
+import { squareRootCoefficients, treeLevels } from "#src/privacy/accounting/matrixMechanism.ts";
 import { vectors } from "../vectors.ts";
 
 /** Rows of the lower triangular Toeplitz matrix. */

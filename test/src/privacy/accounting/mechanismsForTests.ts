@@ -1,4 +1,4 @@
-import type { MechanismEvent } from "../../../../src/privacy/accounting/events.ts";
+import type { MechanismEvent } from "#src/privacy/accounting/events.ts";
 
 /** Every kind of mechanism, at a strength: the larger it is, the less private. */
 export const MECHANISMS: Readonly<Record<MechanismEvent["kind"], (strength: number) => MechanismEvent>> = {

@@ -5,8 +5,8 @@ import {
 	type PrivacyEvent,
 	poissonSampled,
 	selfComposed,
-} from "../../../../src/privacy/accounting/events.ts";
-import { curveOf, epsilonFromRdp, epsilonOf, rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
+} from "#src/privacy/accounting/events.ts";
+import { curveOf, epsilonFromRdp, epsilonOf, rdpOf } from "#src/privacy/accounting/rdp.ts";
 import { vectors } from "../vectors.ts";
 
 /** Slack of conventions.test_rule: a sound accountant is at least truth x (1 - 2e-5). */

@@ -1,17 +1,17 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { withoutReplacementRdp } from "../../../../scripts/vectors/accounting/withoutReplacement.ts";
-import { LIBRARY_ORDERS } from "../../../../scripts/vectors/libraryOrders.ts";
+import { withoutReplacementRdp } from "#scripts/vectors/accounting/withoutReplacement.ts";
+import { LIBRARY_ORDERS } from "#scripts/vectors/libraryOrders.ts";
 import {
 	gaussian,
 	type MechanismEvent,
 	type PrivacyEvent,
 	poissonSampled,
 	selfComposed,
-} from "../../../../src/privacy/accounting/events.ts";
-import { integerOrderBound } from "../../../../src/privacy/accounting/rdp/poissonSampling.ts";
-import { curveOf, epsilonFromRdp, rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+} from "#src/privacy/accounting/events.ts";
+import { integerOrderBound } from "#src/privacy/accounting/rdp/poissonSampling.ts";
+import { curveOf, epsilonFromRdp, rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { vectors } from "../vectors.ts";
 
 const rdpAt = (event: PrivacyEvent, order: number): number => curveOf(event, "addRemove", [order])[0]!;

@@ -1,18 +1,18 @@
 import { describe, expect, it } from "vitest";
-import { LIBRARY_ORDERS } from "../../../../scripts/vectors/libraryOrders.ts";
-import { privacyEventSchema } from "../../../../src/privacy/accounting/eventSchema.ts";
+import { LIBRARY_ORDERS } from "#scripts/vectors/libraryOrders.ts";
+import { privacyEventSchema } from "#src/privacy/accounting/eventSchema.ts";
 import {
 	gaussian,
 	type PrivacyEvent,
 	poissonSampled,
 	type RepeatAndSelectEvent,
 	selfComposed,
-} from "../../../../src/privacy/accounting/events.ts";
+} from "#src/privacy/accounting/events.ts";
 import {
 	repeatedSlackDelta,
 	truncatedNegativeBinomialGamma,
-} from "../../../../src/privacy/accounting/rdp/repeatAndSelect.ts";
-import { curveOf, epsilonFromRdp, epsilonOf, rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
+} from "#src/privacy/accounting/rdp/repeatAndSelect.ts";
+import { curveOf, epsilonFromRdp, epsilonOf, rdpOf } from "#src/privacy/accounting/rdp.ts";
 import { vectors } from "../vectors.ts";
 
 const selection = (

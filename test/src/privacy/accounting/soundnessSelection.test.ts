@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
-import { type PrivacyEvent, selfComposed } from "../../../../src/privacy/accounting/events.ts";
-import { RDP_ORDERS, rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import { type PrivacyEvent, selfComposed } from "#src/privacy/accounting/events.ts";
+import { RDP_ORDERS, rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 /** Law of the best of a Poisson number of randomized responses: nothing, the worse answer, the better one. */
 function selectedLaw(meanTrials: number, better: number): readonly number[] {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { epsilonOf } from "../../../../src/privacy/accounting/rdp.ts";
-import { zcdpDelta, zcdpEpsilon, zcdpRho } from "../../../../src/privacy/accounting/zcdp.ts";
+import { epsilonOf } from "#src/privacy/accounting/rdp.ts";
+import { zcdpDelta, zcdpEpsilon, zcdpRho } from "#src/privacy/accounting/zcdp.ts";
 import { vectors } from "../vectors.ts";
 
 describe("zCDP", () => {

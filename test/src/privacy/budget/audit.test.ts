@@ -1,12 +1,12 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { gaussian, poissonSampled } from "../../../../src/privacy/accounting/events.ts";
+import { gaussian, poissonSampled } from "#src/privacy/accounting/events.ts";
 import {
 	auditLedger,
 	type CertifiedRound,
 	type DeadAttempt,
 	type RecordedExecution,
-} from "../../../../src/privacy/budget/audit.ts";
-import type { LedgerEntry, LedgerRecord } from "../../../../src/privacy/budget/records.ts";
+} from "#src/privacy/budget/audit.ts";
+import type { LedgerEntry, LedgerRecord } from "#src/privacy/budget/records.ts";
 
 const event = poissonSampled(0.1, gaussian(2));
 const at = "2026-01-02T03:04:05.000Z";

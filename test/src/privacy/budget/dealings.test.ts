@@ -1,11 +1,11 @@
 /** Records that change sides between the training and the held-out part, and data sets of the same records. */
 import { beforeEach, describe, expect, it } from "vitest";
-import { gaussian, type PrivacyEvent } from "../../../../src/privacy/accounting/events.ts";
-import { RdpFilter } from "../../../../src/privacy/accounting/filter.ts";
-import { rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
-import type { ChangeRecord } from "../../../../src/privacy/budget/changes.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
-import type { LedgerEntry, Partition } from "../../../../src/privacy/budget/records.ts";
+import { gaussian, type PrivacyEvent } from "#src/privacy/accounting/events.ts";
+import { RdpFilter } from "#src/privacy/accounting/filter.ts";
+import { rdpOf } from "#src/privacy/accounting/rdp.ts";
+import type { ChangeRecord } from "#src/privacy/budget/changes.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import type { LedgerEntry, Partition } from "#src/privacy/budget/records.ts";
 
 const stamp = { at: "2026-01-02T03:04:05.000Z", by: "tester" };
 const limits = { epsilonLimit: 9, deltaLimit: 1e-5 };

@@ -1,16 +1,16 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { RdpFilter } from "../../../../src/privacy/accounting/filter.ts";
-import { RDP_ORDERS } from "../../../../src/privacy/accounting/rdp.ts";
-import type { ChangeRecord } from "../../../../src/privacy/budget/changes.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { RdpFilter } from "#src/privacy/accounting/filter.ts";
+import { RDP_ORDERS } from "#src/privacy/accounting/rdp.ts";
+import type { ChangeRecord } from "#src/privacy/budget/changes.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import {
 	type ChildrenRule,
 	type CompositionRule,
 	type LedgerEntry,
 	MAX_DELIVERIES,
-} from "../../../../src/privacy/budget/records.ts";
+} from "#src/privacy/budget/records.ts";
 
 const STAMP = { at: "2026-01-01T00:00:00.000Z", by: "test" };
 const deltaLimit = 1e-6;

@@ -1,19 +1,14 @@
 import * as fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import {
-	gaussian,
-	type PrivacyEvent,
-	poissonSampled,
-	selfComposed,
-} from "../../../../src/privacy/accounting/events.ts";
-import { RdpFilter } from "../../../../src/privacy/accounting/filter.ts";
-import { rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
-import type { ChangeRecord } from "../../../../src/privacy/budget/changes.ts";
-import type { ChargeRequest } from "../../../../src/privacy/budget/charges.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
-import type { LedgerEntry } from "../../../../src/privacy/budget/records.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { gaussian, type PrivacyEvent, poissonSampled, selfComposed } from "#src/privacy/accounting/events.ts";
+import { RdpFilter } from "#src/privacy/accounting/filter.ts";
+import { rdpOf } from "#src/privacy/accounting/rdp.ts";
+import type { ChangeRecord } from "#src/privacy/budget/changes.ts";
+import type { ChargeRequest } from "#src/privacy/budget/charges.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import type { LedgerEntry } from "#src/privacy/budget/records.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const event = poissonSampled(0.05, gaussian(1.5));
 const limits = { epsilonLimit: 3, deltaLimit: 1e-5 };

@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { gaussian, poissonSampled } from "../../../../src/privacy/accounting/events.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
-import type { LedgerEntry } from "../../../../src/privacy/budget/records.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { gaussian, poissonSampled } from "#src/privacy/accounting/events.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import type { LedgerEntry } from "#src/privacy/budget/records.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const stamp = { at: "2026-01-02T03:04:05.000Z", by: "somebody" };
 const SETS = ["a", "b", "c", "d"];

@@ -1,11 +1,11 @@
 /** Jobs with `unit: client` against a budget per record. */
 import { describe, expect, it } from "vitest";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed, traitsOf } from "../../../../src/catalog/techniques.ts";
-import { gaussian, leavesOf, poissonSampled } from "../../../../src/privacy/accounting/events.ts";
-import { gaussianEpsilon } from "../../../../src/privacy/accounting/gaussian.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
-import { organizationCosts, withUnit } from "../../../../src/privacy/budget/units.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed, traitsOf } from "#src/catalog/techniques.ts";
+import { gaussian, leavesOf, poissonSampled } from "#src/privacy/accounting/events.ts";
+import { gaussianEpsilon } from "#src/privacy/accounting/gaussian.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { organizationCosts, withUnit } from "#src/privacy/budget/units.ts";
 import { planJob } from "../../catalog/jobPlan.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };

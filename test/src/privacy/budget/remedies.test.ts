@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import { findRefusal } from "../../catalog/remedyCases.ts";
 
 const STAMP = { at: "2026-01-01T00:00:00.000Z", by: "officer" };

@@ -1,7 +1,7 @@
 /** Admission beside a job that has paid twice for a round, as a resumed PSI count does, or has missed rounds. */
 import { expect, it } from "vitest";
-import { gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
+import { gaussian, selfComposed } from "#src/privacy/accounting/events.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 
 const stamp = { at: "2026-01-02T03:04:05.000Z", by: "tester" };
 const terms = { epsilonLimit: 3, deltaLimit: 1e-5, composition: "adaptive", children: "sequential" } as const;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { gaussian, poissonSampled, selfComposed } from "../../../../src/privacy/accounting/events.ts";
-import type { ChargeView } from "../../../../src/privacy/budget/charges.ts";
-import { mechanismOf, passes, reportRows } from "../../../../src/privacy/budget/report.ts";
+import { gaussian, poissonSampled, selfComposed } from "#src/privacy/accounting/events.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
+import { mechanismOf, passes, reportRows } from "#src/privacy/budget/report.ts";
 
 const event = poissonSampled(0.1, gaussian(2));
 

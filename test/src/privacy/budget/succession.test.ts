@@ -1,8 +1,8 @@
 import { beforeEach, expect, it } from "vitest";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import type { ChangeRecord } from "../../../../src/privacy/budget/changes.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
-import type { LedgerEntry } from "../../../../src/privacy/budget/records.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import type { ChangeRecord } from "#src/privacy/budget/changes.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import type { LedgerEntry } from "#src/privacy/budget/records.ts";
 
 const stamp = { at: "2026-01-02T03:04:05.000Z", by: "tester" };
 const cost = { dataset: "patients", partition: "train", event: gaussian(5), extraDelta: 0 } as const;

@@ -1,15 +1,15 @@
 /** Accounts and charges whose unit of privacy is the person. */
 import * as fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { composed, gaussian, type PrivacyEvent } from "../../../../src/privacy/accounting/events.ts";
-import { RdpFilter } from "../../../../src/privacy/accounting/filter.ts";
-import { gaussianEpsilon, gaussianNoiseMultiplier } from "../../../../src/privacy/accounting/gaussian.ts";
-import { rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
-import { auditLedger } from "../../../../src/privacy/budget/audit.ts";
-import type { ChangeRecord } from "../../../../src/privacy/budget/changes.ts";
-import { BudgetLedger } from "../../../../src/privacy/budget/ledger.ts";
-import { entryOf, type LedgerEntry, type Partition } from "../../../../src/privacy/budget/records.ts";
-import { type Protected, withUnit } from "../../../../src/privacy/budget/units.ts";
+import { composed, gaussian, type PrivacyEvent } from "#src/privacy/accounting/events.ts";
+import { RdpFilter } from "#src/privacy/accounting/filter.ts";
+import { gaussianEpsilon, gaussianNoiseMultiplier } from "#src/privacy/accounting/gaussian.ts";
+import { rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { auditLedger } from "#src/privacy/budget/audit.ts";
+import type { ChangeRecord } from "#src/privacy/budget/changes.ts";
+import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { entryOf, type LedgerEntry, type Partition } from "#src/privacy/budget/records.ts";
+import { type Protected, withUnit } from "#src/privacy/budget/units.ts";
 
 const stamp = { at: "2026-01-02T03:04:05.000Z", by: "tester" };
 const opened = {

@@ -1,12 +1,12 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { gaussian } from "../../../../src/privacy/accounting/events.ts";
-import { RDP_ORDERS, rdpOf } from "../../../../src/privacy/accounting/rdp.ts";
-import { LossSum } from "../../../../src/privacy/budget/loss.ts";
-import type { Partition } from "../../../../src/privacy/budget/records.ts";
-import { type PricedEvent, PriceList } from "../../../../src/privacy/budget/spending.ts";
-import { type TreeShape, Window } from "../../../../src/privacy/budget/window.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { RDP_ORDERS, rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { LossSum } from "#src/privacy/budget/loss.ts";
+import type { Partition } from "#src/privacy/budget/records.ts";
+import { type PricedEvent, PriceList } from "#src/privacy/budget/spending.ts";
+import { type TreeShape, Window } from "#src/privacy/budget/window.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 /** Two units of which one is disjoint inside, below one account at the top; `s` is a sub-unit. */
 const PARENTS: Record<string, string> = {

@@ -1,14 +1,14 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { toeplitzSensitivitySquared } from "../../../../scripts/vectors/accounting/toeplitz.ts";
-import { participationSlots, rowsOfRound } from "../../../../src/data/split/participation.ts";
-import { type DecoderState, decodeRound } from "../../../../src/privacy/correlatedNoise/decoder.ts";
-import { type CorrelationHistory, combine } from "../../../../src/privacy/correlatedNoise/encoder.ts";
+import { toeplitzSensitivitySquared } from "#scripts/vectors/accounting/toeplitz.ts";
+import { participationSlots, rowsOfRound } from "#src/data/split/participation.ts";
+import { type DecoderState, decodeRound } from "#src/privacy/correlatedNoise/decoder.ts";
+import { type CorrelationHistory, combine } from "#src/privacy/correlatedNoise/encoder.ts";
 import {
 	type CorrelationStrategy,
 	correlationStrategy,
 	participationReach,
-} from "../../../../src/privacy/correlatedNoise/strategy.ts";
+} from "#src/privacy/correlatedNoise/strategy.ts";
 
 const strategies = fc
 	.record({

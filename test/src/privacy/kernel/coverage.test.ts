@@ -1,18 +1,13 @@
 import { describe, expect, it } from "vitest";
-import {
-	gaussian,
-	type PrivacyEvent,
-	poissonSampled,
-	selfComposed,
-} from "../../../../src/privacy/accounting/events.ts";
-import { withUnit } from "../../../../src/privacy/budget/units.ts";
-import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.ts";
-import { requireCovered, withSlack } from "../../../../src/privacy/kernel/coverage.ts";
-import type { Draw, GaussianMechanism, Setting } from "../../../../src/privacy/kernel/draws.ts";
-import { laplaceEvent, Noise } from "../../../../src/privacy/kernel/noise.ts";
-import { Receipt } from "../../../../src/privacy/kernel/release.ts";
-import { seal } from "../../../../src/privacy/kernel/sealing.ts";
-import type { SplitShare } from "../../../../src/privacy/noiseShares.ts";
+import { gaussian, type PrivacyEvent, poissonSampled, selfComposed } from "#src/privacy/accounting/events.ts";
+import { withUnit } from "#src/privacy/budget/units.ts";
+import { effectiveNoiseMultiplier } from "#src/privacy/integerNoise.ts";
+import { requireCovered, withSlack } from "#src/privacy/kernel/coverage.ts";
+import type { Draw, GaussianMechanism, Setting } from "#src/privacy/kernel/draws.ts";
+import { laplaceEvent, Noise } from "#src/privacy/kernel/noise.ts";
+import { Receipt } from "#src/privacy/kernel/release.ts";
+import { seal } from "#src/privacy/kernel/sealing.ts";
+import type { SplitShare } from "#src/privacy/noiseShares.ts";
 
 const MECHANISM = { name: "sum", reads: ["train"], sigma: 4000, sensitivity: 1000 } as const;
 /** Slightly below 4, because the noise is discrete. */

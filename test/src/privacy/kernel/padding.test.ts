@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { Padding, padded, remainingMs } from "../../../../src/privacy/kernel/padding.ts";
+import { Padding, padded, remainingMs } from "#src/privacy/kernel/padding.ts";
 
 const clock = vi.hoisted(() => ({ nowMs: 0 }));
 vi.mock("node:timers/promises", () => ({

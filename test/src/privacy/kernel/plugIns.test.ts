@@ -1,15 +1,15 @@
 /** A plug-in's sum equals that of the generic path, which calls a function for each unit. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { blankRows } from "../../../../src/data/blankRecords.ts";
-import { sumOverUnits, type Unit } from "../../../../src/jobs/kernel/sumOverUnits.ts";
-import { type Model, parameterCount } from "../../../../src/learning/model.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
-import { VALUE_STEPS } from "../../../../src/privacy/kernel/cells.ts";
-import { sensitivityOf } from "../../../../src/privacy/kernel/unitSums.ts";
-import { signedSums } from "../../../../src/privacy/signedSums.ts";
-import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
-import { sumRecords } from "../../../../src/techniques/queries/streamedSums.ts";
+import { blankRows } from "#src/data/blankRecords.ts";
+import { sumOverUnits, type Unit } from "#src/jobs/kernel/sumOverUnits.ts";
+import { type Model, parameterCount } from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
+import { sensitivityOf } from "#src/privacy/kernel/unitSums.ts";
+import { signedSums } from "#src/privacy/signedSums.ts";
+import { parseQuerySpec } from "#src/techniques/queries/spec.ts";
+import { sumRecords } from "#src/techniques/queries/streamedSums.ts";
 import { opened } from "./unpaid.ts";
 
 const SCALE = 2 ** 20;

@@ -1,8 +1,8 @@
 /** The dense and the sparse form of a sum over units, against the plain definition in the kernel's README. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { SparseVector } from "../../../../src/privacy/kernel/sparseUnits.ts";
-import { canClip, clippedSum, type UnitVectors } from "../../../../src/privacy/kernel/unitSums.ts";
+import type { SparseVector } from "#src/privacy/kernel/sparseUnits.ts";
+import { canClip, clippedSum, type UnitVectors } from "#src/privacy/kernel/unitSums.ts";
 
 const STEPS = 2 ** 36;
 

@@ -1,7 +1,7 @@
 /** Goes around the kernel's charge, for tests of what comes before or after it. */
-import type { LocalContribution } from "../../../../src/jobs/sumRounds.ts";
-import type { Noised, Released } from "../../../../src/privacy/kernel/opaque.ts";
-import { seal, unseal } from "../../../../src/privacy/kernel/sealing.ts";
+import type { LocalContribution } from "#src/jobs/sumRounds.ts";
+import type { Noised, Released } from "#src/privacy/kernel/opaque.ts";
+import { seal, unseal } from "#src/privacy/kernel/sealing.ts";
 
 export function opened<Value>(noised: Noised<Value>) {
 	return unseal(noised).value as Released<Value>;

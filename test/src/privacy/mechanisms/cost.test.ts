@@ -1,10 +1,10 @@
 /** The events that releases are charged as, held against the exact hockey-stick divergence of their outputs. */
 import { describe, expect, it } from "vitest";
-import { discreteLaplaceMoments } from "../../../../scripts/vectors/accounting/moments.ts";
-import { deltaBounds } from "../../../../src/privacy/accounting/accountant.ts";
-import { exponentialMechanism } from "../../../../src/privacy/mechanisms/exponential.ts";
-import { planLocally } from "../../../../src/techniques/queries/local.ts";
-import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
+import { discreteLaplaceMoments } from "#scripts/vectors/accounting/moments.ts";
+import { deltaBounds } from "#src/privacy/accounting/accountant.ts";
+import { exponentialMechanism } from "#src/privacy/mechanisms/exponential.ts";
+import { planLocally } from "#src/techniques/queries/local.ts";
+import { parseQuerySpec } from "#src/techniques/queries/spec.ts";
 import { exponentialLaw } from "./exponentialLaw.ts";
 
 /** The larger of sum max(0, p - e^epsilon q) either way round. */

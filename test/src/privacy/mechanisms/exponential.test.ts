@@ -1,12 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { exponentialMechanism } from "../../../../src/privacy/mechanisms/exponential.ts";
-import {
-	ExponentialWeights,
-	exponentialBounds,
-} from "../../../../src/privacy/mechanisms/exponentialWeights.ts";
-import { ExactSelection } from "../../../../src/privacy/mechanisms/selection.ts";
-import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import { upperGamma } from "../../../../src/statistics/gamma.ts";
+import { exponentialMechanism } from "#src/privacy/mechanisms/exponential.ts";
+import { ExponentialWeights, exponentialBounds } from "#src/privacy/mechanisms/exponentialWeights.ts";
+import { ExactSelection } from "#src/privacy/mechanisms/selection.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { upperGamma } from "#src/statistics/gamma.ts";
 import { FALSE_ALARM_RATE } from "../goodnessOfFit.ts";
 import { seededWordsForTests } from "../seededWordsForTests.ts";
 import { exponentialLaw } from "./exponentialLaw.ts";

@@ -1,9 +1,6 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import {
-	selectionThreshold,
-	selectPartitions,
-} from "../../../../src/privacy/mechanisms/partitionSelection.ts";
+import { selectionThreshold, selectPartitions } from "#src/privacy/mechanisms/partitionSelection.ts";
 
 /** P(X >= from) of the discrete Gaussian, by its definition. */
 function tail(sigma: number, from: number): number {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { privateQuantile } from "../../../../src/privacy/mechanisms/privateQuantile.ts";
-import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import { upperGamma } from "../../../../src/statistics/gamma.ts";
+import { privateQuantile } from "#src/privacy/mechanisms/privateQuantile.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { upperGamma } from "#src/statistics/gamma.ts";
 import { FALSE_ALARM_RATE } from "../goodnessOfFit.ts";
 import { seededWordsForTests } from "../seededWordsForTests.ts";
 import { worstRatio } from "./worstRatio.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
-import { calibrate } from "../../../../src/privacy/accounting/calibration.ts";
-import { type Allocation, allocate, type Strategy } from "../../../../src/privacy/planning/allocation.ts";
-import { eventOfPhases, type Phase } from "../../../../src/privacy/planning/phases.ts";
-import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import { calibrate } from "#src/privacy/accounting/calibration.ts";
+import { type Allocation, allocate, type Strategy } from "#src/privacy/planning/allocation.ts";
+import { eventOfPhases, type Phase } from "#src/privacy/planning/phases.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 
 const TARGET = { epsilon: 2, delta: 1e-6 };
 

@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { roundEvent } from "../../../../src/privacy/accounting/calibration.ts";
-import { gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
+import { roundEvent } from "#src/privacy/accounting/calibration.ts";
+import { gaussian, selfComposed } from "#src/privacy/accounting/events.ts";
 import {
 	type BudgetState,
 	costOfMore,
 	epsilonOfState,
 	forecast,
 	largestJob,
-} from "../../../../src/privacy/planning/forecast.ts";
+} from "#src/privacy/planning/forecast.ts";
 
 const DAY = 86_400_000;
 const NOW = Date.UTC(2026, 10, 23);

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
-import { roundEvent } from "../../../../src/privacy/accounting/calibration.ts";
-import { selfComposed } from "../../../../src/privacy/accounting/events.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import { roundEvent } from "#src/privacy/accounting/calibration.ts";
+import { selfComposed } from "#src/privacy/accounting/events.ts";
 import {
 	type OptimizationRequest,
 	optimizeNoise,
 	paretoFrontier,
-} from "../../../../src/privacy/planning/optimizeNoise.ts";
+} from "#src/privacy/planning/optimizeNoise.ts";
 
 const REQUEST: OptimizationRequest = {
 	records: 10_000,

@@ -6,10 +6,10 @@ import {
 	cellAt,
 	survival,
 	ZERO_CELL,
-} from "../../../../src/privacy/samplers/bulkTable.ts";
-import { fixedPointExp } from "../../../../src/privacy/samplers/fixedPointExp.ts";
-import { exactSquare } from "../../../../src/privacy/samplers/rational.ts";
-import { TABLE_SAMPLER_DISTANCE } from "../../../../src/privacy/slack.ts";
+} from "#src/privacy/samplers/bulkTable.ts";
+import { fixedPointExp } from "#src/privacy/samplers/fixedPointExp.ts";
+import { exactSquare } from "#src/privacy/samplers/rational.ts";
+import { TABLE_SAMPLER_DISTANCE } from "#src/privacy/slack.ts";
 
 const BITS = 400n;
 const ONE = 1n << BITS;

@@ -3,14 +3,14 @@ import {
 	discreteGaussianMoments,
 	discreteLaplaceMoments,
 	type SymmetricLaw,
-} from "../../../../scripts/vectors/accounting/moments.ts";
-import { bernoulliExp } from "../../../../src/privacy/samplers/bernoulliExp.ts";
-import { discreteLaplace, fillDiscreteLaplace } from "../../../../src/privacy/samplers/discreteLaplace.ts";
-import { sampleExactGaussian } from "../../../../src/privacy/samplers/exactGaussian.ts";
-import { poisson } from "../../../../src/privacy/samplers/poisson.ts";
-import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import { exactFraction } from "../../../../src/privacy/samplers/rational.ts";
-import { upperGamma } from "../../../../src/statistics/gamma.ts";
+} from "#scripts/vectors/accounting/moments.ts";
+import { bernoulliExp } from "#src/privacy/samplers/bernoulliExp.ts";
+import { discreteLaplace, fillDiscreteLaplace } from "#src/privacy/samplers/discreteLaplace.ts";
+import { sampleExactGaussian } from "#src/privacy/samplers/exactGaussian.ts";
+import { poisson } from "#src/privacy/samplers/poisson.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { exactFraction } from "#src/privacy/samplers/rational.ts";
+import { upperGamma } from "#src/statistics/gamma.ts";
 import { FALSE_ALARM_RATE, testSamples } from "../goodnessOfFit.ts";
 import { seededWordsForTests } from "../seededWordsForTests.ts";
 import { vectors } from "../vectors.ts";

@@ -1,16 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { discreteGaussianMoments } from "../../../../scripts/vectors/accounting/moments.ts";
-import { buildCellTable, type CellTable, cellAt } from "../../../../src/privacy/samplers/bulkTable.ts";
-import { EXPONENTIAL_BITS, fixedPointExp } from "../../../../src/privacy/samplers/fixedPointExp.ts";
-import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import {
-	decide,
-	decideInIntegers,
-	REJECTED,
-	tableGaussian,
-} from "../../../../src/privacy/samplers/tableGaussian.ts";
-import { wasmNoise } from "../../../../src/privacy/samplers/wasmNoise.ts";
-import { upperGamma } from "../../../../src/statistics/gamma.ts";
+import { discreteGaussianMoments } from "#scripts/vectors/accounting/moments.ts";
+import { buildCellTable, type CellTable, cellAt } from "#src/privacy/samplers/bulkTable.ts";
+import { EXPONENTIAL_BITS, fixedPointExp } from "#src/privacy/samplers/fixedPointExp.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { decide, decideInIntegers, REJECTED, tableGaussian } from "#src/privacy/samplers/tableGaussian.ts";
+import { wasmNoise } from "#src/privacy/samplers/wasmNoise.ts";
+import { upperGamma } from "#src/statistics/gamma.ts";
 import { FALSE_ALARM_RATE, testSamples } from "../goodnessOfFit.ts";
 import { seededWordsForTests } from "../seededWordsForTests.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { buildCellTable, ZERO_CELL } from "../../../../src/privacy/samplers/bulkTable.ts";
-import { wasmNoise } from "../../../../src/privacy/samplers/wasmNoise.ts";
+import { buildCellTable, ZERO_CELL } from "#src/privacy/samplers/bulkTable.ts";
+import { wasmNoise } from "#src/privacy/samplers/wasmNoise.ts";
 import { seededWordsForTests } from "../seededWordsForTests.ts";
 
 describe("the noise kernel", () => {

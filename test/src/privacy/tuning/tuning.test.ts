@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import { maxTrials, type TrialLaw, trialCount } from "../../../../src/privacy/tuning/trialCount.ts";
-import { tunePrivately } from "../../../../src/privacy/tuning/tuning.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { maxTrials, type TrialLaw, trialCount } from "#src/privacy/tuning/trialCount.ts";
+import { tunePrivately } from "#src/privacy/tuning/tuning.ts";
 import { seededWordsForTests } from "../seededWordsForTests.ts";
 
 /** P[K = k] of the truncated negative binomial from its definition, gamma by its mean. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { decodeModel, encodeModel } from "../../../../src/techniques/boostedSplines/model/encoding.ts";
-import { type BoostedSplinesModel, predict } from "../../../../src/techniques/boostedSplines/model/model.ts";
+import { decodeModel, encodeModel } from "#src/techniques/boostedSplines/model/encoding.ts";
+import { type BoostedSplinesModel, predict } from "#src/techniques/boostedSplines/model/model.ts";
 
 const LEAVES = { left: { values: [0.5], records: 10 }, right: { values: [-0.25], records: 30 } };
 const MODEL: BoostedSplinesModel = {

@@ -1,24 +1,21 @@
 /** Runs whole jobs on this thread, from the files of three sites, and compares their test metrics with direct ones. */
 import { describe, expect, it } from "vitest";
-import { heldOutMetrics } from "../../../../node/api/jobs/metrics.ts";
-import { floorViolation } from "../../../../node/jobs/admission/charterFloor.ts";
-import { evaluationView } from "../../../../node/models/evaluationView.ts";
-import { checkAnyJob } from "../../../../src/catalog/specification.ts";
-import { capabilitiesOf, traitsOf } from "../../../../src/catalog/techniques.ts";
-import type { CodedRecords } from "../../../../src/data/dataset.ts";
-import { describeProgress, ProgressEstimator } from "../../../../src/jobs/progress.ts";
-import type { GuardedPerformance } from "../../../../src/learning/performance/pooled/result.ts";
-import { MAX_FIT_SUMS } from "../../../../src/techniques/boostedSplines/fit/limits.ts";
-import {
-	MAX_ROUNDS,
-	type ResolvedSplineJob,
-} from "../../../../src/techniques/boostedSplines/job/splineJob.ts";
-import { decodeModel } from "../../../../src/techniques/boostedSplines/model/encoding.ts";
-import { predict } from "../../../../src/techniques/boostedSplines/model/model.ts";
-import { readModels } from "../../../../src/techniques/boostedSplines/rounds/jobState.ts";
-import { decodeTotals, encodeValues } from "../../../../src/techniques/boostedSplines/rounds/ringSums.ts";
-import { isOpenTraining } from "../../../../src/techniques/training/job/openTraining.ts";
-import { buildClinicSchema, CLINIC_FEATURES } from "../../../../testnet/simulate/clinicTable.ts";
+import { heldOutMetrics } from "#node/api/jobs/metrics.ts";
+import { floorViolation } from "#node/jobs/admission/charterFloor.ts";
+import { evaluationView } from "#node/models/evaluationView.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { capabilitiesOf, traitsOf } from "#src/catalog/techniques.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import { describeProgress, ProgressEstimator } from "#src/jobs/progress.ts";
+import type { GuardedPerformance } from "#src/learning/performance/pooled/result.ts";
+import { MAX_FIT_SUMS } from "#src/techniques/boostedSplines/fit/limits.ts";
+import { MAX_ROUNDS, type ResolvedSplineJob } from "#src/techniques/boostedSplines/job/splineJob.ts";
+import { decodeModel } from "#src/techniques/boostedSplines/model/encoding.ts";
+import { predict } from "#src/techniques/boostedSplines/model/model.ts";
+import { readModels } from "#src/techniques/boostedSplines/rounds/jobState.ts";
+import { decodeTotals, encodeValues } from "#src/techniques/boostedSplines/rounds/ringSums.ts";
+import { isOpenTraining } from "#src/techniques/training/job/openTraining.ts";
+import { buildClinicSchema, CLINIC_FEATURES } from "#testnet/simulate/clinicTable.ts";
 import { addInRing } from "../study/harness.ts";
 import { loadSites, resolveJob, runJob } from "./jobs.ts";
 

@@ -3,21 +3,18 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../src/catalog/techniques.ts";
-import type { CodedRecords } from "../../../../src/data/dataset.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import type { ResolvedSplineJob } from "../../../../src/techniques/boostedSplines/job/splineJob.ts";
-import { decodeJobState, readAnswer } from "../../../../src/techniques/boostedSplines/rounds/jobState.ts";
-import { planSplines } from "../../../../src/techniques/boostedSplines/rounds/splinePlan.ts";
-import {
-	buildInitialState,
-	SplineRounds,
-} from "../../../../src/techniques/boostedSplines/rounds/splineRounds.ts";
-import { buildClinicSchema, simulateClinic } from "../../../../testnet/simulate/clinicTable.ts";
-import { readWithSides } from "../../../generated/runners/sites.ts";
-import { SETTINGS, surveyed, unread } from "../../../node/data/reading.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import type { ResolvedSplineJob } from "#src/techniques/boostedSplines/job/splineJob.ts";
+import { decodeJobState, readAnswer } from "#src/techniques/boostedSplines/rounds/jobState.ts";
+import { planSplines } from "#src/techniques/boostedSplines/rounds/splinePlan.ts";
+import { buildInitialState, SplineRounds } from "#src/techniques/boostedSplines/rounds/splineRounds.ts";
+import { readWithSides } from "#test/generated/runners/sites.ts";
+import { SETTINGS, surveyed, unread } from "#test/node/data/reading.ts";
+import { buildClinicSchema, simulateClinic } from "#testnet/simulate/clinicTable.ts";
 import { addInRing } from "../study/harness.ts";
 
 export function resolveJob(

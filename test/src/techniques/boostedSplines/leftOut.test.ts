@@ -1,30 +1,30 @@
 /** Validation by leaving out each site, on whole jobs. */
 import { beforeAll, describe, expect, it } from "vitest";
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { presentJob } from "../../../../src/catalog/techniques.ts";
-import type { CodedRecords } from "../../../../src/data/dataset.ts";
-import { decodeTime, isEvent } from "../../../../src/data/survivalLabel.ts";
-import { measurePerformance } from "../../../../src/learning/performance/index.ts";
-import { planFromRows, type Question } from "../../../../src/learning/performance/localPlan.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { presentJob } from "#src/catalog/techniques.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import { decodeTime, isEvent } from "#src/data/survivalLabel.ts";
+import { measurePerformance } from "#src/learning/performance/index.ts";
+import { planFromRows, type Question } from "#src/learning/performance/localPlan.ts";
 import {
 	concatenateRows,
 	runOnRows,
 	type ScoredRows,
 	weighUnitsEqually,
-} from "../../../../src/learning/performance/localRows.ts";
-import type { GuardedPerformance } from "../../../../src/learning/performance/pooled/result.ts";
-import type { Measures } from "../../../../src/learning/performance/report.ts";
-import { predictRisks } from "../../../../src/learning/survival/survivalForm.ts";
-import type { ResolvedSplineJob } from "../../../../src/techniques/boostedSplines/job/splineJob.ts";
-import { decodeModel } from "../../../../src/techniques/boostedSplines/model/encoding.ts";
-import { predict } from "../../../../src/techniques/boostedSplines/model/model.ts";
+} from "#src/learning/performance/localRows.ts";
+import type { GuardedPerformance } from "#src/learning/performance/pooled/result.ts";
+import type { Measures } from "#src/learning/performance/report.ts";
+import { predictRisks } from "#src/learning/survival/survivalForm.ts";
+import type { ResolvedSplineJob } from "#src/techniques/boostedSplines/job/splineJob.ts";
+import { decodeModel } from "#src/techniques/boostedSplines/model/encoding.ts";
+import { predict } from "#src/techniques/boostedSplines/model/model.ts";
 import {
 	decodeJobState,
 	type JobStateIn,
 	readModels,
-} from "../../../../src/techniques/boostedSplines/rounds/jobState.ts";
-import { addSpread } from "../../../../src/techniques/boostedSplines/validation/report.ts";
-import { buildClinicSchema } from "../../../../testnet/simulate/clinicTable.ts";
+} from "#src/techniques/boostedSplines/rounds/jobState.ts";
+import { addSpread } from "#src/techniques/boostedSplines/validation/report.ts";
+import { buildClinicSchema } from "#testnet/simulate/clinicTable.ts";
 import { loadSites, resolveJob, runJob } from "./jobs.ts";
 
 type Run = ReturnType<typeof runJob>;

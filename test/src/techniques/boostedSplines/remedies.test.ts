@@ -1,6 +1,6 @@
 /** Exact trainings that fail while they run, and succeed after each change that the message offers. */
 import { describe } from "vitest";
-import type { CodedRecords } from "../../../../src/data/dataset.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
 import { type Draft, followRemedies } from "../../catalog/remedyCases.ts";
 import { resolveJob, runJob } from "./jobs.ts";
 

@@ -1,8 +1,8 @@
 /** A measurement that continues from earlier totals equals one that starts anew. */
 import { expect, it, vi } from "vitest";
-import { float64ToBytes } from "../../../../src/learning/littleEndian.ts";
-import { Replay } from "../../../../src/techniques/boostedSplines/rounds/replay.ts";
-import type { Measuring } from "../../../../src/techniques/boostedSplines/validation/measuring.ts";
+import { float64ToBytes } from "#src/learning/littleEndian.ts";
+import { Replay } from "#src/techniques/boostedSplines/rounds/replay.ts";
+import type { Measuring } from "#src/techniques/boostedSplines/validation/measuring.ts";
 
 /** Returns its three totals, and names each sum after the earlier ones. */
 function* collect(): Measuring<number[]> {

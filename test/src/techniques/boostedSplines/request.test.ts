@@ -1,11 +1,11 @@
 /** What a job of boosted splines may ask of the members, and what it tells them. */
 import { describe, expect, it } from "vitest";
-import { plainDisclosure } from "../../../../src/catalog/plainDisclosure.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed, disclosureOf, traitsOf } from "../../../../src/catalog/techniques.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { ASSUMPTIONS } from "../../../../src/jobs/disclosure.ts";
-import { protectionsOf } from "../../../../src/jobs/traits.ts";
+import { plainDisclosure } from "#src/catalog/plainDisclosure.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed, disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { ASSUMPTIONS } from "#src/jobs/disclosure.ts";
+import { protectionsOf } from "#src/jobs/traits.ts";
 
 const columns = {
 	age: { kind: "number", bounds: [0, 110], missing: 50, unreadable: "missing" },

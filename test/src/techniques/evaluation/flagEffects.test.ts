@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
-import { networkEffects } from "../../../../src/techniques/evaluation/networkEffects.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { networkEffects } from "#src/techniques/evaluation/networkEffects.ts";
 
 interface Measured {
 	readonly center: number;

@@ -1,34 +1,30 @@
 import { expect, it, vi } from "vitest";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../src/catalog/techniques.ts";
-import { collectParts } from "../../../../src/data/collect.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
-import { splitterOf } from "../../../../src/data/split/split.ts";
-import { QualityTally } from "../../../../src/learning/measures/quality/qualityTally.ts";
-import { softmaxRegression } from "../../../../src/learning/model.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
-import { VALUE_STEPS } from "../../../../src/privacy/kernel/cells.ts";
-import { exactTally } from "../../../../src/techniques/evaluation/heldOutPass.ts";
-import {
-	networkEffects,
-	scoresOf,
-	whyUnexplained,
-} from "../../../../src/techniques/evaluation/networkEffects.ts";
-import { qualityQuery } from "../../../../src/techniques/evaluation/qualityQuery.ts";
-import { termsOf } from "../../../../src/techniques/training/additive/terms.ts";
-import { MAX_CURVES } from "../../../../src/techniques/training/job/additiveChoice.ts";
-import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { INITIAL_LOCAL_STATE } from "../../../../src/techniques/training/local/localState.ts";
-import { roundPasses } from "../../../../src/techniques/training/plan/opaque.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { networkTally } from "../../../../src/techniques/training/quality/networkTally.ts";
-import { typicalInputs } from "../../../../src/techniques/training/quality/typicalInputs.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import { collectParts } from "#src/data/collect.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { splitterOf } from "#src/data/split/split.ts";
+import { QualityTally } from "#src/learning/measures/quality/qualityTally.ts";
+import { softmaxRegression } from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
+import { exactTally } from "#src/techniques/evaluation/heldOutPass.ts";
+import { networkEffects, scoresOf, whyUnexplained } from "#src/techniques/evaluation/networkEffects.ts";
+import { qualityQuery } from "#src/techniques/evaluation/qualityQuery.ts";
+import { termsOf } from "#src/techniques/training/additive/terms.ts";
+import { MAX_CURVES } from "#src/techniques/training/job/additiveChoice.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { INITIAL_LOCAL_STATE } from "#src/techniques/training/local/localState.ts";
+import { roundPasses } from "#src/techniques/training/plan/opaque.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { networkTally } from "#src/techniques/training/quality/networkTally.ts";
+import { typicalInputs } from "#src/techniques/training/quality/typicalInputs.ts";
 import {
 	encodeGlobalState,
 	type GlobalState,
 	initialState,
-} from "../../../../src/techniques/training/release/globalState.ts";
-import { cardSection } from "../../../../src/techniques/trees/explanation/tables.ts";
+} from "#src/techniques/training/release/globalState.ts";
+import { cardSection } from "#src/techniques/trees/explanation/tables.ts";
 import { VISITS, visitSource } from "../queries/visitsForTests.ts";
 import { batchOf, drawsOf, fitted, jobOf, numbers } from "../training/additive/fitting.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { FeatureEncoder } from "../../../../src/data/features/featureEncoder.ts";
-import { networkEffects } from "../../../../src/techniques/evaluation/networkEffects.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import { networkEffects } from "#src/techniques/evaluation/networkEffects.ts";
 import { jobOf } from "../training/additive/fitting.ts";
 
 const COLUMNS = [

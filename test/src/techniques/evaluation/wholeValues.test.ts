@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { wholeValues } from "../../../../src/techniques/evaluation/networkEffects.ts";
+import { wholeValues } from "#src/techniques/evaluation/networkEffects.ts";
 
 it.each<[string, number[], number[] | undefined]>([
 	["0 and 1", [0, 0.001, 0.002, 0.4, 0.985, 0.999, 1.001], [0, 1]],

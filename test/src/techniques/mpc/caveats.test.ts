@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { withCaveats } from "../../../../src/techniques/mpc/caveats.ts";
+import { withCaveats } from "#src/techniques/mpc/caveats.ts";
 import { programJob } from "./programJobs.ts";
 
 function stated(name: string, keys: object, result: object = {}): object {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
-import { disclosureOf } from "../../../../src/catalog/techniques.ts";
-import { exactItems } from "../../../../src/jobs/disclosure.ts";
-import { SUMMED_PROGRAMS } from "../../../../src/techniques/homomorphic/sums/specification.ts";
-import { ALL_PROGRAMS } from "../../../../src/techniques/mpc/allPrograms.ts";
-import { ALL_GARBLED_PROGRAMS } from "../../../../src/techniques/mpc/garbled/allPrograms.ts";
-import { circuitsOf } from "../../../../src/techniques/mpc/plan.ts";
-import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
+import { exactItems } from "#src/jobs/disclosure.ts";
+import { SUMMED_PROGRAMS } from "#src/techniques/homomorphic/sums/specification.ts";
+import { ALL_PROGRAMS } from "#src/techniques/mpc/allPrograms.ts";
+import { ALL_GARBLED_PROGRAMS } from "#src/techniques/mpc/garbled/allPrograms.ts";
+import { circuitsOf } from "#src/techniques/mpc/plan.ts";
+import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
 import { PRIVATE, programJob } from "./programJobs.ts";
 
 const [A, B, C] = Array.from({ length: 3 }, () => signingKeyFromSeed(generateIdentitySeed()).peer);

@@ -1,9 +1,9 @@
 /** A stage that an earlier version stored, under a version whose circuit has other outputs. */
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { PartyHost } from "../../../../src/techniques/mpc/execution/host.ts";
-import { circuitsOf } from "../../../../src/techniques/mpc/plan.ts";
-import { readResult } from "../../../../src/techniques/mpc/result.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { PartyHost } from "#src/techniques/mpc/execution/host.ts";
+import { circuitsOf } from "#src/techniques/mpc/plan.ts";
+import { readResult } from "#src/techniques/mpc/result.ts";
 import { programJob } from "./programJobs.ts";
 
 const circuits = circuitsOf(programJob("mean", "secret_sharing"), { parties: 3, contributors: 4 }).map(

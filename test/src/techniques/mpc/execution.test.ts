@@ -1,11 +1,11 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import { isLess } from "../../../../src/techniques/mpc/arithmetic/comparison.ts";
-import { Numbers } from "../../../../src/techniques/mpc/arithmetic/numbers.ts";
-import type { Circuit } from "../../../../src/techniques/mpc/circuit.ts";
-import { CircuitBuilder, type Vector } from "../../../../src/techniques/mpc/circuitBuilder.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isLess } from "#src/techniques/mpc/arithmetic/comparison.ts";
+import { Numbers } from "#src/techniques/mpc/arithmetic/numbers.ts";
+import type { Circuit } from "#src/techniques/mpc/circuit.ts";
+import { CircuitBuilder, type Vector } from "#src/techniques/mpc/circuitBuilder.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { runInTheClear } from "./inTheClear.ts";
 import { computeTogether, opened, openedByCommittee, type Together } from "./parties.ts";
 

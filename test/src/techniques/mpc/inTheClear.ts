@@ -3,15 +3,15 @@
  * what it would cost on shares. Refuses what the circuit may not do: take an input outside of its range, or
  * truncate or open a value that its mask does not hide.
  */
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import {
 	type Circuit,
 	type FieldName,
 	type Instruction,
 	type Register,
 	SIGNED_BITS,
-} from "../../../../src/techniques/mpc/circuit.ts";
-import { operandsOf } from "../../../../src/techniques/mpc/execution/schedule.ts";
+} from "#src/techniques/mpc/circuit.ts";
+import { operandsOf } from "#src/techniques/mpc/execution/schedule.ts";
 
 const MODULI: Readonly<Record<FieldName, bigint>> = { p61: 2n ** 61n - 1n, p127: 2n ** 127n - 1n };
 /** As on shares: what is masked is hidden but for a chance of 2^-40. */

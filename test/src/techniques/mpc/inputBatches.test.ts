@@ -1,9 +1,9 @@
 /** Input bits that take several turns and checks, with turns of 20 bytes and batches of 8 bits in place of millions. */
 import { expect, it, vi } from "vitest";
-import { CircuitBuilder } from "../../../../src/techniques/mpc/circuitBuilder.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
 import { opened, type Together } from "./parties.ts";
 
-vi.mock(import("../../../../src/techniques/mpc/execution/inputs.ts"), async (original) => ({
+vi.mock(import("#src/techniques/mpc/execution/inputs.ts"), async (original) => ({
 	...(await original()),
 	BITS_PER_CHECK: 8,
 	INPUT_BYTES_PER_TURN: 20,

@@ -1,12 +1,12 @@
 /** What parties have to share, and what is told of squares alone. */
 import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
-import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
-import { CircuitBuilder } from "../../../../src/techniques/mpc/circuitBuilder.ts";
-import { Client } from "../../../../src/techniques/mpc/execution/client.ts";
-import { bitWeights, encodeBits } from "../../../../src/techniques/mpc/execution/inputBits.ts";
-import { checkedBits } from "../../../../src/techniques/mpc/execution/inputs.ts";
-import { areSquares } from "../../../../src/techniques/mpc/execution/squares.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
+import { Client } from "#src/techniques/mpc/execution/client.ts";
+import { bitWeights, encodeBits } from "#src/techniques/mpc/execution/inputBits.ts";
+import { checkedBits } from "#src/techniques/mpc/execution/inputs.ts";
+import { areSquares } from "#src/techniques/mpc/execution/squares.ts";
 import { opened, openedByCommittee } from "./parties.ts";
 
 const bitsOfThree = (() => {

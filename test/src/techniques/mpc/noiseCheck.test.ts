@@ -1,7 +1,7 @@
 /** What a private program may open. */
 import { expect, it } from "vitest";
-import { requireNoised } from "../../../../src/techniques/mpc/noiseCheck.ts";
-import { StageCircuit } from "../../../../src/techniques/mpc/stageCircuit.ts";
+import { requireNoised } from "#src/techniques/mpc/noiseCheck.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
 
 const stage = (write: (circuit: StageCircuit) => void) => {
 	const circuit = new StageCircuit("p127", { parties: 3, contributors: 3, isPrivate: true });

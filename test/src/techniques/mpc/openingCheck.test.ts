@@ -1,13 +1,13 @@
 /** The circuits that the planner refuses for what they open before their outputs. */
 import { expect, it, vi } from "vitest";
-import { heldToLength, heldToZeros } from "../../../../src/techniques/mpc/arithmetic/bounds.ts";
-import { isAtLeast } from "../../../../src/techniques/mpc/arithmetic/comparison.ts";
-import { Numbers } from "../../../../src/techniques/mpc/arithmetic/numbers.ts";
-import type { Vector } from "../../../../src/techniques/mpc/circuitBuilder.ts";
-import { requireSafeOpenings } from "../../../../src/techniques/mpc/openingCheck.ts";
-import { planMpc } from "../../../../src/techniques/mpc/plan.ts";
-import { sum } from "../../../../src/techniques/mpc/programs/statistics/sum.ts";
-import { StageCircuit } from "../../../../src/techniques/mpc/stageCircuit.ts";
+import { heldToLength, heldToZeros } from "#src/techniques/mpc/arithmetic/bounds.ts";
+import { isAtLeast } from "#src/techniques/mpc/arithmetic/comparison.ts";
+import { Numbers } from "#src/techniques/mpc/arithmetic/numbers.ts";
+import type { Vector } from "#src/techniques/mpc/circuitBuilder.ts";
+import { requireSafeOpenings } from "#src/techniques/mpc/openingCheck.ts";
+import { planMpc } from "#src/techniques/mpc/plan.ts";
+import { sum } from "#src/techniques/mpc/programs/statistics/sum.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
 import { programJob } from "./programJobs.ts";
 
 const RANGE = { least: -100n, largest: 100n };

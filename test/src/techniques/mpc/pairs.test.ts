@@ -1,7 +1,7 @@
 /** Two parties that compute with each other alone. */
 import { describe, expect, it } from "vitest";
-import { CircuitBuilder, type Vector } from "../../../../src/techniques/mpc/circuitBuilder.ts";
-import { ringFor } from "../../../../src/techniques/mpc/execution/party.ts";
+import { CircuitBuilder, type Vector } from "#src/techniques/mpc/circuitBuilder.ts";
+import { ringFor } from "#src/techniques/mpc/execution/party.ts";
 import { runInTheClear } from "./inTheClear.ts";
 import { opened } from "./parties.ts";
 

@@ -1,14 +1,14 @@
 /** Parties in one process that carry out circuits with each other, and cheat where a test wants it. */
-import { FIELDS } from "../../../../crypto/mpc/fields/field.ts";
-import { thresholdAmong } from "../../../../crypto/mpc/fields/setKeys.ts";
-import type { ProductRing } from "../../../../crypto/mpc/products/encryptedProducts.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import type { Circuit } from "../../../../src/techniques/mpc/circuit.ts";
-import { PartyHost, type Turn } from "../../../../src/techniques/mpc/execution/host.ts";
-import { type Exchange, openedFrom } from "../../../../src/techniques/mpc/execution/openings.ts";
-import { type Computed, Party, type SharedVector } from "../../../../src/techniques/mpc/execution/party.ts";
-import { areSquares } from "../../../../src/techniques/mpc/execution/squares.ts";
-import { readResult } from "../../../../src/techniques/mpc/result.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
+import { thresholdAmong } from "#crypto/mpc/fields/setKeys.ts";
+import type { ProductRing } from "#crypto/mpc/products/encryptedProducts.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { Circuit } from "#src/techniques/mpc/circuit.ts";
+import { PartyHost, type Turn } from "#src/techniques/mpc/execution/host.ts";
+import { type Exchange, openedFrom } from "#src/techniques/mpc/execution/openings.ts";
+import { type Computed, Party, type SharedVector } from "#src/techniques/mpc/execution/party.ts";
+import { areSquares } from "#src/techniques/mpc/execution/squares.ts";
+import { readResult } from "#src/techniques/mpc/result.ts";
 
 type Inputs = readonly Readonly<Record<string, Float64Array>>[];
 

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
-import { checkAnyJob } from "../../../../src/catalog/specification.ts";
-import { CircuitBuilder } from "../../../../src/techniques/mpc/circuitBuilder.ts";
-import { committeeSize, drawCommittee } from "../../../../src/techniques/mpc/committee.ts";
-import { scheduleOf } from "../../../../src/techniques/mpc/execution/schedule.ts";
-import { largestTurnOf } from "../../../../src/techniques/mpc/execution/traffic.ts";
-import { placesOf, planMpc } from "../../../../src/techniques/mpc/plan.ts";
-import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
+import { committeeSize, drawCommittee } from "#src/techniques/mpc/committee.ts";
+import { scheduleOf } from "#src/techniques/mpc/execution/schedule.ts";
+import { largestTurnOf } from "#src/techniques/mpc/execution/traffic.ts";
+import { placesOf, planMpc } from "#src/techniques/mpc/plan.ts";
+import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
 
 const peers = Array.from({ length: 20 }, () => signingKeyFromSeed(generateIdentitySeed()).peer);
 const seed = new Uint8Array(32).fill(7);

@@ -1,7 +1,7 @@
 /** A small resolved job for every program, over a table with columns a and b and the label died. */
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import type { ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
-import type { QueryRecords } from "../../../../src/techniques/queries/records.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
+import type { QueryRecords } from "#src/techniques/queries/records.ts";
 
 /** The value of every cap on records. */
 export const CAP = 40;

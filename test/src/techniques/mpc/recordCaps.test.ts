@@ -1,19 +1,19 @@
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { disclosureOf, techniqueOf } from "../../../../src/catalog/techniques.ts";
-import { DECLARED_SIZE } from "../../../../src/jobs/commonDisclosures.ts";
-import { hashedParticipation } from "../../../../src/jobs/participation.ts";
-import { ownPart } from "../../../../src/techniques/homomorphic/sums/ownPart.ts";
-import { SUMMED_PROGRAMS } from "../../../../src/techniques/homomorphic/sums/specification.ts";
-import { ALL_PROGRAMS } from "../../../../src/techniques/mpc/allPrograms.ts";
-import { ALL_GARBLED_PROGRAMS } from "../../../../src/techniques/mpc/garbled/allPrograms.ts";
-import { garbledProgramOf } from "../../../../src/techniques/mpc/garbled/plan.ts";
-import { circuitsOf, planMpc } from "../../../../src/techniques/mpc/plan.ts";
-import { recordCaps, requireWithinCaps, sizedJob } from "../../../../src/techniques/mpc/recordCaps.ts";
-import { mpcJobHash, programOf, type ResolvedMpcJob } from "../../../../src/techniques/mpc/specification.ts";
-import { NOISE } from "../../../../src/techniques/mpc/stageCircuit.ts";
-import { secureMpc } from "../../../../src/techniques/mpc/technique.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { disclosureOf, techniqueOf } from "#src/catalog/techniques.ts";
+import { DECLARED_SIZE } from "#src/jobs/commonDisclosures.ts";
+import { hashedParticipation } from "#src/jobs/participation.ts";
+import { ownPart } from "#src/techniques/homomorphic/sums/ownPart.ts";
+import { SUMMED_PROGRAMS } from "#src/techniques/homomorphic/sums/specification.ts";
+import { ALL_PROGRAMS } from "#src/techniques/mpc/allPrograms.ts";
+import { ALL_GARBLED_PROGRAMS } from "#src/techniques/mpc/garbled/allPrograms.ts";
+import { garbledProgramOf } from "#src/techniques/mpc/garbled/plan.ts";
+import { circuitsOf, planMpc } from "#src/techniques/mpc/plan.ts";
+import { recordCaps, requireWithinCaps, sizedJob } from "#src/techniques/mpc/recordCaps.ts";
+import { mpcJobHash, programOf, type ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
+import { NOISE } from "#src/techniques/mpc/stageCircuit.ts";
+import { secureMpc } from "#src/techniques/mpc/technique.ts";
 import { CAP, PRIVATE, programJob, recordsOf } from "./programJobs.ts";
 
 function refusal(spec: ResolvedMpcJob, publicSize: number) {

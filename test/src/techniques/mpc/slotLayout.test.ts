@@ -1,7 +1,7 @@
 /** Products of matrices laid out in vectors, with numbers in the clear in place of ciphertexts. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { layoutOf, type ProductGroup } from "../../../../src/techniques/mpc/execution/pairs/slotLayout.ts";
+import { layoutOf, type ProductGroup } from "#src/techniques/mpc/execution/pairs/slotLayout.ts";
 
 /** What a party that encrypts `theirs` and one that multiplies by `own` come to together. */
 function carriedOut(group: ProductGroup, theirs: Factors, own: Factors, slots: number): number[] {

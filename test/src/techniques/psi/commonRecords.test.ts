@@ -3,16 +3,16 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterAll, expect, it, vi } from "vitest";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { comparedKeysSchema } from "../../../../src/data/keys/keyForms.ts";
-import { writeCommonRecords } from "../../../../src/techniques/psi/lists/commonRecords.ts";
-import { IndexSet } from "../../../../src/techniques/psi/lists/indexSet.ts";
-import { listKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { comparedKeysSchema } from "#src/data/keys/keyForms.ts";
+import { writeCommonRecords } from "#src/techniques/psi/lists/commonRecords.ts";
+import { IndexSet } from "#src/techniques/psi/lists/indexSet.ts";
+import { listKeys } from "#src/techniques/psi/lists/keyList.ts";
 
 /** By name: entries that were announced, and that came. */
 const lists = vi.hoisted(() => new Map<string, { expected: number; added: number }>());
-vi.mock("../../../../src/techniques/psi/lists/partitions.ts", async (original) => {
-	const real = await original<typeof import("../../../../src/techniques/psi/lists/partitions.ts")>();
+vi.mock("#src/techniques/psi/lists/partitions.ts", async (original) => {
+	const real = await original<typeof import("#src/techniques/psi/lists/partitions.ts")>();
 	class Partitions extends real.Partitions {
 		readonly #list;
 		constructor(...[path, size]: ConstructorParameters<typeof real.Partitions>) {

@@ -1,14 +1,9 @@
 import { expect, it } from "vitest";
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { calibrateNoiseMultiplier } from "../../../../src/privacy/accounting/calibration.ts";
-import { RdpFilter } from "../../../../src/privacy/accounting/filter.ts";
-import { pldEpsilon } from "../../../../src/privacy/accounting/pld/index.ts";
-import {
-	commonDummies,
-	drawDummies,
-	eventOf,
-	planCountNoise,
-} from "../../../../src/techniques/psi/countNoise.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { calibrateNoiseMultiplier } from "#src/privacy/accounting/calibration.ts";
+import { RdpFilter } from "#src/privacy/accounting/filter.ts";
+import { pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
+import { commonDummies, drawDummies, eventOf, planCountNoise } from "#src/techniques/psi/countNoise.ts";
 
 const context = new Uint8Array(32).fill(7);
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
-import { disclosureOf, traitsOf } from "../../../../src/catalog/techniques.ts";
-import { ASSUMPTIONS, exactItems } from "../../../../src/jobs/disclosure.ts";
-import { psiJobSchema } from "../../../../src/techniques/psi/specification.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
+import { ASSUMPTIONS, exactItems } from "#src/jobs/disclosure.ts";
+import { psiJobSchema } from "#src/techniques/psi/specification.ts";
 
 const [a, b, c] = [0, 1, 2].map(() => signingKeyFromSeed(generateIdentitySeed()).peer) as [
 	string,

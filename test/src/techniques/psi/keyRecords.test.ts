@@ -1,14 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { commonList } from "../../../../crypto/psi/commonList.ts";
-import { namesOf } from "../../../../crypto/psi/keyedValues.ts";
-import { keysSchema } from "../../../../src/data/keys/keyForms.ts";
-import {
-	commonOrder,
-	KEYS_AS_WRITTEN,
-	keyRecords,
-	orderByKey,
-} from "../../../../src/techniques/psi/keyRecords.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { commonList } from "#crypto/psi/commonList.ts";
+import { namesOf } from "#crypto/psi/keyedValues.ts";
+import { keysSchema } from "#src/data/keys/keyForms.ts";
+import { commonOrder, KEYS_AS_WRITTEN, keyRecords, orderByKey } from "#src/techniques/psi/keyRecords.ts";
 
 const JOB = hashFields("job");
 const TEXT = keysSchema.parse({});

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { comparedKeysSchema } from "../../../../src/data/keys/keyForms.ts";
-import { reportOnKeys } from "../../../../src/techniques/psi/report/keyReport.ts";
-import { areUsable } from "../../../../src/techniques/psi/report/outcomes.ts";
+import { comparedKeysSchema } from "#src/data/keys/keyForms.ts";
+import { reportOnKeys } from "#src/techniques/psi/report/keyReport.ts";
+import { areUsable } from "#src/techniques/psi/report/outcomes.ts";
 
 async function* inOneBlock(keys: readonly string[]): AsyncIterable<readonly string[]> {
 	yield keys;

@@ -5,21 +5,16 @@ import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { TAG_BYTES } from "../../../../crypto/psi/commonTags.ts";
-import { HASH_BYTES, hashKey } from "../../../../crypto/psi/keyHash.ts";
-import {
-	comparedKeys,
-	comparedKeysSchema,
-	keysARecord,
-	keysSchema,
-} from "../../../../src/data/keys/keyForms.ts";
-import { ChunkFile, chunksOf } from "../../../../src/techniques/psi/lists/chunkFile.ts";
-import { commonRecords, writeCommonRecords } from "../../../../src/techniques/psi/lists/commonRecords.ts";
-import { IndexSet } from "../../../../src/techniques/psi/lists/indexSet.ts";
-import { hashesFrom, listKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
-import { matchedIndices, sortedTags } from "../../../../src/techniques/psi/lists/matching.ts";
-import { Partitions } from "../../../../src/techniques/psi/lists/partitions.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { TAG_BYTES } from "#crypto/psi/commonTags.ts";
+import { HASH_BYTES, hashKey } from "#crypto/psi/keyHash.ts";
+import { comparedKeys, comparedKeysSchema, keysARecord, keysSchema } from "#src/data/keys/keyForms.ts";
+import { ChunkFile, chunksOf } from "#src/techniques/psi/lists/chunkFile.ts";
+import { commonRecords, writeCommonRecords } from "#src/techniques/psi/lists/commonRecords.ts";
+import { IndexSet } from "#src/techniques/psi/lists/indexSet.ts";
+import { hashesFrom, listKeys } from "#src/techniques/psi/lists/keyList.ts";
+import { matchedIndices, sortedTags } from "#src/techniques/psi/lists/matching.ts";
+import { Partitions } from "#src/techniques/psi/lists/partitions.ts";
 
 let directory: string;
 beforeAll(async () => {

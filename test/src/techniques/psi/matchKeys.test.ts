@@ -1,13 +1,13 @@
 /** Multi-pass matching: its passes, its one-to-one links, and the error rates that docs/explanation/psi.md states. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { linkedLists, measureLinkage, SKIPS_FEBRL } from "../../../../bench/linkage/febrl.ts";
-import { COMMON_NAMES, similarRates } from "../../../../bench/linkage/similarRates.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { disclosureOf } from "../../../../src/catalog/techniques.ts";
-import { comparedKeys, comparedKeysSchema, keysSchema } from "../../../../src/data/keys/keyForms.ts";
-import { maximumKeysQueried, type PsiJob } from "../../../../src/techniques/psi/specification.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { linkedLists, measureLinkage, SKIPS_FEBRL } from "#bench/linkage/febrl.ts";
+import { COMMON_NAMES, similarRates } from "#bench/linkage/similarRates.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
+import { comparedKeys, comparedKeysSchema, keysSchema } from "#src/data/keys/keyForms.ts";
+import { maximumKeysQueried, type PsiJob } from "#src/techniques/psi/specification.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const kinds = (...names: string[]) => names.map((kind) => ({ kind }));
 const PERSON = kinds("given_name", "family_name", "date");

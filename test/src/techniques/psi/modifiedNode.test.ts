@@ -1,23 +1,23 @@
 /** What a modified node gains in the semi-honest protocols. Each attack works, and the disclosure statement says so. */
 import { expect, it } from "vitest";
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { TAG_BYTES, tagsOf } from "../../../../crypto/psi/commonTags.ts";
-import { VALUE_BYTES } from "../../../../crypto/psi/keyedValues.ts";
-import { hashKey } from "../../../../crypto/psi/keyHash.ts";
-import { encodeTable, namesIn, tableBytes } from "../../../../crypto/psi/keyValueStore.ts";
-import { HASH_WORDS } from "../../../../crypto/psi/transfer/bins.ts";
-import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "../../../../crypto/psi/x25519Points.ts";
-import { drawDummies, planCountNoise } from "../../../../src/techniques/psi/countNoise.ts";
-import { psiDisclosure } from "../../../../src/techniques/psi/disclosure.ts";
-import { psiJobSchema } from "../../../../src/techniques/psi/specification.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { TAG_BYTES, tagsOf } from "#crypto/psi/commonTags.ts";
+import { VALUE_BYTES } from "#crypto/psi/keyedValues.ts";
+import { hashKey } from "#crypto/psi/keyHash.ts";
+import { encodeTable, namesIn, tableBytes } from "#crypto/psi/keyValueStore.ts";
+import { HASH_WORDS } from "#crypto/psi/transfer/bins.ts";
+import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "#crypto/psi/x25519Points.ts";
+import { drawDummies, planCountNoise } from "#src/techniques/psi/countNoise.ts";
+import { psiDisclosure } from "#src/techniques/psi/disclosure.ts";
+import { psiJobSchema } from "#src/techniques/psi/specification.ts";
 import {
 	ReceiverExchange,
 	SenderExchange,
 	type TransferWorkers,
-} from "../../../../src/techniques/psi/transfer/exchange.ts";
-import { transferWorkerTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
-import { keysForTests } from "../../../protocols/aggregation/cohortSimulation.ts";
+} from "#src/techniques/psi/transfer/exchange.ts";
+import { transferWorkerTasks } from "#src/techniques/psi/transfer/workerTasks.ts";
+import { keysForTests } from "#test/protocols/aggregation/cohortSimulation.ts";
 
 function assumed(job: object): string | undefined {
 	const spec = {

@@ -1,9 +1,9 @@
 /** Key normalization, which docs/how-to/psi.md#check-your-keys describes. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { MISSING_WORDS } from "../../../../src/data/features/cellCodes.ts";
-import { keysSchema, normalizedKey, readKey } from "../../../../src/data/keys/keyForms.ts";
-import { KEYS_AS_WRITTEN } from "../../../../src/techniques/psi/keyRecords.ts";
+import { MISSING_WORDS } from "#src/data/features/cellCodes.ts";
+import { keysSchema, normalizedKey, readKey } from "#src/data/keys/keyForms.ts";
+import { KEYS_AS_WRITTEN } from "#src/techniques/psi/keyRecords.ts";
 
 const formOf = (field: object) => keysSchema.parse({ fields: [field] });
 const reader = (field: object) => (key: string) => normalizedKey(key, formOf(field));

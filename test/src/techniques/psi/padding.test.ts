@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { afterAll, expect, it } from "vitest";
-import { namesIn, tableBytes } from "../../../../crypto/psi/keyValueStore.ts";
-import { comparedKeysSchema } from "../../../../src/data/keys/keyForms.ts";
-import { addedKeys, planCountNoise } from "../../../../src/techniques/psi/countNoise.ts";
-import { KEYS_AS_WRITTEN, keyRecords } from "../../../../src/techniques/psi/keyRecords.ts";
-import { hashesFrom, type KeyListRequest, listKeys } from "../../../../src/techniques/psi/lists/keyList.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { namesIn, tableBytes } from "#crypto/psi/keyValueStore.ts";
+import { comparedKeysSchema } from "#src/data/keys/keyForms.ts";
+import { addedKeys, planCountNoise } from "#src/techniques/psi/countNoise.ts";
+import { KEYS_AS_WRITTEN, keyRecords } from "#src/techniques/psi/keyRecords.ts";
+import { hashesFrom, type KeyListRequest, listKeys } from "#src/techniques/psi/lists/keyList.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "althing-padding-"));
 afterAll(() => rm(directory, { recursive: true }));

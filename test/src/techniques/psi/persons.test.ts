@@ -1,13 +1,13 @@
 /** One record for each person, in lists of keys and in alignments. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { collectRecords } from "../../../../src/data/collect.ts";
-import type { RecordSource } from "../../../../src/data/columns.ts";
-import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
-import { personHashes } from "../../../../src/data/persons/personIds.ts";
-import { registeredSchemaShape } from "../../../../src/data/schema.ts";
-import { keyedRecords, withDrawnRows } from "../../../../src/techniques/psi/keyedRecords.ts";
-import { keyBlocks } from "../../../../src/techniques/psi/lists/keyBlocks.ts";
+import { collectRecords } from "#src/data/collect.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { personHashes } from "#src/data/persons/personIds.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
+import { keyedRecords, withDrawnRows } from "#src/techniques/psi/keyedRecords.ts";
+import { keyBlocks } from "#src/techniques/psi/lists/keyBlocks.ts";
 
 type Row = readonly [id: string, cost: number];
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { unfitFor } from "../../../../src/catalog/ownSchema.ts";
-import { checkAnyJob } from "../../../../src/catalog/specification.ts";
-import { registeredSchemaShape } from "../../../../src/data/schema.ts";
-import { keys } from "../../../node/jobs/judging.ts";
+import { unfitFor } from "#src/catalog/ownSchema.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { registeredSchemaShape } from "#src/data/schema.ts";
+import { keys } from "#test/node/jobs/judging.ts";
 
 function refusalOf(features: object): string | undefined {
 	const { peer } = keys[0]!;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { psiJobSchema } from "../../../../src/techniques/psi/specification.ts";
-import { setIntersection } from "../../../../src/techniques/psi/technique.ts";
+import { psiJobSchema } from "#src/techniques/psi/specification.ts";
+import { setIntersection } from "#src/techniques/psi/technique.ts";
 
 const enough = (atLeast: number, job: object = {}) =>
 	psiJobSchema.parse({

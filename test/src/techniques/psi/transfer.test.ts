@@ -1,15 +1,15 @@
 /** A whole exchange by oblivious transfer, its work done here. */
 import { expect, it } from "vitest";
-import { randomBytes } from "../../../../crypto/primitives/random.ts";
-import { binCount, CHOICES, HASH_WORDS, placedKeys } from "../../../../crypto/psi/transfer/bins.ts";
-import { CLAIM_BYTES } from "../../../../crypto/psi/transfer/matching.ts";
-import { COLUMNS } from "../../../../crypto/psi/transfer/obliviousFunction.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { binCount, CHOICES, HASH_WORDS, placedKeys } from "#crypto/psi/transfer/bins.ts";
+import { CLAIM_BYTES } from "#crypto/psi/transfer/matching.ts";
+import { COLUMNS } from "#crypto/psi/transfer/obliviousFunction.ts";
 import {
 	ReceiverExchange,
 	SenderExchange,
 	type TransferWorkers,
-} from "../../../../src/techniques/psi/transfer/exchange.ts";
-import { transferWorkerTasks } from "../../../../src/techniques/psi/transfer/workerTasks.ts";
+} from "#src/techniques/psi/transfer/exchange.ts";
+import { transferWorkerTasks } from "#src/techniques/psi/transfer/workerTasks.ts";
 
 const workers = (async (name: keyof typeof transferWorkerTasks, task: never) =>
 	(await transferWorkerTasks[name](undefined, task)).result) as TransferWorkers;

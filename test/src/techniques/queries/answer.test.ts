@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { discreteLaplace } from "../../../../src/privacy/samplers/discreteLaplace.ts";
-import { sampleExactGaussian } from "../../../../src/privacy/samplers/exactGaussian.ts";
-import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import { type QueryAnswer, releaseQuery } from "../../../../src/techniques/queries/answer.ts";
-import { laplaceLaw } from "../../../../src/techniques/queries/estimate.ts";
-import { planQuery } from "../../../../src/techniques/queries/plan.ts";
-import { parseQuerySpec, type QuerySpec } from "../../../../src/techniques/queries/spec.ts";
+import { discreteLaplace } from "#src/privacy/samplers/discreteLaplace.ts";
+import { sampleExactGaussian } from "#src/privacy/samplers/exactGaussian.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { type QueryAnswer, releaseQuery } from "#src/techniques/queries/answer.ts";
+import { laplaceLaw } from "#src/techniques/queries/estimate.ts";
+import { planQuery } from "#src/techniques/queries/plan.ts";
+import { parseQuerySpec, type QuerySpec } from "#src/techniques/queries/spec.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 import { localQuery, queryLocalVector } from "./contribution.ts";
 import { type Person, peopleRecords, population } from "./recordsForTests.ts";

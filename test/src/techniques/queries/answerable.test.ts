@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { requireAnswerable } from "../../../../src/techniques/queries/answerable.ts";
-import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
-import { queries } from "../../../../src/techniques/queries/technique.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { requireAnswerable } from "#src/techniques/queries/answerable.ts";
+import { parseQuerySpec } from "#src/techniques/queries/spec.ts";
+import { queries } from "#src/techniques/queries/technique.ts";
 
 const privacy = { epsilon: 1, delta: 1e-6 };
 const label = { kind: "class", column: "ill", classes: ["no", "yes"] };

@@ -1,13 +1,13 @@
 /** The query `columns`: its cells, its sensitivity and its errors. */
 import { describe, expect, it } from "vitest";
-import { capabilitiesOf } from "../../../../src/catalog/techniques.ts";
-import { BUCKETS, bucketOfText, unlistedCode } from "../../../../src/data/features/buckets.ts";
-import { dayOf, type FeatureColumn } from "../../../../src/data/features/featureColumns.ts";
-import { VALUE_STEPS } from "../../../../src/privacy/kernel/cells.ts";
-import { cellsText, columnsAnswer } from "../../../../src/techniques/queries/columnGrids.ts";
-import { queryResult } from "../../../../src/techniques/queries/presentation.ts";
-import { type GriddedColumn, parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
-import { sumRecords } from "../../../../src/techniques/queries/streamedSums.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import { BUCKETS, bucketOfText, unlistedCode } from "#src/data/features/buckets.ts";
+import { dayOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
+import { cellsText, columnsAnswer } from "#src/techniques/queries/columnGrids.ts";
+import { queryResult } from "#src/techniques/queries/presentation.ts";
+import { type GriddedColumn, parseQuerySpec } from "#src/techniques/queries/spec.ts";
+import { sumRecords } from "#src/techniques/queries/streamedSums.ts";
 
 const features: FeatureColumn[] = [
 	{ name: "dose", kind: "number", bounds: [0, 1] },

@@ -1,15 +1,15 @@
 /** A query's sums, vector and local answer, from records in memory. */
-import { answerCells, contributeCells } from "../../../../src/jobs/kernel/releaseCells.ts";
-import { samplerDistanceOf } from "../../../../src/privacy/kernel/draws.ts";
-import { encodeCells } from "../../../../src/privacy/kernel/encodeCells.ts";
-import { unseal } from "../../../../src/privacy/kernel/sealing.ts";
-import type { CellSum } from "../../../../src/privacy/kernel/sumCells.ts";
-import type { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import { planLocally } from "../../../../src/techniques/queries/local.ts";
-import type { QueryPlan } from "../../../../src/techniques/queries/plan.ts";
-import type { QueryRecords } from "../../../../src/techniques/queries/records.ts";
-import type { QuerySpec } from "../../../../src/techniques/queries/spec.ts";
-import { sumRecords } from "../../../../src/techniques/queries/streamedSums.ts";
+import { answerCells, contributeCells } from "#src/jobs/kernel/releaseCells.ts";
+import { samplerDistanceOf } from "#src/privacy/kernel/draws.ts";
+import { encodeCells } from "#src/privacy/kernel/encodeCells.ts";
+import { unseal } from "#src/privacy/kernel/sealing.ts";
+import type { CellSum } from "#src/privacy/kernel/sumCells.ts";
+import type { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { planLocally } from "#src/techniques/queries/local.ts";
+import type { QueryPlan } from "#src/techniques/queries/plan.ts";
+import type { QueryRecords } from "#src/techniques/queries/records.ts";
+import type { QuerySpec } from "#src/techniques/queries/spec.ts";
+import { sumRecords } from "#src/techniques/queries/streamedSums.ts";
 
 type Queried = QueryRecords | CellSum;
 

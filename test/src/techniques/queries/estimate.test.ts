@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { countEstimate, countsWithin, laplaceLaw } from "../../../../src/techniques/queries/estimate.ts";
+import { countEstimate, countsWithin, laplaceLaw } from "#src/techniques/queries/estimate.ts";
 
 it("gives a count an interval of whole records, none below 0", async () => {
 	expect(countsWithin(-6, 6 + 1e-15)).toEqual([0, 0]);

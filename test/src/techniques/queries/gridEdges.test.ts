@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { EDGES, gridPlaces } from "../../../../src/techniques/queries/columnGrids.ts";
+import { EDGES, gridPlaces } from "#src/techniques/queries/columnGrids.ts";
 
 it.each(["magnitudes", "years"] as const)("finds the cell at and beside each edge of %s", (grid) => {
 	const edges = EDGES[grid];

@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { planQuery } from "../../../../src/techniques/queries/plan.ts";
-import { levelStart, treeLength } from "../../../../src/techniques/queries/quantileTree.ts";
-import { parseQuerySpec, type QuerySpec } from "../../../../src/techniques/queries/spec.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { planQuery } from "#src/techniques/queries/plan.ts";
+import { levelStart, treeLength } from "#src/techniques/queries/quantileTree.ts";
+import { parseQuerySpec, type QuerySpec } from "#src/techniques/queries/spec.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { queryLocalVector } from "./contribution.ts";
 import { type Person, peopleRecords, population } from "./recordsForTests.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { boundsFrom, DATE_EDGES, NUMBER_EDGES } from "../../../../src/techniques/queries/measuredBounds.ts";
+import { boundsFrom, DATE_EDGES, NUMBER_EDGES } from "#src/techniques/queries/measuredBounds.ts";
 
 const cells = NUMBER_EDGES.length - 1;
 

@@ -1,7 +1,7 @@
 /** The columns that a proposal requires of every member's file. */
 import { expect, it } from "vitest";
-import type { Specification } from "../../../../src/jobs/specification.ts";
-import { readProposal } from "../../../../src/techniques/queries/proposal.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { readProposal } from "#src/techniques/queries/proposal.ts";
 
 it.each([
 	["status", "status"],

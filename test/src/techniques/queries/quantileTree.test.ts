@@ -5,7 +5,7 @@ import {
 	levelStart,
 	nodeAbove,
 	treeLength,
-} from "../../../../src/techniques/queries/quantileTree.ts";
+} from "#src/techniques/queries/quantileTree.ts";
 
 const LEVELS = 2;
 const CELLS = 16;

@@ -1,6 +1,6 @@
 /** How queries name columns and categories. */
 import { expect, it } from "vitest";
-import { cellOf, type QueryRecords, rowFilter } from "../../../../src/techniques/queries/records.ts";
+import { cellOf, type QueryRecords, rowFilter } from "#src/techniques/queries/records.ts";
 
 const records: QueryRecords = {
 	dataset: {

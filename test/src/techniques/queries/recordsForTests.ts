@@ -1,5 +1,5 @@
-import type { CodedRecords } from "../../../../src/data/dataset.ts";
-import type { QueryRecords } from "../../../../src/techniques/queries/records.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import type { QueryRecords } from "#src/techniques/queries/records.ts";
 
 /** One record: age and income, and a class as the label. */
 export interface Person {

@@ -1,10 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { RandomWords } from "../../../../src/privacy/samplers/randomWords.ts";
-import {
-	queryReleaseSchema,
-	releaseEvent,
-	releaseQueries,
-} from "../../../../src/techniques/queries/release.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { queryReleaseSchema, releaseEvent, releaseQueries } from "#src/techniques/queries/release.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 import { peopleRecords, population } from "./recordsForTests.ts";
 

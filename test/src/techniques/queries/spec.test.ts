@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
+import { parseQuerySpec } from "#src/techniques/queries/spec.ts";
 
 const privacy = { epsilon: 1, delta: 1e-6 };
 

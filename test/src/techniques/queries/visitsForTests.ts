@@ -1,6 +1,6 @@
-import type { RecordSource } from "../../../../src/data/columns.ts";
-import { personHashes } from "../../../../src/data/persons/personIds.ts";
-import type { DatasetSchema } from "../../../../src/data/schema.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { personHashes } from "#src/data/persons/personIds.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { Person as Row } from "./recordsForTests.ts";
 
 const CLASSES = ["a", "b", "c"];

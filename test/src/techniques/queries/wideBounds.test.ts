@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
-import { withCaveats } from "../../../../src/techniques/queries/caveats.ts";
-import { gaussianLaw } from "../../../../src/techniques/queries/estimate.ts";
-import { varianceAnswer } from "../../../../src/techniques/queries/moments.ts";
-import { parseQuerySpec } from "../../../../src/techniques/queries/spec.ts";
-import { schemaOf } from "../../../node/data/files/tables.ts";
+import { withCaveats } from "#src/techniques/queries/caveats.ts";
+import { gaussianLaw } from "#src/techniques/queries/estimate.ts";
+import { varianceAnswer } from "#src/techniques/queries/moments.ts";
+import { parseQuerySpec } from "#src/techniques/queries/spec.ts";
+import { schemaOf } from "#test/node/data/files/tables.ts";
 
 it.each([
 	[128, 4, ["query.wide_bounds"]],

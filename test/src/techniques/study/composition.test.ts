@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { overView, together } from "../../../../src/techniques/study/contract/composition.ts";
-import { exactCox } from "../../../../src/techniques/study/survival/cox.ts";
+import { overView, together } from "#src/techniques/study/contract/composition.ts";
+import { exactCox } from "#src/techniques/study/survival/cox.ts";
 import { runExact } from "./harness.ts";
 import { gbsg2 } from "./survival/tables.ts";
 

@@ -1,7 +1,7 @@
 /** A failure on streamed records becomes an overflow of one sum. */
 import { expect, it } from "vitest";
-import { scanTable, sumOverBlocks } from "../../../../src/techniques/study/contract/scan.ts";
-import { containedScans } from "../../../../src/techniques/study/rounds/containedScans.ts";
+import { scanTable, sumOverBlocks } from "#src/techniques/study/contract/scan.ts";
+import { containedScans } from "#src/techniques/study/rounds/containedScans.ts";
 
 function valuesFor(rows: number): number[] {
 	const scans = () => sumOverBlocks(1, (block) => [new Uint8Array(block.rows).length]);

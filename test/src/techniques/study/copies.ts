@@ -1,11 +1,7 @@
 /** A huge streamed site: every pass reads a few rows, and merges many copies of its tallies. */
-import type { CodedRecords } from "../../../../src/data/dataset.ts";
-import {
-	mergeTallies,
-	type StudyProgress,
-	type Tallies,
-} from "../../../../src/techniques/study/passes/question.ts";
-import { progressAfter, tallySources } from "../../../../src/techniques/study/passes/studyPass.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import { mergeTallies, type StudyProgress, type Tallies } from "#src/techniques/study/passes/question.ts";
+import { progressAfter, tallySources } from "#src/techniques/study/passes/studyPass.ts";
 import type { Streamed } from "./wholeStudy.ts";
 
 function copiesOf(tallies: Tallies, copies: number): Tallies {

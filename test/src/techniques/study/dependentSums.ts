@@ -1,11 +1,11 @@
 /** Compares each unit's vector within a table with its vector when it is alone. */
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../src/catalog/techniques.ts";
-import type { NoisedSum, PrivateAnalysis } from "../../../../src/techniques/study/contract/analysis.ts";
-import { studyOf } from "../../../../src/techniques/study/job/analyses.ts";
-import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
-import { type NoisedRequest, noisedRequests } from "../../../../src/techniques/study/rounds/noisedSums.ts";
-import { studyTable } from "../../../../src/techniques/study/rounds/studyTable.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import type { NoisedSum, PrivateAnalysis } from "#src/techniques/study/contract/analysis.ts";
+import { studyOf } from "#src/techniques/study/job/analyses.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { type NoisedRequest, noisedRequests } from "#src/techniques/study/rounds/noisedSums.ts";
+import { studyTable } from "#src/techniques/study/rounds/studyTable.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 import { runPrivate } from "./harness.ts";
 

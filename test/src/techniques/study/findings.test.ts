@@ -1,15 +1,15 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import type { StudyAnswer } from "../../../../src/techniques/study/contract/answer.ts";
-import type { Finding } from "../../../../src/techniques/study/contract/finding.ts";
-import { FACTS } from "../../../../src/techniques/study/findings/facts.ts";
-import { createFinding, describeFinding } from "../../../../src/techniques/study/findings/shared.ts";
-import { defineFindings, withAdvice } from "../../../../src/techniques/study/findings/table.ts";
-import { writeSentences } from "../../../../src/techniques/study/findings/writeSentences.ts";
-import { presentStudy } from "../../../../src/techniques/study/results/presentStudy.ts";
-import { showStudyAnswer } from "../../../../src/techniques/study/results/shownAnswer.ts";
-import { answerIn, finalState } from "../../../../src/techniques/study/rounds/studyState.ts";
+import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
+import type { Finding } from "#src/techniques/study/contract/finding.ts";
+import { FACTS } from "#src/techniques/study/findings/facts.ts";
+import { createFinding, describeFinding } from "#src/techniques/study/findings/shared.ts";
+import { defineFindings, withAdvice } from "#src/techniques/study/findings/table.ts";
+import { writeSentences } from "#src/techniques/study/findings/writeSentences.ts";
+import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
+import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
+import { answerIn, finalState } from "#src/techniques/study/rounds/studyState.ts";
 import { finishedStudy } from "./presentation/studies.ts";
 
 const OWN = defineFindings(

@@ -1,6 +1,6 @@
 /** The memory that a study's plan asks for, against the doubles per row that its matrices were measured to hold. */
 import { expect, it } from "vitest";
-import { planStudy } from "../../../../src/techniques/study/rounds/studyPlan.ts";
+import { planStudy } from "#src/techniques/study/rounds/studyPlan.ts";
 import { jobOf, schemaOf, TABLES } from "./trial/trying.ts";
 
 const TERMS = "~ age + bili + albumin + chol + copper";

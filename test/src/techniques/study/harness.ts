@@ -3,9 +3,9 @@
  * out. Unlike a node, it rethrows every error of the analysis, and gives findings the current sentences at every revision.
  * Benchmarks use it too, so it does not import vitest.
  */
-import { addWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
-import { unseal } from "../../../../src/privacy/kernel/sealing.ts";
-import type { FillWords } from "../../../../src/privacy/samplers/randomWords.ts";
+import { addWide, WIDE_BITS } from "#crypto/masking/wideRing.ts";
+import { unseal } from "#src/privacy/kernel/sealing.ts";
+import type { FillWords } from "#src/privacy/samplers/randomWords.ts";
 import type {
 	ExactAnalysis,
 	ExactSum,
@@ -13,33 +13,25 @@ import type {
 	PrivateAnalysis,
 	RowWeights,
 	Steps,
-} from "../../../../src/techniques/study/contract/analysis.ts";
-import type { StudyAnswer } from "../../../../src/techniques/study/contract/answer.ts";
-import {
-	type Behaviors,
-	findBehaviors,
-	type Revision,
-} from "../../../../src/techniques/study/contract/revisions.ts";
-import { emptyTally, findingsOf, type Scans } from "../../../../src/techniques/study/contract/scan.ts";
-import type {
-	StudyColumn,
-	StudySetting,
-	StudyTable,
-} from "../../../../src/techniques/study/contract/table.ts";
-import { writeSentences } from "../../../../src/techniques/study/findings/writeSentences.ts";
-import { kindOf, type Study } from "../../../../src/techniques/study/job/analyses.ts";
-import { withLabeledWarnings } from "../../../../src/techniques/study/job/labeledWarnings.ts";
-import { exactRequests } from "../../../../src/techniques/study/rounds/exactSums.ts";
+} from "#src/techniques/study/contract/analysis.ts";
+import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
+import { type Behaviors, findBehaviors, type Revision } from "#src/techniques/study/contract/revisions.ts";
+import { emptyTally, findingsOf, type Scans } from "#src/techniques/study/contract/scan.ts";
+import type { StudyColumn, StudySetting, StudyTable } from "#src/techniques/study/contract/table.ts";
+import { writeSentences } from "#src/techniques/study/findings/writeSentences.ts";
+import { kindOf, type Study } from "#src/techniques/study/job/analyses.ts";
+import { withLabeledWarnings } from "#src/techniques/study/job/labeledWarnings.ts";
+import { exactRequests } from "#src/techniques/study/rounds/exactSums.ts";
 import {
 	type AnalysisNoise,
 	type NoisedRequest,
 	noisedRequests,
-} from "../../../../src/techniques/study/rounds/noisedSums.ts";
-import { calibrateStudy, planNoise } from "../../../../src/techniques/study/rounds/noisePlan.ts";
-import { contributePrivately } from "../../../../src/techniques/study/rounds/privateSums.ts";
-import type { Request, StudyBits } from "../../../../src/techniques/study/rounds/request.ts";
-import { answerIn, finalState } from "../../../../src/techniques/study/rounds/studyState.ts";
-import { studyTable } from "../../../../src/techniques/study/rounds/studyTable.ts";
+} from "#src/techniques/study/rounds/noisedSums.ts";
+import { calibrateStudy, planNoise } from "#src/techniques/study/rounds/noisePlan.ts";
+import { contributePrivately } from "#src/techniques/study/rounds/privateSums.ts";
+import type { Request, StudyBits } from "#src/techniques/study/rounds/request.ts";
+import { answerIn, finalState } from "#src/techniques/study/rounds/studyState.ts";
+import { studyTable } from "#src/techniques/study/rounds/studyTable.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 
 /** A column with one code per row: a number, 0 or 1, or the index of a level. NaN is a missing value. */

@@ -2,7 +2,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { KINDS } from "../../../../src/techniques/study/job/kinds.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 const STUDY = "src/techniques/study";

@@ -1,13 +1,13 @@
 /** Studies whose totals and answers are far larger than a network message. */
 import { expect, test } from "vitest";
-import type { CallContext } from "../../../../node/api/call.ts";
-import { JobReports } from "../../../../node/jobs/reporting/jobReports.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../src/catalog/techniques.ts";
-import type { CodedRecords } from "../../../../src/data/dataset.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import type { KaplanMeier } from "../../../../src/techniques/study/contract/answer.ts";
-import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
+import type { CallContext } from "#node/api/call.ts";
+import { JobReports } from "#node/jobs/reporting/jobReports.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import type { KaplanMeier } from "#src/techniques/study/contract/answer.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { planOf, recordsOfSites } from "./pooledTable.ts";
 import { detailOfStudy } from "./presentation/jobDetail.ts";
 import { runStudy } from "./wholeStudy.ts";

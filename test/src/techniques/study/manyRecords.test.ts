@@ -6,8 +6,8 @@ import type {
 	KaplanMeier,
 	Propensity,
 	TableOne,
-} from "../../../../src/techniques/study/contract/answer.ts";
-import { studies } from "../../../../src/techniques/study/technique.ts";
+} from "#src/techniques/study/contract/answer.ts";
+import { studies } from "#src/techniques/study/technique.ts";
 import { copied } from "./copies.ts";
 import { CURVES, GLMS, jobOf, POOLED, planOf, recordsOfSites, vector } from "./pooledTable.ts";
 import { codesOf, expectAgreement } from "./regression/fitting.ts";

@@ -1,6 +1,6 @@
 /** Checks that a private analysis keeps its own bounds, so that the engine's clipping never biases it. */
 import { expect } from "vitest";
-import type { NoisedSum, PrivateAnalysis } from "../../../../src/techniques/study/contract/analysis.ts";
+import type { NoisedSum, PrivateAnalysis } from "#src/techniques/study/contract/analysis.ts";
 
 /** Returns the same analysis. Running it fails if a unit's vector is not finite, or is longer than its bound. */
 export function withCheckedBounds<Result>(analysis: PrivateAnalysis<Result>): PrivateAnalysis<Result> {

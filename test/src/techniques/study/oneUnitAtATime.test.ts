@@ -1,7 +1,7 @@
 /** The kernel gives `local` a whole table, so each private analysis must treat a unit as if it were alone. */
 import { expect, test } from "vitest";
-import type { NoisedSum } from "../../../../src/techniques/study/contract/analysis.ts";
-import { KINDS } from "../../../../src/techniques/study/job/kinds.ts";
+import type { NoisedSum } from "#src/techniques/study/contract/analysis.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { dependentSums } from "./dependentSums.ts";
 
 const CURVES = { kind: "kaplan_meier", time: "months", event: "died", by: "smoker" };

@@ -1,11 +1,11 @@
 /** An exact study of a REDCap export whose values exceed the dictionary's validation ranges. */
 import { describe, expect, it } from "vitest";
-import { readSchemaFile } from "../../../../node/cli/data/schemaFile.ts";
-import type { CoxFit, StudyAnswer } from "../../../../src/techniques/study/contract/answer.ts";
-import { studyOf } from "../../../../src/techniques/study/job/analyses.ts";
-import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
-import { studyTable } from "../../../../src/techniques/study/rounds/studyTable.ts";
-import { scratch } from "../../../node/data/files/tables.ts";
+import { readSchemaFile } from "#node/cli/data/schemaFile.ts";
+import type { CoxFit, StudyAnswer } from "#src/techniques/study/contract/answer.ts";
+import { studyOf } from "#src/techniques/study/job/analyses.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { studyTable } from "#src/techniques/study/rounds/studyTable.ts";
+import { scratch } from "#test/node/data/files/tables.ts";
 import { planOf, recordsOfSites } from "./pooledTable.ts";
 import { jobOf, type Study, schemaOf, tryOn } from "./trial/trying.ts";
 import { runStudy } from "./wholeStudy.ts";

@@ -1,11 +1,6 @@
 /** Exact studies from CSV files and schemas as users write them, against statsmodels and lifelines. */
 import { describe, expect, it } from "vitest";
-import type {
-	CoxFit,
-	GlmFit,
-	KaplanMeier,
-	TableOne,
-} from "../../../../src/techniques/study/contract/answer.ts";
+import type { CoxFit, GlmFit, KaplanMeier, TableOne } from "#src/techniques/study/contract/answer.ts";
 import { GLMS, jobOf, POOLED, planOf, recordsOfSites, TERMS } from "./pooledTable.ts";
 import { codesOf, expectAgreement } from "./regression/fitting.ts";
 import { runStudy } from "./wholeStudy.ts";

@@ -4,13 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { onTestFinished } from "vitest";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../src/catalog/techniques.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
-import { studies } from "../../../../src/techniques/study/technique.ts";
-import { recordsIn, unread } from "../../../node/data/reading.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { studies } from "#src/techniques/study/technique.ts";
+import { recordsIn, unread } from "#test/node/data/reading.ts";
 
 export const vector = (name: string) =>
 	readFileSync(new URL(`../../../vectors/study/${name}`, import.meta.url));

@@ -1,16 +1,16 @@
 /** The methods of published multi-center analyses, at default settings, against test/vectors/study/patterns.R. */
 import { gunzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import type { RowWeights } from "../../../../src/techniques/study/contract/analysis.ts";
+import type { RowWeights } from "#src/techniques/study/contract/analysis.ts";
 import type {
 	Coefficient,
 	Fit,
 	KaplanMeier,
 	MetaAnalysis,
 	Validation,
-} from "../../../../src/techniques/study/contract/answer.ts";
-import type { AnalysisSpec } from "../../../../src/techniques/study/contract/kind.ts";
-import { KINDS } from "../../../../src/techniques/study/job/kinds.ts";
+} from "#src/techniques/study/contract/answer.ts";
+import type { AnalysisSpec } from "#src/techniques/study/contract/kind.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { runExact, splitStudy } from "./harness.ts";
 import { vector } from "./pooledTable.ts";
 import { category, numeric } from "./survival/tables.ts";

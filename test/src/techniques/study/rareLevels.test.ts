@@ -1,9 +1,9 @@
 /** Three huge sites, and one with 60 records of a level of its own. The models are saturated, so they have closed forms. */
 import { expect, test } from "vitest";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../src/catalog/techniques.ts";
-import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
-import { logRankTest } from "../../../../src/techniques/study/survival/curves.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { logRankTest } from "#src/techniques/study/survival/curves.ts";
 import { copied } from "./copies.ts";
 import { planOf } from "./pooledTable.ts";
 import { runStudy } from "./wholeStudy.ts";

@@ -1,8 +1,8 @@
 /** The answer is part of a study's state, so without `revision` it must equal that of release 0.3 in every word. */
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import { KINDS } from "../../../../src/techniques/study/job/kinds.ts";
-import { writeReleasedAnswer } from "../../../../src/techniques/study/released/writeAnswer.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
+import { writeReleasedAnswer } from "#src/techniques/study/released/writeAnswer.ts";
 import { runExact, runPrivate, splitStudy } from "./harness.ts";
 
 const ROWS = Array.from({ length: 900 }, (_, row) => row);

@@ -1,9 +1,9 @@
 /** A study without `revision` may have a participant that runs release 0.3. */
 import { createHash } from "node:crypto";
 import { expect, it } from "vitest";
-import { checkAnyJob } from "../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../src/catalog/techniques.ts";
-import { findBehaviors } from "../../../../src/techniques/study/contract/revisions.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import { findBehaviors } from "#src/techniques/study/contract/revisions.ts";
 import { CURVES, GLMS, jobOf, planOf, recordsOfSites, TERMS } from "./pooledTable.ts";
 import { runStudy } from "./wholeStudy.ts";
 

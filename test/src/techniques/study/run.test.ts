@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import type { ExactSum, RowWeights, Steps } from "../../../../src/techniques/study/contract/analysis.ts";
-import type { AnalysisSpec } from "../../../../src/techniques/study/contract/kind.ts";
-import { defineFindings } from "../../../../src/techniques/study/findings/table.ts";
-import type { BuiltAnalysis, Study } from "../../../../src/techniques/study/job/analyses.ts";
-import { Replay } from "../../../../src/techniques/study/rounds/replay.ts";
-import { StudyRun } from "../../../../src/techniques/study/rounds/studyRun.ts";
-import { answerIn, runningIn, runningState } from "../../../../src/techniques/study/rounds/studyState.ts";
+import type { ExactSum, RowWeights, Steps } from "#src/techniques/study/contract/analysis.ts";
+import type { AnalysisSpec } from "#src/techniques/study/contract/kind.ts";
+import { defineFindings } from "#src/techniques/study/findings/table.ts";
+import type { BuiltAnalysis, Study } from "#src/techniques/study/job/analyses.ts";
+import { Replay } from "#src/techniques/study/rounds/replay.ts";
+import { StudyRun } from "#src/techniques/study/rounds/studyRun.ts";
+import { answerIn, runningIn, runningState } from "#src/techniques/study/rounds/studyState.ts";
 import { splitStudy } from "./harness.ts";
 
 const OWN = defineFindings(

@@ -1,16 +1,16 @@
 /** Adds the sample analysis to the registry, as CONTRIBUTING.md describes, and follows it from the job file to the report. */
 import { expect, it, vi } from "vitest";
 import { parse } from "yaml";
-import { requireEnoughUpgraded } from "../../../../node/jobs/admission/upgrades.ts";
-import { jobDocument } from "../../../../node/jobs/reporting/jobDocument.ts";
-import { plainDisclosure } from "../../../../src/catalog/plainDisclosure.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed, capabilitiesOf } from "../../../../src/catalog/techniques.ts";
-import { htmlOf } from "../../../../src/documents/html.ts";
-import { JOB_CAPABILITIES } from "../../../../src/jobs/capabilities.ts";
-import { plainAnalyses } from "../../../../src/techniques/study/job/plainAnalyses.ts";
-import { studies } from "../../../../src/techniques/study/technique.ts";
-import { charter } from "../../../node/jobs/judging.ts";
+import { requireEnoughUpgraded } from "#node/jobs/admission/upgrades.ts";
+import { jobDocument } from "#node/jobs/reporting/jobDocument.ts";
+import { plainDisclosure } from "#src/catalog/plainDisclosure.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed, capabilitiesOf } from "#src/catalog/techniques.ts";
+import { htmlOf } from "#src/documents/html.ts";
+import { JOB_CAPABILITIES } from "#src/jobs/capabilities.ts";
+import { plainAnalyses } from "#src/techniques/study/job/plainAnalyses.ts";
+import { studies } from "#src/techniques/study/technique.ts";
+import { charter } from "#test/node/jobs/judging.ts";
 import { detailOfStudy } from "./presentation/jobDetail.ts";
 import { publish } from "./presentation/publishing.ts";
 import { studyFigures, tidyRows } from "./presentation/reporting.ts";
@@ -18,9 +18,9 @@ import { finishedStudy } from "./presentation/studies.ts";
 import { jobOf, schemaOf, TABLES, tryOn } from "./trial/trying.ts";
 
 // This is the one line in the registry.
-vi.mock("../../../../src/techniques/study/job/allKinds.ts", async (importRegistry) => ({
+vi.mock("#src/techniques/study/job/allKinds.ts", async (importRegistry) => ({
 	...(await importRegistry()),
-	prevalenceKind: (await import("../../../samples/analyses/prevalence/kind.ts")).prevalenceKind,
+	prevalenceKind: (await import("#test/samples/analyses/prevalence/kind.ts")).prevalenceKind,
 }));
 
 const FILE = parse(`

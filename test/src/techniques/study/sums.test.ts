@@ -1,14 +1,14 @@
 import * as fc from "fast-check";
 import { afterEach, describe, expect, test } from "vitest";
-import { fromWide } from "../../../../crypto/masking/wideRing.ts";
-import { gaussianNoiseMultiplier } from "../../../../src/privacy/accounting/gaussian.ts";
-import { type Mechanism, setRecorder } from "../../../../src/privacy/mechanisms/recording.ts";
-import type { ExactSum, NoisedSum } from "../../../../src/techniques/study/contract/analysis.ts";
-import { preciseGrid } from "../../../../src/techniques/study/rounds/exactGrids.ts";
-import { exactRequests } from "../../../../src/techniques/study/rounds/exactSums.ts";
-import { type NoisedRequest, noisedRequests } from "../../../../src/techniques/study/rounds/noisedSums.ts";
-import { planNoise } from "../../../../src/techniques/study/rounds/noisePlan.ts";
-import type { Request } from "../../../../src/techniques/study/rounds/request.ts";
+import { fromWide } from "#crypto/masking/wideRing.ts";
+import { gaussianNoiseMultiplier } from "#src/privacy/accounting/gaussian.ts";
+import { type Mechanism, setRecorder } from "#src/privacy/mechanisms/recording.ts";
+import type { ExactSum, NoisedSum } from "#src/techniques/study/contract/analysis.ts";
+import { preciseGrid } from "#src/techniques/study/rounds/exactGrids.ts";
+import { exactRequests } from "#src/techniques/study/rounds/exactSums.ts";
+import { type NoisedRequest, noisedRequests } from "#src/techniques/study/rounds/noisedSums.ts";
+import { planNoise } from "#src/techniques/study/rounds/noisePlan.ts";
+import type { Request } from "#src/techniques/study/rounds/request.ts";
 import { noisedWords, noiseOf, runExact, runPrivate, splitStudy } from "./harness.ts";
 
 const tablesOf = (rows: number, sites = 3) =>

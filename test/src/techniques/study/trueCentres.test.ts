@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { compareWithR, expectedOutcomes, PAPERS } from "../../../journeys/centres/papers.ts";
+import { compareWithR, expectedOutcomes, PAPERS } from "#test/journeys/centres/papers.ts";
 import { tryOn } from "./trial/trying.ts";
 import { openPaper, runPaper } from "./trueCentres.ts";
 

@@ -1,8 +1,8 @@
 /** Runs the papers of test/journeys/centres in one process, with a participant for each centre. */
-import { studyOf } from "../../../../src/techniques/study/job/analyses.ts";
-import { StudyRun } from "../../../../src/techniques/study/rounds/studyRun.ts";
-import { centreFiles, PAPERS } from "../../../journeys/centres/papers.ts";
-import { columnOf, readTable } from "../../../journeys/tables.ts";
+import { studyOf } from "#src/techniques/study/job/analyses.ts";
+import { StudyRun } from "#src/techniques/study/rounds/studyRun.ts";
+import { centreFiles, PAPERS } from "#test/journeys/centres/papers.ts";
+import { columnOf, readTable } from "#test/journeys/tables.ts";
 import { addInRing, certifyAnswer, splitStudy } from "./harness.ts";
 import { jobOf, schemaOf, type Table } from "./trial/trying.ts";
 

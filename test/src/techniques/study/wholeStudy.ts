@@ -1,15 +1,15 @@
 /** Runs a study's worker tasks for all participants in one process, without masks. */
 
-import { wordCount } from "../../../../crypto/masking/wideRing.ts";
-import type { CodedRecords } from "../../../../src/data/dataset.ts";
-import { JobCache } from "../../../../src/jobs/jobCache.ts";
-import type { LocalJob } from "../../../../src/jobs/localJob.ts";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
-import type { StudyAnswer } from "../../../../src/techniques/study/contract/answer.ts";
-import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
-import type { StudyRound } from "../../../../src/techniques/study/passes/question.ts";
-import type { StudyPlan } from "../../../../src/techniques/study/rounds/studyPlan.ts";
-import { studyWorkerTasks } from "../../../../src/techniques/study/workerTasks.ts";
+import { wordCount } from "#crypto/masking/wideRing.ts";
+import type { CodedRecords } from "#src/data/dataset.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import type { LocalJob } from "#src/jobs/localJob.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import type { StudyRound } from "#src/techniques/study/passes/question.ts";
+import type { StudyPlan } from "#src/techniques/study/rounds/studyPlan.ts";
+import { studyWorkerTasks } from "#src/techniques/study/workerTasks.ts";
 import { vectorOf } from "../../privacy/kernel/unpaid.ts";
 import { addInRing, describeAnswer } from "./harness.ts";
 

@@ -1,21 +1,21 @@
 /** Robustness in the clear: what a site shows, and the rule over what the survivors showed. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { sha256 } from "../../../../crypto/primitives/hash.ts";
-import { loadCatalogDataset } from "../../../../node/data/catalogRecords.ts";
-import { float32FromBytes, float32ToBytes } from "../../../../src/learning/littleEndian.ts";
-import { createTrainer, type Trainer } from "../../../../src/learning/trainer.ts";
-import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { LocalTrainer, type Memory } from "../../../../src/techniques/training/local/contribution.ts";
-import { trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { publicBytesOf } from "../../../../src/techniques/training/release/clearUpdate.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { loadCatalogDataset } from "#node/data/catalogRecords.ts";
+import { float32FromBytes, float32ToBytes } from "#src/learning/littleEndian.ts";
+import { createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer, type Memory } from "#src/techniques/training/local/contribution.ts";
+import { trainingCharges } from "#src/techniques/training/plan/charges.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { publicBytesOf } from "#src/techniques/training/release/clearUpdate.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	type GlobalState,
 	initialState,
-} from "../../../../src/techniques/training/release/globalState.ts";
-import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
+} from "#src/techniques/training/release/globalState.ts";
+import { applyRelease } from "#src/techniques/training/release/release.ts";
 import { digitsJob, digitsSites, WHO } from "./federation.ts";
 
 /** Everybody survives every round. */

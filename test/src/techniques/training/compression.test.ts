@@ -1,23 +1,23 @@
 /** Compressed training: what one record or organization moves, what a round costs, and that models are learnt. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { largestProjectedNorm } from "../../../../crypto/masking/signProjection.ts";
-import { gather } from "../../../../src/data/dataset.ts";
-import { createTrainer, type Trainer } from "../../../../src/learning/trainer.ts";
-import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
-import { checkJobSpec, type ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
-import { trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
-import { planHash, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
+import { largestProjectedNorm } from "#crypto/masking/signProjection.ts";
+import { gather } from "#src/data/dataset.ts";
+import { createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import { fromRing } from "#src/privacy/fixedPoint.ts";
+import { checkJobSpec, type ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
+import { trainingCharges } from "#src/techniques/training/plan/charges.ts";
+import { planHash, planTraining } from "#src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	type GlobalState,
 	initialState,
-} from "../../../../src/techniques/training/release/globalState.ts";
-import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
-import { inputValidationRules } from "../../../../src/techniques/training/release/robustUpdate.ts";
+} from "#src/techniques/training/release/globalState.ts";
+import { applyRelease } from "#src/techniques/training/release/release.ts";
+import { inputValidationRules } from "#src/techniques/training/release/robustUpdate.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 import { digitsJob, digitsSites, emptySite, TestFederation, WHO } from "./federation.ts";
 

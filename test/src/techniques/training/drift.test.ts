@@ -1,22 +1,18 @@
 /** Algorithms against drift between sites, on least squares whose answer is known. */
 import { afterEach, describe, expect, it } from "vitest";
-import type { Dataset } from "../../../../src/data/dataset.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
-import {
-	checkJobSpec,
-	type ResolvedJobSpec,
-	resolveJobSpec,
-} from "../../../../src/techniques/training/job/jobSpec.ts";
-import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
-import { decodeLocalState, encodeLocalState } from "../../../../src/techniques/training/local/localState.ts";
-import { globalParameterCount, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
+import { decodeLocalState, encodeLocalState } from "#src/techniques/training/local/localState.ts";
+import { globalParameterCount, planTraining } from "#src/techniques/training/plan/plan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	initialState,
-} from "../../../../src/techniques/training/release/globalState.ts";
-import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
+} from "#src/techniques/training/release/globalState.ts";
+import { applyRelease } from "#src/techniques/training/release/release.ts";
 import { digitsJob, TestFederation } from "./federation.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 2 };
@@ -249,7 +245,7 @@ describe("control variates", () => {
 		};
 		federation = await TestFederation.create(job, undefined, who);
 		const { digitsSites } = await import("./federation.ts");
-		const { createTrainer } = await import("../../../../src/learning/trainer.ts");
+		const { createTrainer } = await import("#src/learning/trainer.ts");
 		const trainer = await createTrainer({ model: plan.model });
 		const site = new LocalTrainer({ spec: job, plan: quiet, data: digitsSites(5)[0]!, trainer });
 		const { vector } = await site.contribute(1, initialState(job, plan, "job", new Uint8Array(32)));

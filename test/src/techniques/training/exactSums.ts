@@ -1,20 +1,20 @@
 /** The sums that the kernel computes for the automatic optimizer and the additive model, before noise. */
 
-import { densify, sumRows } from "../../../../src/jobs/kernel/rowSums.ts";
-import { sumExactly } from "../../../../src/jobs/kernel/sampleSums.ts";
-import type { Row, RowStatistic } from "../../../../src/jobs/kernel/statistic.ts";
-import type { Batch, Trainer } from "../../../../src/learning/trainer.ts";
-import { takeSum } from "../../../../src/privacy/kernel/custody.ts";
-import { whole } from "../../../../src/privacy/values.ts";
+import { densify, sumRows } from "#src/jobs/kernel/rowSums.ts";
+import { sumExactly } from "#src/jobs/kernel/sampleSums.ts";
+import type { Row, RowStatistic } from "#src/jobs/kernel/statistic.ts";
+import type { Batch, Trainer } from "#src/learning/trainer.ts";
+import { takeSum } from "#src/privacy/kernel/custody.ts";
+import { whole } from "#src/privacy/values.ts";
 import {
 	type AdditiveJob,
 	additiveLength,
 	additiveStatistic,
-} from "../../../../src/techniques/training/additive/additiveRound.ts";
-import type { AdditiveState } from "../../../../src/techniques/training/additive/additiveState.ts";
-import { automaticStatistic } from "../../../../src/techniques/training/automatic/automaticRound.ts";
-import type { AutomaticState } from "../../../../src/techniques/training/automatic/automaticState.ts";
-import { automaticLength } from "../../../../src/techniques/training/automatic/columns.ts";
+} from "#src/techniques/training/additive/additiveRound.ts";
+import type { AdditiveState } from "#src/techniques/training/additive/additiveState.ts";
+import { automaticStatistic } from "#src/techniques/training/automatic/automaticRound.ts";
+import type { AutomaticState } from "#src/techniques/training/automatic/automaticState.ts";
+import { automaticLength } from "#src/techniques/training/automatic/columns.ts";
 
 export function rowAt({ features, labels, rows }: Batch, index: number): Row {
 	const width = features.length / rows;

@@ -1,32 +1,21 @@
 /** A federation without masks or network: sites over a shipped data set, and rounds as nodes run them. */
 
-import { loadCatalogDataset } from "../../../../node/data/catalogRecords.ts";
-import { gather } from "../../../../src/data/dataset.ts";
-import { prepare } from "../../../../src/data/schema.ts";
-import { splitHeldOut } from "../../../../src/data/split/partition.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
-import type { Participation } from "../../../../src/jobs/participation.ts";
-import { createTrainer, type Trainer } from "../../../../src/learning/trainer.ts";
-import type { RoundMetrics } from "../../../../src/techniques/training/evaluation/metrics.ts";
-import {
-	checkJobSpec,
-	type ResolvedJobSpec,
-	resolveJobSpec,
-} from "../../../../src/techniques/training/job/jobSpec.ts";
-import {
-	type Contribution,
-	LocalTrainer,
-	type Memory,
-} from "../../../../src/techniques/training/local/contribution.ts";
-import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
-import {
-	INITIAL_LOCAL_STATE,
-	type LocalState,
-} from "../../../../src/techniques/training/local/localState.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
-import { type GlobalState, initialState } from "../../../../src/techniques/training/release/globalState.ts";
-import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
+import { loadCatalogDataset } from "#node/data/catalogRecords.ts";
+import { gather } from "#src/data/dataset.ts";
+import { prepare } from "#src/data/schema.ts";
+import { splitHeldOut } from "#src/data/split/partition.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import type { RoundMetrics } from "#src/techniques/training/evaluation/metrics.ts";
+import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { type Contribution, LocalTrainer, type Memory } from "#src/techniques/training/local/contribution.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
+import { INITIAL_LOCAL_STATE, type LocalState } from "#src/techniques/training/local/localState.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
+import { type GlobalState, initialState } from "#src/techniques/training/release/globalState.ts";
+import { applyRelease } from "#src/techniques/training/release/release.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 
 export const WHO: Participation = { participants: 5, corruption: 1, minimumSurvivors: 4 };

@@ -1,21 +1,21 @@
 /** The privacy modes of a training job: each one's plan, charges and rounds. */
 import { afterEach, describe, expect, it } from "vitest";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
-import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
-import { composed, gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
-import { participationReach } from "../../../../src/privacy/correlatedNoise/strategy.ts";
-import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
-import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.ts";
-import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import { totalCharges, trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
-import { noiseLevelOf, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import { composed, gaussian, selfComposed } from "#src/privacy/accounting/events.ts";
+import { participationReach } from "#src/privacy/correlatedNoise/strategy.ts";
+import { fromRing } from "#src/privacy/fixedPoint.ts";
+import { effectiveNoiseMultiplier } from "#src/privacy/integerNoise.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import { totalCharges, trainingCharges } from "#src/techniques/training/plan/charges.ts";
+import { noiseLevelOf, planTraining } from "#src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	initialState,
-} from "../../../../src/techniques/training/release/globalState.ts";
+} from "#src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, emptySite, TestFederation, WHO } from "./federation.ts";
 
 const shared = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6 };

@@ -1,19 +1,15 @@
 /** What one record can do to a private training job, at the edges of its settings. */
 import { describe, expect, it } from "vitest";
-import { checkAnyJob, checkSignedJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
-import { clippingTargets } from "../../../../src/learning/clipping.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
-import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
-import {
-	checkJobSpec,
-	type ResolvedJobSpec,
-	resolveJobSpec,
-} from "../../../../src/techniques/training/job/jobSpec.ts";
-import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../src/techniques/training/release/globalState.ts";
-import { planTuning, tuningSchema } from "../../../../src/techniques/training/tuning.ts";
+import { checkAnyJob, checkSignedJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
+import { clippingTargets } from "#src/learning/clipping.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { fromRing } from "#src/privacy/fixedPoint.ts";
+import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
+import { planTuning, tuningSchema } from "#src/techniques/training/tuning.ts";
 
 const ALONE = { participants: 1, corruption: 0, minimumSurvivors: 1 };
 const unit = { kind: "number", bounds: [-1, 1] };

@@ -1,15 +1,15 @@
 /** Under these options too, a person with several equal rows enters the noise exactly as one record does. */
 
 import { afterEach, expect, it } from "vitest";
-import { type Dataset, gather } from "../../../../src/data/dataset.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
-import { Noise } from "../../../../src/privacy/kernel/noise.ts";
-import { setRecorder } from "../../../../src/privacy/mechanisms/recording.ts";
-import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
-import { noisedReport } from "../../../../src/techniques/training/local/noisedReport.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../src/techniques/training/release/globalState.ts";
+import { type Dataset, gather } from "#src/data/dataset.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { Noise } from "#src/privacy/kernel/noise.ts";
+import { setRecorder } from "#src/privacy/mechanisms/recording.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
+import { noisedReport } from "#src/techniques/training/local/noisedReport.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 import { digitsJob, digitsSites, type Overrides, WHO } from "./federation.ts";
 

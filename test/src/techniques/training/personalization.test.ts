@@ -1,19 +1,19 @@
 /** Models of the organizations' own, where the organizations call things by different names. */
 import { afterEach, describe, expect, it } from "vitest";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
-import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
 import {
 	decodeLocalState,
 	encodeLocalState,
 	type LocalState,
-} from "../../../../src/techniques/training/local/localState.ts";
-import { personalParameters } from "../../../../src/techniques/training/local/personalModel.ts";
-import { globalParameterCount, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+} from "#src/techniques/training/local/localState.ts";
+import { personalParameters } from "#src/techniques/training/local/personalModel.ts";
+import { globalParameterCount, planTraining } from "#src/techniques/training/plan/plan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	initialState,
-} from "../../../../src/techniques/training/release/globalState.ts";
+} from "#src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, TestFederation } from "./federation.ts";
 
 const WHO = { participants: 4, corruption: 0, minimumSurvivors: 3 };

@@ -1,14 +1,14 @@
 /** The job keys, plan and charges of training with the person as the unit of privacy. */
 import { describe, expect, it } from "vitest";
-import { simulatedJob } from "../../../../src/analysis/simulation/simulatedJob.ts";
-import type { TotalCharge } from "../../../../src/jobs/charges.ts";
-import { composed, gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
-import { pldEpsilon } from "../../../../src/privacy/accounting/pld/index.ts";
-import type { JobSpec } from "../../../../src/techniques/training/job/jobSchema.ts";
-import { roundsAPass, streamedWork } from "../../../../src/techniques/training/local/streamedRound.ts";
-import { totalCharges, trainingCharges } from "../../../../src/techniques/training/plan/charges.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { training } from "../../../../src/techniques/training/technique.ts";
+import { simulatedJob } from "#src/analysis/simulation/simulatedJob.ts";
+import type { TotalCharge } from "#src/jobs/charges.ts";
+import { composed, gaussian, selfComposed } from "#src/privacy/accounting/events.ts";
+import { pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
+import type { JobSpec } from "#src/techniques/training/job/jobSchema.ts";
+import { roundsAPass, streamedWork } from "#src/techniques/training/local/streamedRound.ts";
+import { totalCharges, trainingCharges } from "#src/techniques/training/plan/charges.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { training } from "#src/techniques/training/technique.ts";
 import { digitsJob, WHO } from "./federation.ts";
 import { visitsJob } from "./visits.ts";
 

@@ -1,20 +1,16 @@
 /** Trainings that fail while they run, and succeed after each change that the message offers. */
 import { describe, expect, it } from "vitest";
-import { float32ToBytes } from "../../../../src/learning/littleEndian.ts";
-import { initialParameters, multilayerPerceptron } from "../../../../src/learning/model.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
-import { startingModelOf, trainableModel } from "../../../../src/techniques/training/job/startingModel.ts";
-import { AttachedTrainer } from "../../../../src/techniques/training/local/attachedTrainer.ts";
-import { requireAnswers } from "../../../../src/techniques/training/local/divergedModel.ts";
-import {
-	roundsAPass,
-	shuffleRows,
-	streamedWork,
-} from "../../../../src/techniques/training/local/streamedRound.ts";
-import { requireEncodable } from "../../../../src/techniques/training/ownLoop/weightedUpdate.ts";
-import { withBufferSection } from "../../../../src/techniques/training/plan/bufferSection.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import { putBuffers } from "../../../../src/techniques/training/release/bufferMeans.ts";
+import { float32ToBytes } from "#src/learning/littleEndian.ts";
+import { initialParameters, multilayerPerceptron } from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { startingModelOf, trainableModel } from "#src/techniques/training/job/startingModel.ts";
+import { AttachedTrainer } from "#src/techniques/training/local/attachedTrainer.ts";
+import { requireAnswers } from "#src/techniques/training/local/divergedModel.ts";
+import { roundsAPass, shuffleRows, streamedWork } from "#src/techniques/training/local/streamedRound.ts";
+import { requireEncodable } from "#src/techniques/training/ownLoop/weightedUpdate.ts";
+import { withBufferSection } from "#src/techniques/training/plan/bufferSection.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { putBuffers } from "#src/techniques/training/release/bufferMeans.ts";
 import { type Draft, findRefusal, followRemedies, readNumber } from "../../catalog/remedyCases.ts";
 import { digitsJob, type Overrides, TestFederation, WHO } from "./federation.ts";
 import { questioning, withTrainer } from "./local/digitsProcess.ts";

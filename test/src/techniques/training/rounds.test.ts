@@ -1,25 +1,25 @@
 /** Whole rounds without masks: contributions of several sites are summed and released as nodes do it. */
 
 import { afterAll, describe, expect, it } from "vitest";
-import { AlthingError } from "../../../../crypto/error.ts";
-import type { Participation } from "../../../../src/jobs/participation.ts";
-import { createTrainer, type Trainer } from "../../../../src/learning/trainer.ts";
-import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
-import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
-import { effectiveNoiseMultiplier } from "../../../../src/privacy/integerNoise.ts";
-import { jobSpecHash, type ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
-import { totalCharges } from "../../../../src/techniques/training/plan/charges.ts";
-import { planHash, planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import { fromRing } from "#src/privacy/fixedPoint.ts";
+import { effectiveNoiseMultiplier } from "#src/privacy/integerNoise.ts";
+import { jobSpecHash, type ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
+import { totalCharges } from "#src/techniques/training/plan/charges.ts";
+import { planHash, planTraining } from "#src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	type GlobalState,
 	initialState,
-} from "../../../../src/techniques/training/release/globalState.ts";
-import { applyRelease } from "../../../../src/techniques/training/release/release.ts";
+} from "#src/techniques/training/release/globalState.ts";
+import { applyRelease } from "#src/techniques/training/release/release.ts";
 import { digitsJob, digitsSites, emptySite, WHO } from "./federation.ts";
 
 const trainers: Trainer[] = [];

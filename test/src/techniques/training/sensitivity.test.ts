@@ -1,15 +1,15 @@
 /** What one record moves the encoded vectors by, measured without noise: never more than the plan's noise is sized for. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { gather } from "../../../../src/data/dataset.ts";
-import { createTrainer, type Trainer } from "../../../../src/learning/trainer.ts";
-import type { CorrelationHistory } from "../../../../src/privacy/correlatedNoise/encoder.ts";
-import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
-import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
-import { LocalTrainer } from "../../../../src/techniques/training/local/contribution.ts";
-import type { LocalData } from "../../../../src/techniques/training/local/localData.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import type { TrainingPlan } from "../../../../src/techniques/training/plan/trainingPlan.ts";
-import { initialState } from "../../../../src/techniques/training/release/globalState.ts";
+import { gather } from "#src/data/dataset.ts";
+import { createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import type { CorrelationHistory } from "#src/privacy/correlatedNoise/encoder.ts";
+import { fromRing } from "#src/privacy/fixedPoint.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, WHO } from "./federation.ts";
 
 const shared = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6 };

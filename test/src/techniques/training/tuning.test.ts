@@ -1,14 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
-import { createTrainer } from "../../../../src/learning/trainer.ts";
-import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
-import {
-	planTuning,
-	runTuning,
-	type Tuning,
-	tuningSchema,
-} from "../../../../src/techniques/training/tuning.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { planTuning, runTuning, type Tuning, tuningSchema } from "#src/techniques/training/tuning.ts";
 import {
 	measureFor,
 	meritOf,
@@ -16,7 +11,7 @@ import {
 	SCORE_SENSITIVITY,
 	scoreOfBest,
 	scoreSums,
-} from "../../../../src/techniques/training/tuningScore.ts";
+} from "#src/techniques/training/tuningScore.ts";
 import { opened } from "../../privacy/kernel/unpaid.ts";
 import { digitsJob, digitsSites, WHO } from "./federation.ts";
 

@@ -1,7 +1,7 @@
 /** A table of visits with several rows per person, and jobs that protect its persons. */
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
-import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
-import type { ResolvedJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import { digitsJob, type Overrides } from "./federation.ts";
 
 export const VISITS = datasetSchemaShape.parse({

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import { digitsJob } from "./federation.ts";
 
 const NONE = { mechanism: "none" };

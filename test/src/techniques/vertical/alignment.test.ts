@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { alignmentVector, areAligned } from "../../../../src/techniques/vertical/alignment.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { alignmentVector, areAligned } from "#src/techniques/vertical/alignment.ts";
 
 function summed(digests: readonly Uint8Array[]): Uint32Array {
 	const vectors = digests.map(alignmentVector);

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { warningsIn } from "../../../../src/jobs/results/answerWarnings.ts";
-import { splitModelAnswer } from "../../../../src/techniques/vertical/convergence.ts";
-import { verticalJobSchema } from "../../../../src/techniques/vertical/verticalSpec.ts";
+import { warningsIn } from "#src/jobs/results/answerWarnings.ts";
+import { splitModelAnswer } from "#src/techniques/vertical/convergence.ts";
+import { verticalJobSchema } from "#src/techniques/vertical/verticalSpec.ts";
 
 /** An epoch has four rounds, after one for the alignment. */
 function answerAfter(

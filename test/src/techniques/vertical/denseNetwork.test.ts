@@ -1,13 +1,13 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import {
 	backward,
 	clipRows,
 	forward,
 	initialPart,
 	parameterCountOf,
-} from "../../../../src/techniques/vertical/denseNetwork.ts";
+} from "#src/techniques/vertical/denseNetwork.ts";
 
 const WIDTHS = [3, 5, 4, 2];
 const parameters = initialPart(WIDTHS, hashFields("seeded part"));

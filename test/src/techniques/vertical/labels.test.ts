@@ -1,11 +1,11 @@
 /** A vertical job's disclosure statement names the labels exactly when a participant can read them. */
 import { expect, it } from "vitest";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import { checkAnyJob } from "../../../../src/catalog/specification.ts";
-import { disclosureOf } from "../../../../src/catalog/techniques.ts";
-import { exactItems } from "../../../../src/jobs/disclosure.ts";
-import { orderByKey } from "../../../../src/techniques/psi/keyRecords.ts";
-import { purposeOf, recordsOf } from "../../../../src/techniques/vertical/schedule.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
+import { exactItems } from "#src/jobs/disclosure.ts";
+import { orderByKey } from "#src/techniques/psi/keyRecords.ts";
+import { purposeOf, recordsOf } from "#src/techniques/vertical/schedule.ts";
 import { federationOf, splitByColumns } from "./columns.ts";
 
 const RECORDS = 569;

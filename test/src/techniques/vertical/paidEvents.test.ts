@@ -1,11 +1,11 @@
 /** After a restart at any round, the ledger's charges name the events that an uninterrupted node knows to be paid. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
-import { PARTITIONS } from "../../../../src/privacy/budget/records.ts";
-import { paidEvents } from "../../../../src/techniques/vertical/paidEvents.ts";
-import { scheduleOf } from "../../../../src/techniques/vertical/schedule.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { gaussian, selfComposed } from "#src/privacy/accounting/events.ts";
+import { PARTITIONS } from "#src/privacy/budget/records.ts";
+import { paidEvents } from "#src/techniques/vertical/paidEvents.ts";
+import { scheduleOf } from "#src/techniques/vertical/schedule.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { federationOf, splitByColumns } from "./columns.ts";
 
 const datasets = await splitByColumns("breast-cancer", 2);

@@ -1,22 +1,19 @@
 import { beforeAll, describe, expect, it } from "vitest";
-import { asProposed, traitsOf } from "../../../../src/catalog/techniques.ts";
-import type { Dataset } from "../../../../src/data/dataset.ts";
-import { epsilonBounds } from "../../../../src/privacy/accounting/accountant.ts";
-import { gaussian, selfComposed } from "../../../../src/privacy/accounting/events.ts";
-import { decode, fromRing } from "../../../../src/privacy/fixedPoint.ts";
-import { decodeOwnPart, encodeOwnPart } from "../../../../src/techniques/vertical/ownPart.ts";
-import { purposeOf } from "../../../../src/techniques/vertical/schedule.ts";
+import { asProposed, traitsOf } from "#src/catalog/techniques.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import { gaussian, selfComposed } from "#src/privacy/accounting/events.ts";
+import { decode, fromRing } from "#src/privacy/fixedPoint.ts";
+import { decodeOwnPart, encodeOwnPart } from "#src/techniques/vertical/ownPart.ts";
+import { purposeOf } from "#src/techniques/vertical/schedule.ts";
 import {
 	planVertical,
 	totalVerticalCharges,
 	verticalCharges,
 	verticalPlanHash,
-} from "../../../../src/techniques/vertical/verticalPlan.ts";
-import { verticalJobSchema } from "../../../../src/techniques/vertical/verticalSpec.ts";
-import {
-	decodeVerticalState,
-	encodeVerticalState,
-} from "../../../../src/techniques/vertical/verticalState.ts";
+} from "#src/techniques/vertical/verticalPlan.ts";
+import { verticalJobSchema } from "#src/techniques/vertical/verticalSpec.ts";
+import { decodeVerticalState, encodeVerticalState } from "#src/techniques/vertical/verticalState.ts";
 import { cleanAccuracy, federationOf, splitByColumns } from "./columns.ts";
 
 const RECORDS = 569;

@@ -1,13 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { hashFields } from "../../../../crypto/primitives/hash.ts";
-import {
-	errorsBefore,
-	purposeOf,
-	recordsOf,
-	scheduleOf,
-} from "../../../../src/techniques/vertical/schedule.ts";
-import { sampleSize } from "../../../sampleSize.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { errorsBefore, purposeOf, recordsOf, scheduleOf } from "#src/techniques/vertical/schedule.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const SEED = hashFields("public seed");
 

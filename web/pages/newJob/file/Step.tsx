@@ -1,9 +1,9 @@
 /** The question at which a training on a file has paused, or the job that it has submitted. */
 import type { ComponentChildren } from "preact";
-import type { TrainingProgress } from "../../../../node/api/jobs/trainings.ts";
-import { Notice, Table } from "../../../components/index.ts";
-import { formatNumber } from "../../../format.ts";
-import { href } from "../../../route.ts";
+import type { TrainingProgress } from "#node/api/jobs/trainings.ts";
+import { Notice, Table } from "#web/components/index.ts";
+import { formatNumber } from "#web/format.ts";
+import { href } from "#web/route.ts";
 
 interface Props {
 	readonly progress: TrainingProgress;

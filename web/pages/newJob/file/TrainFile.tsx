@@ -1,10 +1,10 @@
 /** Trains on a file that has no schema yet, alone or with the other members, as `althing train FILE` does. */
 import { useState } from "preact/hooks";
-import type { Undeclared } from "../../../../node/training/read/smallTable.ts";
-import { Confirm, Empty, Notice, Section, Sentence, Warnings } from "../../../components/index.ts";
-import { formatNumber } from "../../../format.ts";
-import type { RpcError } from "../../../rpc/error.ts";
-import { useLatest, useLive, useQuery } from "../../../rpc/hooks.ts";
+import type { Undeclared } from "#node/training/read/smallTable.ts";
+import { Confirm, Empty, Notice, Section, Sentence, Warnings } from "#web/components/index.ts";
+import { formatNumber } from "#web/format.ts";
+import type { RpcError } from "#web/rpc/error.ts";
+import { useLatest, useLive, useQuery } from "#web/rpc/hooks.ts";
 import { ColumnTable } from "../../files/ColumnTable.tsx";
 import type { Answers } from "../../files/declarations.ts";
 import { FileChoice, FileFailure } from "../../files/FileChoice.tsx";

@@ -1,5 +1,5 @@
 /** The questions of a training on a file, and the request of `train.start` that their answers make. */
-import type { ParamsOf, ResultOf } from "../../../rpc/types.ts";
+import type { ParamsOf, ResultOf } from "#web/rpc/types.ts";
 import { type Answers, listDeclarations } from "../../files/declarations.ts";
 import { askGrounds, askPerson, type GivenFile } from "../../files/fileQuestions.ts";
 import { Form, optionsOf, type Typed } from "../../forms/fields.ts";

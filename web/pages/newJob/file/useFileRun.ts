@@ -1,9 +1,9 @@
 /** Runs the node's steps of a training on a file, and stops at each one that needs a person's answer. */
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { TrainingProgress, TrainingStep } from "../../../../node/api/jobs/trainings.ts";
-import { call } from "../../../rpc/call.ts";
-import { useAction } from "../../../rpc/hooks.ts";
-import type { ParamsOf } from "../../../rpc/types.ts";
+import type { TrainingProgress, TrainingStep } from "#node/api/jobs/trainings.ts";
+import { call } from "#web/rpc/call.ts";
+import { useAction } from "#web/rpc/hooks.ts";
+import type { ParamsOf } from "#web/rpc/types.ts";
 
 type Request = ParamsOf<"train.start">;
 

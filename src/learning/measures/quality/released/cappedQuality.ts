@@ -10,8 +10,8 @@
  * longer stand out from the noise.
  */
 
-import { clamp } from "../../../../statistics/clamp.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { squared } from "../../arithmetic.ts";
 import { type Estimated, standsOut, Z_95 } from "../../shares.ts";
 import { NO_VARIANCE } from "../explainedVariance.ts";

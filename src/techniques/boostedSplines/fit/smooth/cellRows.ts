@@ -1,5 +1,5 @@
 /** A site's rows as sparse vectors over the cells of the smooth model. */
-import { packUpper } from "../../../../statistics/matrices.ts";
+import { packUpper } from "#src/statistics/matrices.ts";
 import { findKey, locateOnKnots, readSource } from "../../model/model.ts";
 import type { SiteRows } from "../siteRows.ts";
 import type { Design } from "../state.ts";

@@ -1,5 +1,5 @@
 /** The stage that measures the label, and finds the cells in which a lane has too few records. */
-import { log } from "../../../../statistics/elementary.ts";
+import { log } from "#src/statistics/elementary.ts";
 import { listFolds } from "../lanes.ts";
 import { concatenate, createCursor, type Stage, snapWeight } from "../stage.ts";
 import type { Loss, SmoothLane, StateAt, Target } from "../state.ts";

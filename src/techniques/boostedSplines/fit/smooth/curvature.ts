@@ -3,8 +3,8 @@
  * each block is dense, and the rest is diagonal. All classes share one matrix, up to a factor. With one block and one
  * output, it is the Hessian itself.
  */
-import { log2, pow } from "../../../../statistics/elementary.ts";
-import { cholesky, invertLower, packedLength, unpackUpper } from "../../../../statistics/matrices.ts";
+import { log2, pow } from "#src/statistics/elementary.ts";
+import { cholesky, invertLower, packedLength, unpackUpper } from "#src/statistics/matrices.ts";
 import { createCursor } from "../stage.ts";
 import { type Block, gatherCells, type Layout, visitTerm } from "./layout.ts";
 

@@ -3,8 +3,8 @@
  * starts L-BFGS (Nocedal 1980). The studies' solver does not fit here, because it needs the whole Hessian, keeps no
  * plain state, and refuses collinear or separating columns.
  */
-import { clamp } from "../../../../statistics/clamp.ts";
-import { dot } from "../../../../statistics/matrices.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import { limitSize } from "../stage.ts";
 import type { SmoothLane } from "../state.ts";
 import type { Curvature, Inverse } from "./curvature.ts";

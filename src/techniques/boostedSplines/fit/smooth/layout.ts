@@ -4,10 +4,10 @@
  * independent under the prior. A table's coefficients are its cells. A curve's are a slope, a wiggle for each knot, and
  * the score of a missing value.
  */
-import { clamp } from "../../../../statistics/clamp.ts";
-import { exp } from "../../../../statistics/elementary.ts";
-import { cholesky, packedLength } from "../../../../statistics/matrices.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import { cholesky, packedLength } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { listFolds } from "../lanes.ts";
 import type { Design, Surveyed } from "../state.ts";
 import { isSkewed } from "../survey/target.ts";

@@ -3,9 +3,9 @@
  * the marginal likelihood with the updates of MacKay (1992). A column without signal is thus shrunk away, and a category
  * becomes a random effect.
  */
-import { clamp } from "../../../../statistics/clamp.ts";
-import { exp, log } from "../../../../statistics/elementary.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Group, Layout } from "./layout.ts";
 
 const START_VARIANCES: Readonly<Record<Group["kind"], number>> = {

@@ -1,5 +1,5 @@
 /** The stage that fits each lane's curves and tables, with one step for each sum. */
-import { dot } from "../../../../statistics/matrices.ts";
+import { dot } from "#src/statistics/matrices.ts";
 import type { FitSetting } from "../contract.ts";
 import { isPilot } from "../lanes.ts";
 import { estimateDispersion, Objective } from "../objective.ts";

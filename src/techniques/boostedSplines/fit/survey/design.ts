@@ -1,6 +1,6 @@
 /** Turns the survey of the features into the model's curves, tables and inputs of trees. It uses no label. */
-import { clamp } from "../../../../statistics/clamp.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { MAX_BINS } from "../../model/packedTree.ts";
 import type { FitSetting } from "../contract.ts";
 import type { Design, KeyCounts, Range, Size } from "../state.ts";

@@ -1,7 +1,7 @@
 /** The stage that finds the frequent categories, buckets of codes, and places in the cycles of timestamps. */
-import { BUCKETS, NUMBER_MODULUS, unlistedCode } from "../../../../data/features/buckets.ts";
-import { CYCLE_PLACES, cyclesOf } from "../../../../data/features/timestamps.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { BUCKETS, NUMBER_MODULUS, unlistedCode } from "#src/data/features/buckets.ts";
+import { CYCLE_PLACES, cyclesOf } from "#src/data/features/timestamps.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { readSource } from "../../model/model.ts";
 import type { FitSetting } from "../contract.ts";
 import type { SiteRows } from "../siteRows.ts";

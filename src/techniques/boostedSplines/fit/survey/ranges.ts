@@ -2,8 +2,8 @@
  * A search for the distribution of a number that needs no bounds. The first sum counts its orders of magnitude, and each
  * later one finds another decimal digit where many values lie. Every limit is a round number, and not a record's value.
  */
-import { sumOf } from "../../../../statistics/sumOf.ts";
-import { edgesUpTo } from "../../../trees/model/treeModel.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import { edgesUpTo } from "#src/techniques/trees/model/treeModel.ts";
 import { snapWeight } from "../stage.ts";
 import type { Range } from "../state.ts";
 

@@ -1,6 +1,6 @@
 /** The first stages of a fit: the number of records, and the ranges of each number, date and label. */
-import { clamp } from "../../../../statistics/clamp.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { FitSetting } from "../contract.ts";
 import { FINAL } from "../lanes.ts";
 import type { SiteRows } from "../siteRows.ts";

@@ -1,6 +1,6 @@
 /** What a fit learns of the label before it starts: its scale, the shares of its classes, or a crude baseline hazard. */
-import { log } from "../../../../statistics/elementary.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { FitSetting } from "../contract.ts";
 import { findInterval, readTime, sumExposures } from "../hazard.ts";
 import type { SiteRows } from "../siteRows.ts";

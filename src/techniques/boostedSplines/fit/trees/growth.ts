@@ -1,5 +1,5 @@
 /** The public step of one lane: it finishes the oldest tree, gives every other tree a level, and starts a new one. */
-import { clamp } from "../../../../statistics/clamp.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { isSplit, packTree } from "../../model/packedTree.ts";
 import type { FitSetting } from "../contract.ts";
 import { estimateDispersion } from "../objective.ts";

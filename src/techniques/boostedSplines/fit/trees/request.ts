@@ -2,8 +2,8 @@
  * Which histograms a sum of the trees' stage holds. Each open node gets a sample of the inputs, and an ordered input gets
  * a few cells that start at a random bin. That keeps the sum small and coarse, and still lets the ensemble use every bin.
  */
-import { scramble } from "../../../../data/hashing/scramble.ts";
-import { clamp } from "../../../../statistics/clamp.ts";
+import { scramble } from "#src/data/hashing/scramble.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { isSplit, sendsLeft } from "../../model/packedTree.ts";
 import type { FitSetting } from "../contract.ts";
 import type { Design, GrowingNode, StateAt, TreeLane } from "../state.ts";

@@ -1,5 +1,5 @@
 /** What a site keeps of one lane while trees are added: each row's scores, and its node in each unfinished tree. */
-import { binOf } from "../../../trees/model/treeModel.ts";
+import { binOf } from "#src/techniques/trees/model/treeModel.ts";
 import { readInput } from "../../model/model.ts";
 import { isSplit, unpackTree } from "../../model/packedTree.ts";
 import { isPilot } from "../lanes.ts";

@@ -2,7 +2,7 @@
  * The best split of a histogram, by the gain of XGBoost (Chen and Guestrin 2016). Unlike the private trees' search, it
  * keeps a node's Hessian apart from its number of records, and never places a small cell on its own evidence.
  */
-import type { ColumnBins } from "../../../trees/model/treeModel.ts";
+import type { ColumnBins } from "#src/techniques/trees/model/treeModel.ts";
 import { maskBins } from "../../model/packedTree.ts";
 import { snapWeight } from "../stage.ts";
 import type { Histogram } from "./request.ts";

@@ -2,7 +2,7 @@
  * Identifies the registers that hold random bits or products of them, which two parties can preprocess
  * cheaply.
  */
-import type { TableIndex } from "../../../../../crypto/mpc/products/selections.ts";
+import type { TableIndex } from "#crypto/mpc/products/selections.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 
 /** The maximum number of factors. Tables double in size with each bit. */

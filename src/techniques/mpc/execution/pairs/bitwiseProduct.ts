@@ -3,7 +3,7 @@
  * factor, the reader selects 0 or 2^i times the owner's factor. A product of two 127-bit elements takes 8 KB,
  * so this suits small numbers of products.
  */
-import type { Field } from "../../../../../crypto/mpc/fields/field.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
 import { gathered, joined } from "../elements.ts";
 import type { Factors } from "../preparation.ts";
 import type { MatrixShape } from "../productCheck.ts";

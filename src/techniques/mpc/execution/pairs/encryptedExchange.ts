@@ -3,14 +3,14 @@
  * additive shares, and the first multiplies them. Both derive the same message schedule. It is pipelined:
  * while one party reads vectors, the other decrypts earlier replies.
  */
-import { AlthingError } from "../../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import {
 	KeyHolder,
 	Multiplier,
 	type ProductRing,
 	type ProductSum,
 	SLOTS,
-} from "../../../../../crypto/mpc/products/encryptedProducts.ts";
+} from "#crypto/mpc/products/encryptedProducts.ts";
 import { gathered, joined } from "../elements.ts";
 import { cheating, type Exchange } from "../openings.ts";
 import type { Factors } from "../preparation.ts";

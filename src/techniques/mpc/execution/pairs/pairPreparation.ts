@@ -8,10 +8,10 @@
  *
  * This is secure against semi-honest parties only: a wrong product is not detected.
  */
-import type { Field } from "../../../../../crypto/mpc/fields/field.ts";
-import type { ProductRing } from "../../../../../crypto/mpc/products/encryptedProducts.ts";
-import type { TableIndex } from "../../../../../crypto/mpc/products/selections.ts";
-import { randomBytes } from "../../../../../crypto/primitives/random.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
+import type { ProductRing } from "#crypto/mpc/products/encryptedProducts.ts";
+import type { TableIndex } from "#crypto/mpc/products/selections.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 import { cutLike, gathered, joined } from "../elements.ts";
 import type { Exchange } from "../openings.ts";

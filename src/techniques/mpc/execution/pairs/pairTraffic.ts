@@ -1,7 +1,7 @@
 /** The message sizes of two-party preprocessing. */
-import { LABEL_BYTES } from "../../../../../crypto/mpc/circuits/labelHash.ts";
-import { FIELDS } from "../../../../../crypto/mpc/fields/field.ts";
-import { productSizes, SLOTS } from "../../../../../crypto/mpc/products/encryptedProducts.ts";
+import { LABEL_BYTES } from "#crypto/mpc/circuits/labelHash.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
+import { productSizes, SLOTS } from "#crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit } from "../../circuit.ts";
 import { scheduleOf } from "../schedule.ts";
 import { BitIndices } from "./bitIndices.ts";

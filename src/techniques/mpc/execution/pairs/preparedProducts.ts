@@ -2,7 +2,7 @@
  * Groups the products of two-party preprocessing and chooses how to compute each group. Both parties derive
  * this from the circuit.
  */
-import { SLOTS } from "../../../../../crypto/mpc/products/encryptedProducts.ts";
+import { SLOTS } from "#crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 import { scheduleOf } from "../schedule.ts";
 import { BitIndices } from "./bitIndices.ts";

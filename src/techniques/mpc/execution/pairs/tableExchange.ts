@@ -1,16 +1,16 @@
 /** Oblivious table lookups: the first party owns the tables, and the second selects an entry from each. */
 
-import { hasCode } from "../../../../../crypto/error.ts";
-import { LABEL_WORDS } from "../../../../../crypto/mpc/circuits/labelHash.ts";
-import type { Field } from "../../../../../crypto/mpc/fields/field.ts";
-import { LabelReceiver, LabelSender } from "../../../../../crypto/mpc/products/labelTransfer.ts";
+import { hasCode } from "#crypto/error.ts";
+import { LABEL_WORDS } from "#crypto/mpc/circuits/labelHash.ts";
+import type { Field } from "#crypto/mpc/fields/field.ts";
+import { LabelReceiver, LabelSender } from "#crypto/mpc/products/labelTransfer.ts";
 import {
 	COVER_KEY_BYTES,
 	type TableIndex,
 	TableOwner,
 	TableReader,
-} from "../../../../../crypto/mpc/products/selections.ts";
-import { hashFields } from "../../../../../crypto/primitives/hash.ts";
+} from "#crypto/mpc/products/selections.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import { cutLike, joined } from "../elements.ts";
 import { cheating, decodedFrom, type Exchange } from "../openings.ts";
 

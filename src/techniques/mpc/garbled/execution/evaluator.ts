@@ -3,11 +3,11 @@
  * circuit.
  */
 
-import { equalBytes } from "../../../../../crypto/encoding/cbor.ts";
-import { Evaluation, pieceLengths } from "../../../../../crypto/mpc/circuits/garbling.ts";
-import { LABEL_BYTES, LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
-import { sha256 } from "../../../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../../../crypto/primitives/random.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { Evaluation, pieceLengths } from "#crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES, LabelHash } from "#crypto/mpc/circuits/labelHash.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import type { Exchange } from "../../execution/openings.ts";
 import { EVALUATOR, firstMask, GARBLERS, type Garbler, type WrittenCircuit } from "../programCircuit.ts";
 import { packed, packedBytes, unpacked } from "./bits.ts";

@@ -1,8 +1,8 @@
 /** A garbler of the three-party protocol. Both garblers derive the same garbled circuit from a joint seed. */
-import { differenceFrom, Garbling, pieceLengths, SUMS } from "../../../../../crypto/mpc/circuits/garbling.ts";
-import { LABEL_BYTES, LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
-import { hashFields, sha256 } from "../../../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../../../crypto/primitives/random.ts";
+import { differenceFrom, Garbling, pieceLengths, SUMS } from "#crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES, LabelHash } from "#crypto/mpc/circuits/labelHash.ts";
+import { hashFields, sha256 } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
 import type { Exchange } from "../../execution/openings.ts";
 import { EVALUATOR, firstMask, GARBLERS, type Garbler, type WrittenCircuit } from "../programCircuit.ts";
 import { packedBytes, unpacked } from "./bits.ts";

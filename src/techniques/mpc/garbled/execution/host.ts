@@ -1,8 +1,8 @@
 /**
  * Holds a garbled circuit party's state between turns, as ../../execution/host.ts does for secret sharing.
  */
-import { encodeCanonical } from "../../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../../crypto/error.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ComputingHost, Turn } from "../../execution/host.ts";
 import type { Exchange } from "../../execution/openings.ts";
 import { EVALUATOR, type Garbler, type WrittenCircuit } from "../programCircuit.ts";

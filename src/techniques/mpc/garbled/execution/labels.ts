@@ -1,7 +1,7 @@
 /** Hashes of wire labels, with which a party verifies and decodes a label without learning the other one. */
 
-import { equalBytes } from "../../../../../crypto/encoding/cbor.ts";
-import { LABEL_BYTES, type LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { LABEL_BYTES, type LabelHash } from "#crypto/mpc/circuits/labelHash.ts";
 
 /** The domain of a label hash. Labels are numbered within each use. */
 export interface Numbered {

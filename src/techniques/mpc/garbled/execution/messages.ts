@@ -1,12 +1,12 @@
 /** Message layout, label ownership and errors, shared by all parties of a garbled computation. */
 
-import { AlthingError } from "../../../../../crypto/error.ts";
-import { forEachChunk } from "../../../../../crypto/masking/maskStream.ts";
-import type { BooleanCircuit } from "../../../../../crypto/mpc/circuits/circuit.ts";
-import { type Evaluation, type Garbling, SUMS } from "../../../../../crypto/mpc/circuits/garbling.ts";
-import { LABEL_BYTES, type LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
-import { createPartyError } from "../../../../../crypto/partyFault.ts";
-import { hashFields } from "../../../../../crypto/primitives/hash.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { forEachChunk } from "#crypto/masking/maskStream.ts";
+import type { BooleanCircuit } from "#crypto/mpc/circuits/circuit.ts";
+import { type Evaluation, type Garbling, SUMS } from "#crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES, type LabelHash } from "#crypto/mpc/circuits/labelHash.ts";
+import { createPartyError } from "#crypto/partyFault.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import type { Garbler, WrittenCircuit } from "../programCircuit.ts";
 import { bitRows } from "./bits.ts";
 import { hashesOf } from "./labels.ts";

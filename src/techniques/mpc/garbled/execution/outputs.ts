@@ -1,8 +1,8 @@
 /** Decodes the evaluator's output labels with the garblers' hashes. */
 
-import { equalBytes } from "../../../../../crypto/encoding/cbor.ts";
-import type { Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
-import { LABEL_BYTES, LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import type { Row } from "#crypto/mpc/circuits/circuit.ts";
+import { LABEL_BYTES, LabelHash } from "#crypto/mpc/circuits/labelHash.ts";
 import type { WrittenCircuit } from "../programCircuit.ts";
 import { bitsOf } from "./labels.ts";
 import { cheating, hashKeyOf, noResult, otherGarbling, sized } from "./messages.ts";

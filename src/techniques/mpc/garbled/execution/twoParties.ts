@@ -4,24 +4,19 @@
  * requires a third organization.
  */
 
-import { hasCode } from "../../../../../crypto/error.ts";
-import {
-	differenceFrom,
-	Evaluation,
-	Garbling,
-	pieceLengths,
-} from "../../../../../crypto/mpc/circuits/garbling.ts";
-import { LABEL_BYTES, LabelHash } from "../../../../../crypto/mpc/circuits/labelHash.ts";
+import { hasCode } from "#crypto/error.ts";
+import { differenceFrom, Evaluation, Garbling, pieceLengths } from "#crypto/mpc/circuits/garbling.ts";
+import { LABEL_BYTES, LabelHash } from "#crypto/mpc/circuits/labelHash.ts";
 import {
 	COLUMNS,
 	choicesBytes,
 	receiveLabels,
 	sendLabels,
-} from "../../../../../crypto/mpc/circuits/transfer/correlatedTransfer.ts";
-import { hashFields, sha256 } from "../../../../../crypto/primitives/hash.ts";
-import { randomBytes } from "../../../../../crypto/primitives/random.ts";
-import { ELEMENT_BYTES } from "../../../../../crypto/primitives/ristretto255.ts";
-import { chooseKeys, KeyOffer } from "../../../../../crypto/transfer/baseTransfer.ts";
+} from "#crypto/mpc/circuits/transfer/correlatedTransfer.ts";
+import { hashFields, sha256 } from "#crypto/primitives/hash.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { ELEMENT_BYTES } from "#crypto/primitives/ristretto255.ts";
+import { chooseKeys, KeyOffer } from "#crypto/transfer/baseTransfer.ts";
 import type { Exchange } from "../../execution/openings.ts";
 import type { WrittenCircuit } from "../programCircuit.ts";
 import { unpacked } from "./bits.ts";

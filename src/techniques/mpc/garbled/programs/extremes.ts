@@ -2,9 +2,9 @@
  * The largest or smallest values of a column over all organizations' records, without revealing their owners.
  */
 import { z } from "zod";
-import type { Bits, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
-import { add, constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
-import { boundsSchema, columnName, whereSchema } from "../../../queries/spec.ts";
+import type { Bits, Row } from "#crypto/mpc/circuits/circuit.ts";
+import { add, constant, isLess } from "#crypto/mpc/circuits/integers.ts";
+import { boundsSchema, columnName, whereSchema } from "#src/techniques/queries/spec.ts";
 import { thresholdBit } from "../../revealed.ts";
 import { MAX_STEP, sortedSteps, VALUE_BITS, valueAt } from "../columnValues.ts";
 import { lanesToOrder, largestOfBoth } from "../order.ts";

@@ -1,7 +1,7 @@
 /** Ranks groups by their total number of records, or by the sum of a column, without revealing the totals. */
 import { z } from "zod";
-import type { Bit, Bits, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
-import { add, constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
+import type { Bit, Bits, Row } from "#crypto/mpc/circuits/circuit.ts";
+import { add, constant, isLess } from "#crypto/mpc/circuits/integers.ts";
 import { groupCount, groupKeys, groupNames, groupsSchema } from "../../programs/common/recordGroups.ts";
 import { columnList } from "../../revealed.ts";
 import { comparedSchema, comparedText, localTotals, TOTAL_BITS } from "../compared.ts";

@@ -3,10 +3,10 @@
  * amount.
  */
 import { z } from "zod";
-import type { Bit, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
-import { constant, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
-import type { QueryRecords } from "../../../queries/records.ts";
-import { rangeOf } from "../../../queries/values.ts";
+import type { Bit, Row } from "#crypto/mpc/circuits/circuit.ts";
+import { constant, isLess } from "#crypto/mpc/circuits/integers.ts";
+import type { QueryRecords } from "#src/techniques/queries/records.ts";
+import { rangeOf } from "#src/techniques/queries/values.ts";
 import { FINE_STEPS, groupKeys, localGroups, STEPS } from "../../programs/common/recordGroups.ts";
 import { comparedSchema, comparedText, localTotals, TOTAL_BITS } from "../compared.ts";
 import type { GarbledProgram } from "../program.ts";

@@ -4,10 +4,10 @@
  * and the median is the maximum of that half.
  */
 import { z } from "zod";
-import { AlthingError } from "../../../../../crypto/error.ts";
-import type { Bits, Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
-import { add, constant, isLess, select } from "../../../../../crypto/mpc/circuits/integers.ts";
-import { boundsSchema, columnName, whereSchema } from "../../../queries/spec.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Bits, Row } from "#crypto/mpc/circuits/circuit.ts";
+import { add, constant, isLess, select } from "#crypto/mpc/circuits/integers.ts";
+import { boundsSchema, columnName, whereSchema } from "#src/techniques/queries/spec.ts";
 import { MAX_MEDIAN_VALUES, requireRoom, sharedRowCap } from "../../recordCaps.ts";
 import { thresholdBit } from "../../revealed.ts";
 import { MAX_STEP, sortedSteps, VALUE_BITS, valueAt } from "../columnValues.ts";

@@ -2,7 +2,7 @@
  * Secret-shared forms of `largest_site` and `largest_groups`, for any number of organizations. They have the
  * same inputs and results as the garbled programs, so a job can use either protocol.
  */
-import { AlthingError } from "../../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { addVectors, boundedInputs } from "../../arithmetic/bounds.ts";
 import { isAtLeast } from "../../arithmetic/comparison.ts";
 import { Numbers, type Range } from "../../arithmetic/numbers.ts";

@@ -1,9 +1,9 @@
 /** Computes the moments or joined columns that an organization shares for correlations and regressions. */
 
 import { z } from "zod";
-import { columnNamed, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import { boundsSchema, columnName } from "../../../queries/spec.ts";
-import { clamp, rangeOf } from "../../../queries/values.ts";
+import { columnNamed, numberOf, type QueryRecords, rowFilter } from "#src/techniques/queries/records.ts";
+import { boundsSchema, columnName } from "#src/techniques/queries/spec.ts";
+import { clamp, rangeOf } from "#src/techniques/queries/values.ts";
 import { upperPairs } from "../../arithmetic/semidefinite.ts";
 import { countedRows, oneCell } from "../../countedRows.ts";
 import { capOf, deviationOf, type GroupLimits, type GroupQuery } from "./recordGroups.ts";

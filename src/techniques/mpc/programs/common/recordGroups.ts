@@ -4,17 +4,17 @@
  */
 
 import { z } from "zod";
-import { MAX_NARROW_CAP, recordCap, statedRecordCap } from "../../../../jobs/keys/recordCap.ts";
-import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
+import { MAX_NARROW_CAP, recordCap, statedRecordCap } from "#src/jobs/keys/recordCap.ts";
+import { numberOf, type QueryRecords, rowFilter } from "#src/techniques/queries/records.ts";
 import {
 	type Condition,
 	cellCount,
 	type Dimension,
 	dimensionSchema,
 	whereSchema,
-} from "../../../queries/spec.ts";
-import { axisOf } from "../../../queries/tables.ts";
-import { clamp, tableCellOf } from "../../../queries/values.ts";
+} from "#src/techniques/queries/spec.ts";
+import { axisOf } from "#src/techniques/queries/tables.ts";
+import { clamp, tableCellOf } from "#src/techniques/queries/values.ts";
 import { addVectors, boundedInputs } from "../../arithmetic/bounds.ts";
 import type { Numbers } from "../../arithmetic/numbers.ts";
 import { countedRows, type PersonKeys } from "../../countedRows.ts";

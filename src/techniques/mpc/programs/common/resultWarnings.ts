@@ -1,5 +1,5 @@
 /** Warnings that several programs share. */
-import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 
 /**
  * Returns a warning about some columns, or false if there are none.

@@ -3,7 +3,7 @@
  * Only their ratios are opened, to four decimals.
  */
 import { z } from "zod";
-import { warningsField } from "../../../../jobs/results/answerWarnings.ts";
+import { warningsField } from "#src/jobs/results/answerWarnings.ts";
 import { isLess, nearest, not } from "../../arithmetic/comparison.ts";
 import { overRoots } from "../../arithmetic/division.ts";
 import { upperIndex } from "../../arithmetic/semidefinite.ts";

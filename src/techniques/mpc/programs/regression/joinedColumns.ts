@@ -1,5 +1,5 @@
 /** Moments of vertically partitioned data, where organizations hold different columns of the same records. */
-import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import { addVectors, boundedInputs, heldToZeros } from "../../arithmetic/bounds.ts";
 import { type Bits, isAtLeast, isEqual, not } from "../../arithmetic/comparison.ts";
 import { overRoots } from "../../arithmetic/division.ts";

@@ -1,6 +1,6 @@
 /** Least squares from noised moments. Every recipient solves it in the clear. */
-import { warningsField } from "../../../../jobs/results/answerWarnings.ts";
-import { rangeOf } from "../../../queries/values.ts";
+import { warningsField } from "#src/jobs/results/answerWarnings.ts";
+import { rangeOf } from "#src/techniques/queries/values.ts";
 import { indices } from "../../arithmetic/matrices.ts";
 import { upperIndex, upperPairs } from "../../arithmetic/semidefinite.ts";
 import type { Opened } from "../../program.ts";

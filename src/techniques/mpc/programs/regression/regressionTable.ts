@@ -1,6 +1,6 @@
 /** Builds the table and warnings of an exact linear regression from the opened values. */
-import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
-import { rangeOf } from "../../../queries/values.ts";
+import { type AnswerWarning, warningsField } from "#src/jobs/results/answerWarnings.ts";
+import { rangeOf } from "#src/techniques/queries/values.ts";
 import type { Opened } from "../../program.ts";
 import type { Measure } from "../common/localMoments.ts";
 import { collinearColumns, constantColumns, wideBounds } from "../common/resultWarnings.ts";

@@ -3,11 +3,11 @@
  * standard deviation.
  */
 import { z } from "zod";
-import { warningsField } from "../../../../jobs/results/answerWarnings.ts";
-import { countEstimate } from "../../../queries/estimate.ts";
-import { meanAnswer, varianceAnswer } from "../../../queries/moments.ts";
-import { boundsSchema, columnName } from "../../../queries/spec.ts";
-import { rangeOf } from "../../../queries/values.ts";
+import { warningsField } from "#src/jobs/results/answerWarnings.ts";
+import { countEstimate } from "#src/techniques/queries/estimate.ts";
+import { meanAnswer, varianceAnswer } from "#src/techniques/queries/moments.ts";
+import { boundsSchema, columnName } from "#src/techniques/queries/spec.ts";
+import { rangeOf } from "#src/techniques/queries/values.ts";
 import type { Program } from "../../program.ts";
 import { columnList } from "../../revealed.ts";
 import {

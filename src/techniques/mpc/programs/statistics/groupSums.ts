@@ -1,6 +1,6 @@
 /** Adds up the organizations' groups, keeps small groups hidden, and reads what was opened. */
-import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
-import { type Estimate, gaussianLaw, type NoiseLaw } from "../../../queries/estimate.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { type Estimate, gaussianLaw, type NoiseLaw } from "#src/techniques/queries/estimate.ts";
 import { addVectors, boundedInputs } from "../../arithmetic/bounds.ts";
 import { isAtLeast } from "../../arithmetic/comparison.ts";
 import type { Opened } from "../../program.ts";

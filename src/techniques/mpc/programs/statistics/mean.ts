@@ -1,10 +1,10 @@
 /** The mean and variance of one column over all organizations' records. */
 import { z } from "zod";
-import { warningsField } from "../../../../jobs/results/answerWarnings.ts";
-import { meanAnswer, varianceAnswer } from "../../../queries/moments.ts";
-import type { QueryRecords } from "../../../queries/records.ts";
-import { boundsSchema, columnName } from "../../../queries/spec.ts";
-import { rangeOf } from "../../../queries/values.ts";
+import { warningsField } from "#src/jobs/results/answerWarnings.ts";
+import { meanAnswer, varianceAnswer } from "#src/techniques/queries/moments.ts";
+import type { QueryRecords } from "#src/techniques/queries/records.ts";
+import { boundsSchema, columnName } from "#src/techniques/queries/spec.ts";
+import { rangeOf } from "#src/techniques/queries/values.ts";
 import type { Program } from "../../program.ts";
 import { groupKeys, type LocalGroups, localGroups } from "../common/recordGroups.ts";
 import { openedGroups, openGroups, revealedGroups, told } from "./groupSums.ts";

@@ -6,13 +6,13 @@
  * instead, as for queries.
  */
 import { z } from "zod";
-import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
-import { gaussianLaw } from "../../../queries/estimate.ts";
-import { quantilesAnswer } from "../../../queries/quantiles.ts";
-import { nodeAbove, treeLength } from "../../../queries/quantileTree.ts";
-import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import { boundsSchema, columnName } from "../../../queries/spec.ts";
-import { clamp } from "../../../queries/values.ts";
+import { type AnswerWarning, warningsField } from "#src/jobs/results/answerWarnings.ts";
+import { gaussianLaw } from "#src/techniques/queries/estimate.ts";
+import { quantilesAnswer } from "#src/techniques/queries/quantiles.ts";
+import { nodeAbove, treeLength } from "#src/techniques/queries/quantileTree.ts";
+import { numberOf, type QueryRecords, rowFilter } from "#src/techniques/queries/records.ts";
+import { boundsSchema, columnName } from "#src/techniques/queries/spec.ts";
+import { clamp } from "#src/techniques/queries/values.ts";
 import { countInputs } from "../../arithmetic/bounds.ts";
 import { type Bits, isAtLeast } from "../../arithmetic/comparison.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";

@@ -1,11 +1,11 @@
 /** The sum of one column over all organizations' records. */
 
 import { z } from "zod";
-import { matchingRows } from "../../../../data/persons/contributions.ts";
-import { linearEstimate } from "../../../queries/estimate.ts";
-import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import { boundsSchema, columnName } from "../../../queries/spec.ts";
-import { clamp, sumScale } from "../../../queries/values.ts";
+import { matchingRows } from "#src/data/persons/contributions.ts";
+import { linearEstimate } from "#src/techniques/queries/estimate.ts";
+import { numberOf, type QueryRecords, rowFilter } from "#src/techniques/queries/records.ts";
+import { boundsSchema, columnName } from "#src/techniques/queries/spec.ts";
+import { clamp, sumScale } from "#src/techniques/queries/values.ts";
 import type { Program } from "../../program.ts";
 import { deviationOf, groupKeys, localGroups, type Measure, STEPS } from "../common/recordGroups.ts";
 import { openedGroups, openGroups, revealedGroups, told } from "./groupSums.ts";

@@ -5,8 +5,8 @@
  * at risk, the curve is the running product of 1 - d / n (Kaplan and Meier 1958). Only the curves are opened,
  * to a thousandth. Below about a thousand records, their steps reveal d and n.
  */
-import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
-import { normalTail } from "../../../../statistics/normal.ts";
+import { type AnswerWarning, warningsField } from "#src/jobs/results/answerWarnings.ts";
+import { normalTail } from "#src/statistics/normal.ts";
 import { countInputs } from "../../arithmetic/bounds.ts";
 import { indices } from "../../arithmetic/matrices.ts";
 import type { Opened, Program } from "../../program.ts";

@@ -3,7 +3,7 @@
  * the product up to cell k is the curve at k widths. Within a cell, events count before censorings.
  */
 
-import { cellOf, numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
+import { cellOf, numberOf, type QueryRecords, rowFilter } from "#src/techniques/queries/records.ts";
 import { countedRows } from "../../countedRows.ts";
 import type { SurvivalChoice } from "./survivalKeys.ts";
 

@@ -1,7 +1,7 @@
 /** The job file keys of the `survival` program. */
 
 import { z } from "zod";
-import { categoricalSchema, columnName } from "../../../queries/spec.ts";
+import { categoricalSchema, columnName } from "#src/techniques/queries/spec.ts";
 import type { PersonKeys } from "../../countedRows.ts";
 import { groupKeys } from "../common/recordGroups.ts";
 

@@ -1,5 +1,5 @@
 /** The warnings of survival curves and the log-rank test. */
-import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import { aboutColumns } from "../common/resultWarnings.ts";
 import { MAX_AMBIGUITY } from "./survivalCircuit.ts";
 

@@ -1,5 +1,5 @@
 /** The refusal of differential privacy by programs that have no noised form. */
-import { AlthingError } from "../../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 
 /** @throws AlthingError `job.invalid` if the job requests differential privacy */

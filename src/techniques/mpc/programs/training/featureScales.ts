@@ -1,8 +1,8 @@
 /** The scaling between a model's inputs and the columns' original units. */
 
-import { FeatureEncoder } from "../../../../data/features/featureEncoder.ts";
-import type { DatasetSchema } from "../../../../data/schema.ts";
-import { rangeOf } from "../../../queries/values.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { rangeOf } from "#src/techniques/queries/values.ts";
 import type { TrainingChoice } from "./trainingRecords.ts";
 
 /** A model's input is (value - centre) / halfWidth. */

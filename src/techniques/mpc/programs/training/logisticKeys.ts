@@ -1,10 +1,10 @@
 /** The job file keys, solver choice and inputs of the programs that train a logistic regression. */
 import { z } from "zod";
-import { AlthingError } from "../../../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../../data/schema.ts";
-import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
-import { type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import { columnName } from "../../../queries/spec.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { type QueryRecords, rowFilter } from "#src/techniques/queries/records.ts";
+import { columnName } from "#src/techniques/queries/spec.ts";
 import { MAX_PARTIES_WITH_INTEGERS } from "../../circuit.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
 import { guardBits } from "./lengthChecks.ts";

@@ -3,7 +3,7 @@
  * its accuracy on held-out records and, unless the job states a penalty, maximum likelihood estimates from all records.
  */
 import { z } from "zod";
-import type { DatasetSchema } from "../../../../data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { type Bits, isAtLeast, nearest } from "../../arithmetic/comparison.ts";
 import { indices } from "../../arithmetic/matrices.ts";
 import type { Numbers } from "../../arithmetic/numbers.ts";

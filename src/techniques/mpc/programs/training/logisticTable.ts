@@ -1,7 +1,7 @@
 /** Builds the result of a logistic regression from the opened values. */
-import { derivedIndicators } from "../../../../data/derivation/derivedFeature.ts";
-import type { DatasetSchema } from "../../../../data/schema.ts";
-import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
+import { derivedIndicators } from "#src/data/derivation/derivedFeature.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { type AnswerWarning, warningsField } from "#src/jobs/results/answerWarnings.ts";
 import type { Opened } from "../../program.ts";
 import { aboutColumns, collinearColumns } from "../common/resultWarnings.ts";
 import { featureScales } from "./featureScales.ts";

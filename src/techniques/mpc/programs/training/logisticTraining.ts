@@ -12,7 +12,7 @@
  * zeros otherwise (lengthChecks.ts). Any output derived from the model must be multiplied by
  * {@link TrainedModel.isBounded}.
  */
-import type { DatasetSchema } from "../../../../data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { inverse } from "../../arithmetic/inverse.ts";
 import { identity } from "../../arithmetic/matrices.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";

@@ -4,12 +4,12 @@
  * the sigmoid, and divergence is checked as in logisticTraining.ts.
  */
 import { z } from "zod";
-import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
-import { sha256 } from "../../../../../crypto/primitives/hash.ts";
-import type { DatasetSchema } from "../../../../data/schema.ts";
-import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
-import { cellOf } from "../../../queries/records.ts";
-import { categoricalSchema } from "../../../queries/spec.ts";
+import { publicPermutation } from "#crypto/masking/publicPermutation.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { cellOf } from "#src/techniques/queries/records.ts";
+import { categoricalSchema } from "#src/techniques/queries/spec.ts";
 import { isLess, isZero, nearest } from "../../arithmetic/comparison.ts";
 import { indices, transposed } from "../../arithmetic/matrices.ts";
 import { Numbers, signedBits } from "../../arithmetic/numbers.ts";

@@ -4,10 +4,10 @@
  * with as many scores as there are coefficients can solve for it.
  */
 import { z } from "zod";
-import type { DatasetSchema } from "../../../../data/schema.ts";
-import { type AnswerWarning, warningsField } from "../../../../jobs/results/answerWarnings.ts";
-import { type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import { whereSchema } from "../../../queries/spec.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { type AnswerWarning, warningsField } from "#src/jobs/results/answerWarnings.ts";
+import { type QueryRecords, rowFilter } from "#src/techniques/queries/records.ts";
+import { whereSchema } from "#src/techniques/queries/spec.ts";
 import { nearest } from "../../arithmetic/comparison.ts";
 import { indices } from "../../arithmetic/matrices.ts";
 import type { Numbers } from "../../arithmetic/numbers.ts";

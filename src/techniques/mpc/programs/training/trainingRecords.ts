@@ -4,15 +4,15 @@
  */
 
 import { z } from "zod";
-import { AlthingError } from "../../../../../crypto/error.ts";
-import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
-import { sha256 } from "../../../../../crypto/primitives/hash.ts";
-import { requirePlainColumns } from "../../../../data/features/featureColumns.ts";
-import { FeatureEncoder } from "../../../../data/features/featureEncoder.ts";
-import type { DatasetSchema } from "../../../../data/schema.ts";
-import { numberOf, type QueryRecords, rowFilter } from "../../../queries/records.ts";
-import { type Condition, whereSchema } from "../../../queries/spec.ts";
-import { rangeOf } from "../../../queries/values.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { publicPermutation } from "#crypto/masking/publicPermutation.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { requirePlainColumns } from "#src/data/features/featureColumns.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { numberOf, type QueryRecords, rowFilter } from "#src/techniques/queries/records.ts";
+import { type Condition, whereSchema } from "#src/techniques/queries/spec.ts";
+import { rangeOf } from "#src/techniques/queries/values.ts";
 import { boundedInputs } from "../../arithmetic/bounds.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";
 import { countedRows, oneCell, type PersonKeys } from "../../countedRows.ts";

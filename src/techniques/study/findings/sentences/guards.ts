@@ -1,5 +1,5 @@
 /** The sentences about the disclosure guards of regression models. They are in no certified state, so you can reword them. */
-import { listText } from "../../../../jobs/results/methods.ts";
+import { listText } from "#src/jobs/results/methods.ts";
 import type { SharedSentences } from "../facts.ts";
 import { quote } from "./quoting.ts";
 

@@ -1,5 +1,5 @@
 /** The sentences about imputation. They are in no certified state, so you can reword them. */
-import { listText } from "../../../../jobs/results/methods.ts";
+import { listText } from "#src/jobs/results/methods.ts";
 import type { SharedSentences } from "../facts.ts";
 import { quote } from "./quoting.ts";
 

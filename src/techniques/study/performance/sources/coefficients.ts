@@ -1,8 +1,8 @@
 /** A linear, logistic or Cox regression that is given by its published coefficients. */
 
-import { AlthingError } from "../../../../../crypto/error.ts";
-import { shortList } from "../../../../data/shortList.ts";
-import { exp, log } from "../../../../statistics/elementary.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { shortList } from "#src/data/shortList.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
 import { needsOf } from "../../cohort/needs.ts";
 import type { StudySetting, StudyTable } from "../../contract/table.ts";
 import { designOf } from "../../formula/design.ts";

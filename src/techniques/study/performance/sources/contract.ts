@@ -1,5 +1,5 @@
 /** What an analysis needs from any source of predictions. */
-import type { ScoredRows } from "../../../../learning/performance/localRows.ts";
+import type { ScoredRows } from "#src/learning/performance/localRows.ts";
 import type { Need } from "../../contract/kind.ts";
 import type { StudyTable } from "../../contract/table.ts";
 import type { Design } from "../../formula/types.ts";

@@ -1,6 +1,6 @@
 /** The keys that say where an analysis gets its predictions. With none of them, it uses the study's `predictions`. */
 import { z } from "zod";
-import { horizonsKey } from "../../../../data/features/derivationKeys.ts";
+import { horizonsKey } from "#src/data/features/derivationKeys.ts";
 import { referenceKey } from "../../regression/keys.ts";
 
 const MAX_TERMS = 256;

@@ -1,5 +1,5 @@
 /** Predictions that the records already have in a column. */
-import { AlthingError } from "../../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { valueIn } from "../../cohort/needs.ts";
 import type { Need } from "../../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../../contract/table.ts";

@@ -1,5 +1,5 @@
 /** Where the predictions and outcomes of an analysis come from: a column, coefficients, or the study's stored model. */
-import { AlthingError } from "../../../../../crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { StudySetting } from "../../contract/table.ts";
 import { openCoefficients } from "./coefficients.ts";
 import type { Source } from "./contract.ts";

@@ -1,6 +1,6 @@
 /** The row of a category in an exact Table 1, without its small cells. */
 
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { LevelSummary } from "../../contract/answer.ts";
 import type { StudySetting } from "../../contract/table.ts";
 import { unitsTogether } from "../../regression/smallCounts.ts";

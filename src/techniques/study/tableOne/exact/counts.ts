@@ -1,6 +1,6 @@
 /** The first sums of an exact Table 1. They count, and apply the disclosure guards before any group's values are added. */
-import { addTerms } from "../../../../statistics/exactSummation.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { addTerms } from "#src/statistics/exactSummation.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import type { Finding } from "../../contract/finding.ts";
 import type { Behaviors } from "../../contract/revisions.ts";

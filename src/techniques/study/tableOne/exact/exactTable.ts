@@ -1,5 +1,5 @@
 /** Table 1 without noise: guarded counts, then moments, then the searches for quartiles and ranks. */
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../../contract/analysis.ts";
 import type { NumberSummary, TableOne, TableOneRow, TableTest } from "../../contract/answer.ts";
 import { together } from "../../contract/composition.ts";

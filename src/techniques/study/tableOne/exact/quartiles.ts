@@ -2,7 +2,7 @@
  * Quartiles as R's default (type 7), by a search for the order statistics that define them. Each round finds one more
  * decimal digit from the numbers of values up to at most nine thresholds, for all samples at once.
  */
-import { log10 } from "../../../../statistics/elementary.ts";
+import { log10 } from "#src/statistics/elementary.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import type { StudyTable } from "../../contract/table.ts";
 import type { Sample } from "../../regression/moments.ts";

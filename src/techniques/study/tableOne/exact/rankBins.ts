@@ -2,9 +2,9 @@
  * Divides a column's values, of all groups together, into intervals for a rank test. An interval is halved only while it
  * has twice the smallest cell, so the search never closes in on a rare value. ../README.md says what it reveals.
  */
-import { countWhile } from "../../../../statistics/countWhile.ts";
-import { log10 } from "../../../../statistics/elementary.ts";
-import { addTerms } from "../../../../statistics/exactSummation.ts";
+import { countWhile } from "#src/statistics/countWhile.ts";
+import { log10 } from "#src/statistics/elementary.ts";
+import { addTerms } from "#src/statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import { raiseMaximum, type Scans, type Tally, valuesFrom } from "../../contract/scan.ts";
 import type { StudyTable } from "../../contract/table.ts";

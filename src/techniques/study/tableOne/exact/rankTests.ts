@@ -2,8 +2,8 @@
  * The tests of Wilcoxon (1945) and of Kruskal and Wallis (1952), corrected for ties. Each value gets the middle rank of
  * its bin, and only each group's sum of ranks is revealed. ../README.md derives the bounds.
  */
-import { chiSquaredQuantile, chiSquaredTail } from "../../../../statistics/distributions.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { chiSquaredQuantile, chiSquaredTail } from "#src/statistics/distributions.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import type { TableTest } from "../../contract/answer.ts";
 import type { StudyTable } from "../../contract/table.ts";

@@ -1,6 +1,6 @@
 /** Joins the organizations that are too small for a column of their own in a Table 1 by `site()`. */
 
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import type { StudyTable } from "../../contract/table.ts";
 import { SITE_SEPARATOR } from "../../formula/columns.ts";

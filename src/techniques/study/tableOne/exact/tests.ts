@@ -1,7 +1,7 @@
 /** Tests of whether groups differ, as R's t.test, aov, chisq.test and fisher.test compute them by default. */
-import { fTail, studentTail } from "../../../../statistics/distributions.ts";
-import { computeFisherTest } from "../../../../statistics/fisher.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { fTail, studentTail } from "#src/statistics/distributions.ts";
+import { computeFisherTest } from "#src/statistics/fisher.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { HypothesisTest, TableTest } from "../../contract/answer.ts";
 import { TEST_NAMES } from "../../released/testNames.ts";
 import { chiSquaredTest } from "../../survival/curves.ts";

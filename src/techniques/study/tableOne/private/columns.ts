@@ -1,7 +1,7 @@
 /** A column's noised totals, as summaries of any set of groups and as a comparison of groups. */
 
-import { clamp } from "../../../../statistics/clamp.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { TableOneRow } from "../../contract/answer.ts";
 import type { LevelColumn, NumberColumn } from "../layout.ts";
 import { type Comparison, compareMeans, compareShares } from "./comparisons.ts";

@@ -1,6 +1,6 @@
 /** Compares independent groups, with the sampling variance and the noise of each. */
-import { dot, invertPositiveDefinite, multiplyVector } from "../../../../statistics/matrices.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { dot, invertPositiveDefinite, multiplyVector } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { HypothesisTest } from "../../contract/answer.ts";
 import { TEST_NAMES } from "../../released/testNames.ts";
 import { chiSquaredTest } from "../../survival/curves.ts";

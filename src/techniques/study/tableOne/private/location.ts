@@ -1,7 +1,7 @@
 /** Finds where each numeric column's values lie within its public bounds, from noised histograms of all groups together. */
 
-import { clamp } from "../../../../statistics/clamp.ts";
-import { exp, log } from "../../../../statistics/elementary.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
 import type { NoisedSum, Steps } from "../../contract/analysis.ts";
 import { type Histogram, occupiedHistogram } from "../../noisyCounts/estimates.ts";
 import { type Summing, sumOfRows } from "../../noisyCounts/rowSums.ts";

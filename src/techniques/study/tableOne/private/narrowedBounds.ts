@@ -1,5 +1,5 @@
 /** Writes and reads the warning that a private Table 1 has narrowed some columns. It is the answer's only record of them. */
-import { roundedInterval } from "../../../../statistics/presentation/digits.ts";
+import { roundedInterval } from "#src/statistics/presentation/digits.ts";
 import type { Finding, Warning } from "../../contract/finding.ts";
 import { createFinding } from "../../findings/shared.ts";
 import { readFacts } from "../../released/readAnswer.ts";

@@ -1,8 +1,8 @@
 /** Table 1 with differential privacy. ../README.md has the method and the bounds of its sums. */
-import type { PersonBounds } from "../../../../jobs/keys/privacyUnit.ts";
-import type { AnswerWarning } from "../../../../jobs/results/answerWarnings.ts";
-import { clamp } from "../../../../statistics/clamp.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import type { PersonBounds } from "#src/jobs/keys/privacyUnit.ts";
+import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../../contract/analysis.ts";
 import type { TableOne, TableOneRow } from "../../contract/answer.ts";
 import type { Finding } from "../../contract/finding.ts";

@@ -1,7 +1,7 @@
 /** One column within one group, from noised totals. */
 
-import { clamp } from "../../../../statistics/clamp.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { LevelSummary, NumberSummary } from "../../contract/answer.ts";
 import {
 	CLEAR,

@@ -1,7 +1,7 @@
 /** The noised sums of a private Table 1 that are taken by group. Each column adds a vector of norm at most 1 per row. */
 
-import { clamp } from "../../../../statistics/clamp.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { NoisedSum, Steps } from "../../contract/analysis.ts";
 import type { StudyTable } from "../../contract/table.ts";
 import { type Noisy, type Summing, sumOfRows } from "../../noisyCounts/rowSums.ts";

@@ -1,5 +1,5 @@
 /** Counts the buckets of columns of codes. The frequent ones become cells, and all other rows of a column share one more. */
-import { BUCKETS } from "../../../../data/features/buckets.ts";
+import { BUCKETS } from "#src/data/features/buckets.ts";
 import type { AdditiveState, PhaseRound, PhaseRules } from "../additiveState.ts";
 import { readBucket } from "../cells/axes.ts";
 import { newGroup } from "../cells/groups.ts";

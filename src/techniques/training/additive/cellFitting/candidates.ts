@@ -1,5 +1,5 @@
 /** The tables that are worth testing: pairs of important columns, and of the parts of a timestamp. */
-import { clamp } from "../../../../statistics/clamp.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import { MAX_TABLE_LEVELS } from "../../job/additiveChoice.ts";
 import type { AdditiveState } from "../additiveState.ts";
 import { type Axis, levelCount } from "../cells/axes.ts";

@@ -2,8 +2,8 @@
  * A round that sums the clipped residuals and the curvatures of rows by cell, as a round of DP-EBM does (Nori et al. 2021).
  * The groups divide a row's norm.
  */
-import type { SparseRows } from "../../../../jobs/kernel/statistic.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import type { SparseRows } from "#src/jobs/kernel/statistic.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { UnitMeans } from "../../automatic/measuring.ts";
 import type { AdditiveState, PhaseRound } from "../additiveState.ts";
 import type { Group } from "../cells/groups.ts";

@@ -2,7 +2,7 @@
  * Tells the buckets that hold records from those that only noise has selected. The count of buckets admits hundreds of empty
  * ones, so that it misses few rare codes. Later rounds measure each bucket again, as the sum of its rows' curvatures.
  */
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { type Group, sharesOf } from "../cells/groups.ts";
 import { SEEN_SIGMAS } from "../gaps.ts";
 

@@ -1,7 +1,7 @@
 /** The axes of groups of cells. An axis divides one column into levels, and a row lies at one level or between two. */
 
 import { z } from "zod";
-import { BUCKET_BITS, BUCKETS } from "../../../../data/features/buckets.ts";
+import { BUCKET_BITS, BUCKETS } from "#src/data/features/buckets.ts";
 
 const index = z.int().min(0);
 

@@ -1,7 +1,7 @@
 /** Finds a row's cells in several groups. Its time does not depend on the row. */
-import { BUCKETS } from "../../../../data/features/buckets.ts";
-import type { Row } from "../../../../jobs/kernel/statistic.ts";
-import { clamp } from "../../../../statistics/clamp.ts";
+import { BUCKETS } from "#src/data/features/buckets.ts";
+import type { Row } from "#src/jobs/kernel/statistic.ts";
+import { clamp } from "#src/statistics/clamp.ts";
 import type { Terms } from "../terms.ts";
 import { type Axis, levelCount, readBucket } from "./axes.ts";
 import { cellCount, type Group } from "./groups.ts";

@@ -2,7 +2,7 @@
  * Applies linear maps to a row's centered terms. The image of each basis vector (basis.ts) is computed once for the round,
  * and a row adds up the few that it has.
  */
-import type { Row } from "../../../../jobs/kernel/statistic.ts";
+import type { Row } from "#src/jobs/kernel/statistic.ts";
 import type { Basis } from "./basis.ts";
 import { Layout, roundToStrips, STRIP } from "./vectors.ts";
 

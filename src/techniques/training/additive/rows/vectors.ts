@@ -1,6 +1,6 @@
 /** An instance of vectors.wat, and the layout of its memory. */
-import { growMemory, type WasmMemory } from "../../../../../crypto/kernels/wasmMemory.ts";
-import { wasmInstance } from "../../../../../crypto/kernels/wasmModule.ts";
+import { growMemory, type WasmMemory } from "#crypto/kernels/wasmMemory.ts";
+import { wasmInstance } from "#crypto/kernels/wasmModule.ts";
 import { ROW_VECTORS_KERNEL } from "./vectorsBytes.ts";
 
 /** vectors.wat documents what each function reads and writes. */

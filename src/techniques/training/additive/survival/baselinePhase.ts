@@ -3,16 +3,10 @@
  * that are not clipped (../hazards.ts). An extended Kalman filter weighs each round against those before it, and against the
  * prior that neighboring intervals are off by similar factors.
  */
-import { clamp } from "../../../../statistics/clamp.ts";
-import { exp, pow } from "../../../../statistics/elementary.ts";
-import {
-	addOuterProduct,
-	dot,
-	multiplyVector,
-	packUpper,
-	unpackUpper,
-} from "../../../../statistics/matrices.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { exp, pow } from "#src/statistics/elementary.ts";
+import { addOuterProduct, dot, multiplyVector, packUpper, unpackUpper } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { intoUnitBall } from "../../automatic/measuring.ts";
 import type { AdditiveState, PhaseRules } from "../additiveState.ts";
 import { createIntervalScorer, type Hazards } from "../hazards.ts";

@@ -2,10 +2,10 @@
  * Measures a life table of all records. It gives the baseline with which the descent starts, and the end of the follow-up.
  * Its intervals follow from the noised quantiles of the times and from the job's horizons.
  */
-import { isEvent } from "../../../../data/survivalLabel.ts";
-import { clamp } from "../../../../statistics/clamp.ts";
-import { log1p } from "../../../../statistics/elementary.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import { isEvent } from "#src/data/survivalLabel.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { log1p } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { COUNT_UNIT, STATISTICS_NORM } from "../../automatic/measuring.ts";
 import { KNOTS } from "../../job/additiveChoice.ts";
 import { type AdditiveState, NO_VALUES, type PhaseRules, pooledNoise } from "../additiveState.ts";

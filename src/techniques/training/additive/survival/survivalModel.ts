@@ -1,8 +1,8 @@
 /** What predictions, exports and the final evaluation need of a private survival model beside its network. */
-import type { DatasetSchema } from "../../../../data/schema.ts";
-import { buildSurvivalForm, type SurvivalForm } from "../../../../learning/survival/survivalForm.ts";
-import { buildSurvivalGrid, SIZES, type SurvivalGrid } from "../../../../learning/survival/survivalTally.ts";
-import { sumOf } from "../../../../statistics/sumOf.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { buildSurvivalForm, type SurvivalForm } from "#src/learning/survival/survivalForm.ts";
+import { buildSurvivalGrid, SIZES, type SurvivalGrid } from "#src/learning/survival/survivalTally.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AdditiveState } from "../additiveState.ts";
 import { buildBaseline, type Hazards } from "../hazards.ts";
 import { termsOf } from "../terms.ts";

@@ -1,12 +1,12 @@
 /** The plan for `site_gaussian`, where each participant runs DP-SGD and adds all the noise itself. */
 
-import { AlthingError } from "../../../../../crypto/error.ts";
-import { reachOfRecord } from "../../../../jobs/kernel/recordReach.ts";
-import type { Participation } from "../../../../jobs/participation.ts";
-import { type EncodingPlan, planEncoding } from "../../../../privacy/fixedPoint.ts";
-import { MAX_SIGMA, sigmaFor } from "../../../../privacy/integerNoise.ts";
-import { largestNoiseMultiplier } from "../../../../privacy/noiseShares.ts";
-import { calibrateEvaluations, calibrateSteps } from "../../../../privacy/planning/severalSites.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { reachOfRecord } from "#src/jobs/kernel/recordReach.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { type EncodingPlan, planEncoding } from "#src/privacy/fixedPoint.ts";
+import { MAX_SIGMA, sigmaFor } from "#src/privacy/integerNoise.ts";
+import { largestNoiseMultiplier } from "#src/privacy/noiseShares.ts";
+import { calibrateEvaluations, calibrateSteps } from "#src/privacy/planning/severalSites.ts";
 import { divideEvaluationBudget, releasesEvaluations } from "../../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import type { PrivacyChoice } from "../../job/privacyChoice.ts";

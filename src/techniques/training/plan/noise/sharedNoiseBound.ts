@@ -4,10 +4,10 @@
  * overwhelming probability, because a failure would leak information about records.
  */
 
-import { AlthingError } from "../../../../../crypto/error.ts";
-import { isModulusBits, MAX_MODULUS_BITS } from "../../../../../crypto/masking/ringPacking.ts";
-import { largestProjectedNorm } from "../../../../../crypto/masking/signProjection.ts";
-import { maxSampleSize } from "../../../../jobs/kernel/recordReach.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { isModulusBits, MAX_MODULUS_BITS } from "#crypto/masking/ringPacking.ts";
+import { largestProjectedNorm } from "#crypto/masking/signProjection.ts";
+import { maxSampleSize } from "#src/jobs/kernel/recordReach.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import { clipsExamples } from "../../job/privacyChoice.ts";
 import { expectedBatchOf } from "../declaredBatch.ts";

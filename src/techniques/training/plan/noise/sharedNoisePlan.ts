@@ -3,27 +3,22 @@
  * covers record-level, person-level, client-level and correlated noise.
  */
 
-import { AlthingError } from "../../../../../crypto/error.ts";
-import {
-	maxSampleSize,
-	reachOfRecord,
-	SAMPLE_TAIL,
-	summationFor,
-} from "../../../../jobs/kernel/recordReach.ts";
-import { knownShares, type Participation } from "../../../../jobs/participation.ts";
-import { calibrateNoiseMultiplier } from "../../../../privacy/accounting/calibration.ts";
-import { composed, selfComposed } from "../../../../privacy/accounting/events.ts";
-import { cycleOf, participationReach } from "../../../../privacy/correlatedNoise/strategy.ts";
-import { type EncodingPlan, type EncodingRequest, planEncoding } from "../../../../privacy/fixedPoint.ts";
-import { largestNoiseMultiplier, planNoiseShares } from "../../../../privacy/noiseShares.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { maxSampleSize, reachOfRecord, SAMPLE_TAIL, summationFor } from "#src/jobs/kernel/recordReach.ts";
+import { knownShares, type Participation } from "#src/jobs/participation.ts";
+import { calibrateNoiseMultiplier } from "#src/privacy/accounting/calibration.ts";
+import { composed, selfComposed } from "#src/privacy/accounting/events.ts";
+import { cycleOf, participationReach } from "#src/privacy/correlatedNoise/strategy.ts";
+import { type EncodingPlan, type EncodingRequest, planEncoding } from "#src/privacy/fixedPoint.ts";
+import { largestNoiseMultiplier, planNoiseShares } from "#src/privacy/noiseShares.ts";
 import {
 	calibrateEvaluations,
 	calibrateSteps,
 	calibrateTraining,
 	releaseEvent,
-} from "../../../../privacy/planning/severalSites.ts";
-import { accountedDelta, DELTA_RESERVE } from "../../../../privacy/slack.ts";
-import { ROUNDING_TAIL } from "../../../../privacy/stochasticRounding.ts";
+} from "#src/privacy/planning/severalSites.ts";
+import { accountedDelta, DELTA_RESERVE } from "#src/privacy/slack.ts";
+import { ROUNDING_TAIL } from "#src/privacy/stochasticRounding.ts";
 import {
 	divideEvaluationBudget,
 	type EvaluationBudget,

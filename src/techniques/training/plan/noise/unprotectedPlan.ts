@@ -3,9 +3,9 @@
  * enough for small updates.
  */
 
-import { AlthingError } from "../../../../../crypto/error.ts";
-import type { Participation } from "../../../../jobs/participation.ts";
-import { type EncodingPlan, planEncoding } from "../../../../privacy/fixedPoint.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import { type EncodingPlan, planEncoding } from "#src/privacy/fixedPoint.ts";
 import { divideEvaluationBudget } from "../../evaluation/evaluationBudget.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import { validatesInputs } from "../../robustness/robustnessChoice.ts";

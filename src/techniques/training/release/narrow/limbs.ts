@@ -2,7 +2,7 @@
  * Exact sums modulo 2^32 or 2^64 in a narrow ring. A value is cut into signed limbs, the least significant first, whose
  * sums cannot wrap. With signed limbs the upper ones of a small value are zero, so their sums do not count signs.
  */
-import { WIDE_BITS } from "../../../../../crypto/masking/wideRing.ts";
+import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
 import { countLimbs } from "../../plan/narrowPlan.ts";
 
 const WORD = 2 ** 32;

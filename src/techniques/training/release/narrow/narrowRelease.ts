@@ -1,7 +1,7 @@
 /** Applies the sum of a round in which the node takes the steps, whichever ring it has. */
-import type { OpenedSum } from "../../../../jobs/sumRounds.ts";
-import { decodedValues } from "../../../../privacy/fixedPoint.ts";
-import { normOf } from "../../../../privacy/values.ts";
+import type { OpenedSum } from "#src/jobs/sumRounds.ts";
+import { decodedValues } from "#src/privacy/fixedPoint.ts";
+import { normOf } from "#src/privacy/values.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import type { TrainingPlan } from "../../plan/trainingPlan.ts";
 import type { GlobalState } from "../globalState.ts";

@@ -3,15 +3,15 @@
  *
  * Nothing is clamped, and a participant's values may wrap. Only their sum must fit, and the checksums show whether it does.
  */
-import { hashFields } from "../../../../../crypto/primitives/hash.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
 import {
 	CHECKSUMS,
 	padToBlocks,
 	restoreRotated,
 	rotateAndRound,
-} from "../../../../learning/compression/rotatedRounding.ts";
-import { type FillWords, systemWords } from "../../../../privacy/samplers/randomWords.ts";
-import { divided, part, type Values, valuesOf } from "../../../../privacy/values.ts";
+} from "#src/learning/compression/rotatedRounding.ts";
+import { type FillWords, systemWords } from "#src/privacy/samplers/randomWords.ts";
+import { divided, part, type Values, valuesOf } from "#src/privacy/values.ts";
 import { countLimbs } from "../../plan/narrowPlan.ts";
 import type { ScaledRing } from "../../plan/trainingPlan.ts";
 import { joinLimbs, splitIntoLimbs } from "./limbs.ts";

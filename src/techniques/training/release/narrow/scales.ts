@@ -1,7 +1,7 @@
 /** Derives the scales of a round without noise from the last sum, which is public. */
-import { largestProjectedNorm } from "../../../../../crypto/masking/signProjection.ts";
-import type { NarrowRound } from "../../../../jobs/sumRounds.ts";
-import { padToBlocks, SINGLE_ROTATION_ERROR } from "../../../../learning/compression/rotatedRounding.ts";
+import { largestProjectedNorm } from "#crypto/masking/signProjection.ts";
+import type { NarrowRound } from "#src/jobs/sumRounds.ts";
+import { padToBlocks, SINGLE_ROTATION_ERROR } from "#src/learning/compression/rotatedRounding.ts";
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import { loopOf } from "../../job/loopChoice.ts";
 import { LOOP_SCALE } from "../../plan/loopLayout.ts";

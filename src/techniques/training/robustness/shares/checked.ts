@@ -1,7 +1,7 @@
 /** The safety check that every robust rule's circuit must pass. */
-import type { Circuit } from "../../../mpc/circuit.ts";
-import type { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
-import { requireSafeOpenings } from "../../../mpc/openingCheck.ts";
+import type { Circuit } from "#src/techniques/mpc/circuit.ts";
+import type { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
+import { requireSafeOpenings } from "#src/techniques/mpc/openingCheck.ts";
 
 /**
  * Builds a rule's circuit, and rejects it if it would reveal anything about an update before its outputs.

@@ -14,8 +14,8 @@
  * {@link REACH} numbers from c on are squares and as many before it are not (after Feige, Kilian and Naor
  * 1994). A comparison takes one opening, plus two that do not depend on the votes.
  */
-import type { Circuit } from "../../../mpc/circuit.ts";
-import { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
+import type { Circuit } from "#src/techniques/mpc/circuit.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
 import { checked } from "./checked.ts";
 import { sumMetrics } from "./metricSums.ts";
 import type { Opened, SharedRule, SharedShape } from "./sharedRule.ts";

@@ -1,5 +1,5 @@
 /** Sums the participants' metrics in the same circuit as a round's aggregate. */
-import type { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
+import type { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
 import type { SharedShape } from "./sharedRule.ts";
 
 /** The name of both the input and the output. */

@@ -7,11 +7,11 @@
  * Field elements wrap around the modulus, so a huge vector could look close to all others. Each vector is
  * therefore checked to have length at most 1 before it is combined with another ({@link heldToLength}).
  */
-import { heldToLength } from "../../../mpc/arithmetic/bounds.ts";
-import { isAtLeast } from "../../../mpc/arithmetic/comparison.ts";
-import { Numbers } from "../../../mpc/arithmetic/numbers.ts";
-import { ranks } from "../../../mpc/arithmetic/order.ts";
-import { CircuitBuilder, type Vector } from "../../../mpc/circuitBuilder.ts";
+import { heldToLength } from "#src/techniques/mpc/arithmetic/bounds.ts";
+import { isAtLeast } from "#src/techniques/mpc/arithmetic/comparison.ts";
+import { Numbers } from "#src/techniques/mpc/arithmetic/numbers.ts";
+import { ranks } from "#src/techniques/mpc/arithmetic/order.ts";
+import { CircuitBuilder, type Vector } from "#src/techniques/mpc/circuitBuilder.ts";
 import { checked } from "./checked.ts";
 import { sumMetrics } from "./metricSums.ts";
 import type { SharedRule, SharedShape } from "./sharedRule.ts";

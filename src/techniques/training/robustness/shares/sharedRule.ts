@@ -2,7 +2,7 @@
  * The interface of robust rules under MPC. Participants secret-share their vectors, and only the aggregate is
  * opened. A round runs one or more computations in sequence, and later inputs may depend on earlier outputs.
  */
-import type { Circuit } from "../../../mpc/circuit.ts";
+import type { Circuit } from "#src/techniques/mpc/circuit.ts";
 
 /** The parameters that determine a round's circuits. */
 export interface SharedShape {

@@ -2,10 +2,10 @@
  * The coordinate-wise trimmed mean under MPC. All values of a coordinate are compared pairwise, and the sum
  * without the f largest and f smallest is opened. Values are shared bit by bit, so none can be out of range.
  */
-import { type Bits, isAtLeast } from "../../../mpc/arithmetic/comparison.ts";
-import { Numbers } from "../../../mpc/arithmetic/numbers.ts";
-import { ranks } from "../../../mpc/arithmetic/order.ts";
-import { CircuitBuilder } from "../../../mpc/circuitBuilder.ts";
+import { type Bits, isAtLeast } from "#src/techniques/mpc/arithmetic/comparison.ts";
+import { Numbers } from "#src/techniques/mpc/arithmetic/numbers.ts";
+import { ranks } from "#src/techniques/mpc/arithmetic/order.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
 import { checked } from "./checked.ts";
 import { sumMetrics } from "./metricSums.ts";
 import type { SharedRule } from "./sharedRule.ts";

@@ -1,8 +1,8 @@
 import { Tensor } from "onnxruntime-node";
 import { expect, test } from "vitest";
-import { GraphEmitter } from "../../../../../src/learning/engine/emitter/graphEmitter.ts";
-import { encodeOnnxModel } from "../../../../../src/learning/engine/onnxProtobuf.ts";
-import { createSession } from "../../../../../src/learning/engine/onnxSession.ts";
+import { GraphEmitter } from "#src/learning/engine/emitter/graphEmitter.ts";
+import { encodeOnnxModel } from "#src/learning/engine/onnxProtobuf.ts";
+import { createSession } from "#src/learning/engine/onnxSession.ts";
 
 const vectors = (...names: string[]) => names.map((name) => ({ name, shape: [2] }));
 

@@ -2,13 +2,13 @@
 import { readFileSync } from "node:fs";
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { describe, expect, test } from "vitest";
-import { codeOf } from "../../../../../src/data/features/cellCodes.ts";
-import { columnsOf } from "../../../../../src/data/features/featureColumns.ts";
-import { FeatureEncoder } from "../../../../../src/data/features/featureEncoder.ts";
-import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { exportOnnx, importOnnx } from "../../../../../src/learning/formats/onnx/onnx.ts";
-import { linearRegression } from "../../../../../src/learning/model.ts";
-import { HAS_RUNTIMES, python } from "../../../../node/models/trees/python.ts";
+import { codeOf } from "#src/data/features/cellCodes.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { exportOnnx, importOnnx } from "#src/learning/formats/onnx/onnx.ts";
+import { linearRegression } from "#src/learning/model.ts";
+import { HAS_RUNTIMES, python } from "#test/node/models/trees/python.ts";
 
 const CATEGORIES = [
 	...["1", "4", "1000", "01", "0.5", "0", "-2", "250.1", "250.10", "7.0", "2,5", "12.345", "12345"],

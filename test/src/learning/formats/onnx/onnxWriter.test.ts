@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { OnnxWriter } from "../../../../../src/learning/formats/onnx/onnxWriter.ts";
+import { OnnxWriter } from "#src/learning/formats/onnx/onnxWriter.ts";
 
 it("writes every NaN with the same bits, so that members agree on a file's checksum", () => {
 	const floats = new Float32Array(Uint32Array.of(0xffc00000, 0x3f800000).buffer);

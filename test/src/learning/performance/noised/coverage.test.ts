@@ -1,16 +1,11 @@
 /** A quick version of the benchmark `noised-validation`, and the bound on a row's vector. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { createDraws, drawRows, NOISED_POPULATIONS } from "../../../../../bench/metrics/noisedPopulations.ts";
-import {
-	createJudge,
-	findCoverage,
-	sampleRows,
-	validateWithNoise,
-} from "../../../../../bench/metrics/noisedTrials.ts";
-import { runOnRows } from "../../../../../src/learning/performance/localRows.ts";
-import { measureWithNoise, planNoisedSums } from "../../../../../src/learning/performance/noised/index.ts";
-import { sumRows } from "../../../../../src/learning/performance/passes.ts";
+import { createDraws, drawRows, NOISED_POPULATIONS } from "#bench/metrics/noisedPopulations.ts";
+import { createJudge, findCoverage, sampleRows, validateWithNoise } from "#bench/metrics/noisedTrials.ts";
+import { runOnRows } from "#src/learning/performance/localRows.ts";
+import { measureWithNoise, planNoisedSums } from "#src/learning/performance/noised/index.ts";
+import { sumRows } from "#src/learning/performance/passes.ts";
 import { measure } from "../measure.ts";
 
 const pick = (...names: string[]) =>

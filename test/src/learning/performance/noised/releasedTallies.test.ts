@@ -1,21 +1,16 @@
 /** The thresholds and the calibration that trainings and evaluation jobs derive from the tallies that they release. */
 
 import { expect, it } from "vitest";
-import { createDraws, drawRows, NOISED_POPULATIONS } from "../../../../../bench/metrics/noisedPopulations.ts";
-import {
-	createJudge,
-	findBias,
-	findCoverage,
-	sampleRows,
-} from "../../../../../bench/metrics/noisedTrials.ts";
-import { type HeldOutMetrics, heldOutMetrics } from "../../../../../node/api/jobs/metrics.ts";
-import { Z_95 } from "../../../../../src/learning/measures/shares.ts";
+import { createDraws, drawRows, NOISED_POPULATIONS } from "#bench/metrics/noisedPopulations.ts";
+import { createJudge, findBias, findCoverage, sampleRows } from "#bench/metrics/noisedTrials.ts";
+import { type HeldOutMetrics, heldOutMetrics } from "#node/api/jobs/metrics.ts";
+import { Z_95 } from "#src/learning/measures/shares.ts";
 
-import { Tally } from "../../../../../src/learning/measures/tally.ts";
-import type { ScoredRows } from "../../../../../src/learning/performance/localRows.ts";
-import { measureScoreBins } from "../../../../../src/learning/performance/noised/releasedTallies.ts";
-import type { Performance } from "../../../../../src/learning/performance/report.ts";
-import { shown } from "../../../techniques/training/evaluation/simulatedEvaluation.ts";
+import { Tally } from "#src/learning/measures/tally.ts";
+import type { ScoredRows } from "#src/learning/performance/localRows.ts";
+import { measureScoreBins } from "#src/learning/performance/noised/releasedTallies.ts";
+import type { Performance } from "#src/learning/performance/report.ts";
+import { shown } from "#test/src/techniques/training/evaluation/simulatedEvaluation.ts";
 import { measure } from "../measure.ts";
 
 const OVERFITTED = NOISED_POPULATIONS[1]!;

@@ -1,14 +1,10 @@
 /** The pooled figures against other libraries (test/vectors/performance) and against the figures of one file. */
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import type { Question } from "../../../../../src/learning/performance/localPlan.ts";
-import type { GuardedPerformance } from "../../../../../src/learning/performance/pooled/result.ts";
-import type { GroupedRows } from "../../../../../src/learning/performance/pooled/sums.ts";
-import {
-	type CountedPerformance,
-	MEASURES,
-	type Measures,
-} from "../../../../../src/learning/performance/report.ts";
+import type { Question } from "#src/learning/performance/localPlan.ts";
+import type { GuardedPerformance } from "#src/learning/performance/pooled/result.ts";
+import type { GroupedRows } from "#src/learning/performance/pooled/sums.ts";
+import { type CountedPerformance, MEASURES, type Measures } from "#src/learning/performance/report.ts";
 import { measure } from "../measure.ts";
 import {
 	BINARY,

@@ -1,12 +1,9 @@
 /** Generated rows, and their pooled evaluation at three organizations with the rounding of the 64-bit ring. */
-import { selectRows, weighUnitsEqually } from "../../../../../src/learning/performance/localRows.ts";
-import { boundPooledSums, measurePooled } from "../../../../../src/learning/performance/pooled/index.ts";
-import type { PooledPerformance } from "../../../../../src/learning/performance/pooled/result.ts";
-import type {
-	PooledQuestion,
-	PooledSettings,
-} from "../../../../../src/learning/performance/pooled/settings.ts";
-import type { GroupedRows, PooledSum } from "../../../../../src/learning/performance/pooled/sums.ts";
+import { selectRows, weighUnitsEqually } from "#src/learning/performance/localRows.ts";
+import { boundPooledSums, measurePooled } from "#src/learning/performance/pooled/index.ts";
+import type { PooledPerformance } from "#src/learning/performance/pooled/result.ts";
+import type { PooledQuestion, PooledSettings } from "#src/learning/performance/pooled/settings.ts";
+import type { GroupedRows, PooledSum } from "#src/learning/performance/pooled/sums.ts";
 import { createDraws } from "../../survival/cohorts.ts";
 
 const SITES = 3;

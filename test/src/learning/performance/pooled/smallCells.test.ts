@@ -1,10 +1,10 @@
 /** No count from 1 to 9 follows from a pooled result, and false totals cannot make the evaluation fail or run on. */
 import { describe, expect, it } from "vitest";
-import type { GuardedPerformance } from "../../../../../src/learning/performance/pooled/result.ts";
-import type { PooledSettings } from "../../../../../src/learning/performance/pooled/settings.ts";
-import { measureOwnSite, readSiteRows } from "../../../../../src/learning/performance/pooled/sites.ts";
-import { type GroupedRows, runLocally } from "../../../../../src/learning/performance/pooled/sums.ts";
-import { describeWithheld } from "../../../../../src/learning/performance/pooled/withheldText.ts";
+import type { GuardedPerformance } from "#src/learning/performance/pooled/result.ts";
+import type { PooledSettings } from "#src/learning/performance/pooled/settings.ts";
+import { measureOwnSite, readSiteRows } from "#src/learning/performance/pooled/sites.ts";
+import { type GroupedRows, runLocally } from "#src/learning/performance/pooled/sums.ts";
+import { describeWithheld } from "#src/learning/performance/pooled/withheldText.ts";
 import { createDraws } from "../../survival/cohorts.ts";
 import { measure } from "../measure.ts";
 import {

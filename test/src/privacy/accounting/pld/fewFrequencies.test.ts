@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { convolved, type Tilted } from "../../../../../src/privacy/accounting/pld/convolution.ts";
-import { lowTails } from "../../../../../src/privacy/accounting/pld/fewFrequencies.ts";
+import { convolved, type Tilted } from "#src/privacy/accounting/pld/convolution.ts";
+import { lowTails } from "#src/privacy/accounting/pld/fewFrequencies.ts";
 
 const SPACING = 0.01;
 const SIZE = 1 << 15;

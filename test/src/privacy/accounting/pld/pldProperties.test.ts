@@ -7,12 +7,12 @@ import {
 	type PrivacyEvent,
 	poissonSampled,
 	selfComposed,
-} from "../../../../../src/privacy/accounting/events.ts";
-import { gaussianEpsilon, sampledGaussianEpsilon } from "../../../../../src/privacy/accounting/gaussian.ts";
-import { composedBounds } from "../../../../../src/privacy/accounting/pld/composition.ts";
-import { pldDelta, pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
-import { gaussianPair } from "../../../../../src/privacy/accounting/pld/lossPair.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+} from "#src/privacy/accounting/events.ts";
+import { gaussianEpsilon, sampledGaussianEpsilon } from "#src/privacy/accounting/gaussian.ts";
+import { composedBounds } from "#src/privacy/accounting/pld/composition.ts";
+import { pldDelta, pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
+import { gaussianPair } from "#src/privacy/accounting/pld/lossPair.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const DELTA = 1e-6;
 /** Two figures of the same truth, each within its bounds. */

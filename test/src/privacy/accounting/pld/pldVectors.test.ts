@@ -1,20 +1,20 @@
 import { describe, expect, it } from "vitest";
-import { amplifiedBandedEvent } from "../../../../../scripts/vectors/accounting/bandedMatrix.ts";
-import { tradeoffFromPld } from "../../../../../scripts/vectors/accounting/tradeoff.ts";
-import { truncatedPoissonEpsilon } from "../../../../../scripts/vectors/accounting/truncatedPoisson.ts";
+import { amplifiedBandedEvent } from "#scripts/vectors/accounting/bandedMatrix.ts";
+import { tradeoffFromPld } from "#scripts/vectors/accounting/tradeoff.ts";
+import { truncatedPoissonEpsilon } from "#scripts/vectors/accounting/truncatedPoisson.ts";
 import {
 	gaussian,
 	type MechanismEvent,
 	type PrivacyEvent,
 	poissonSampled,
 	selfComposed,
-} from "../../../../../src/privacy/accounting/events.ts";
+} from "#src/privacy/accounting/events.ts";
 import {
 	gaussianEpsilon,
 	gaussianLogDelta,
 	gaussianNoiseMultiplier,
-} from "../../../../../src/privacy/accounting/gaussian.ts";
-import { pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
+} from "#src/privacy/accounting/gaussian.ts";
+import { pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
 import { vectors } from "../../vectors.ts";
 
 /** Slack of conventions.test_rule: a sound accountant is at least truth x (1 - 2e-5). */

@@ -1,15 +1,10 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { calibrateNoiseMultiplier } from "../../../../../src/privacy/accounting/calibration.ts";
-import {
-	composed,
-	gaussian,
-	poissonSampled,
-	selfComposed,
-} from "../../../../../src/privacy/accounting/events.ts";
-import { pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
-import { repeatedStepEpsilon } from "../../../../../src/privacy/accounting/pld/repeatedStep.ts";
-import { tightAnswer } from "../../../../../src/privacy/budget/statement.ts";
+import { calibrateNoiseMultiplier } from "#src/privacy/accounting/calibration.ts";
+import { composed, gaussian, poissonSampled, selfComposed } from "#src/privacy/accounting/events.ts";
+import { pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
+import { repeatedStepEpsilon } from "#src/privacy/accounting/pld/repeatedStep.ts";
+import { tightAnswer } from "#src/privacy/budget/statement.ts";
 
 const steps = (rate: number, noise: number, count: number) =>
 	composed(selfComposed(poissonSampled(rate, gaussian(noise)), count));

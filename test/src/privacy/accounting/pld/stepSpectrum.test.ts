@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { composedEpsilon, stepSpectrum } from "../../../../../src/privacy/accounting/pld/stepSpectrum.ts";
+import { composedEpsilon, stepSpectrum } from "#src/privacy/accounting/pld/stepSpectrum.ts";
 
 const SPACING = 0.05;
 const LOG_TAIL = -40;

@@ -1,7 +1,7 @@
 /** The shares of a timestamp's hours, weekdays and months, compared with those of the records. */
 import { expect, test } from "vitest";
-import type { FeatureColumn } from "../../../../../src/data/features/featureColumns.ts";
-import { splitIntoParts } from "../../../../../src/techniques/boostedSplines/explanation/parts.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { splitIntoParts } from "#src/techniques/boostedSplines/explanation/parts.ts";
 import { createSetting, fitSites, generateRows } from "../fit/fitting.ts";
 
 const VISIT: FeatureColumn = {

@@ -1,11 +1,11 @@
 /** The grey bars and the cells' shares, for bins and knots that the fit itself derives from known values. */
 import { expect, test } from "vitest";
-import type { FeatureColumn } from "../../../../../src/data/features/featureColumns.ts";
-import { sumOf } from "../../../../../src/statistics/sumOf.ts";
-import { splitIntoParts } from "../../../../../src/techniques/boostedSplines/explanation/parts.ts";
-import type { FitSetting } from "../../../../../src/techniques/boostedSplines/fit/contract.ts";
-import type { Size } from "../../../../../src/techniques/boostedSplines/fit/state.ts";
-import { buildDesign } from "../../../../../src/techniques/boostedSplines/fit/survey/design.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import { splitIntoParts } from "#src/techniques/boostedSplines/explanation/parts.ts";
+import type { FitSetting } from "#src/techniques/boostedSplines/fit/contract.ts";
+import type { Size } from "#src/techniques/boostedSplines/fit/state.ts";
+import { buildDesign } from "#src/techniques/boostedSplines/fit/survey/design.ts";
 
 /** Whole numbers in ascending order, each with its number of records. */
 type Counts = readonly (readonly [value: number, records: number])[];

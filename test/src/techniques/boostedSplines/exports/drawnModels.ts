@@ -1,18 +1,14 @@
 /** Boosted splines with every kind of column and term, drawn from a seed instead of trained, and awkward rows for them. */
-import { effectiveSchema } from "../../../../../src/data/derivation/effectiveSchema.ts";
-import { bucketName } from "../../../../../src/data/features/bucketName.ts";
-import { bucketOfNumber, bucketOfText, unlistedCode } from "../../../../../src/data/features/buckets.ts";
-import { columnsOf, type FeatureColumn } from "../../../../../src/data/features/featureColumns.ts";
-import { CYCLE_PLACES, CYCLES } from "../../../../../src/data/features/timestamps.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import { sumOf } from "../../../../../src/statistics/sumOf.ts";
-import type {
-	BoostedSplinesModel,
-	Source,
-	TreeInput,
-} from "../../../../../src/techniques/boostedSplines/model/model.ts";
-import type { ColumnBins, Tree } from "../../../../../src/techniques/trees/model/treeModel.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { bucketName } from "#src/data/features/bucketName.ts";
+import { bucketOfNumber, bucketOfText, unlistedCode } from "#src/data/features/buckets.ts";
+import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { CYCLE_PLACES, CYCLES } from "#src/data/features/timestamps.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import type { BoostedSplinesModel, Source, TreeInput } from "#src/techniques/boostedSplines/model/model.ts";
+import type { ColumnBins, Tree } from "#src/techniques/trees/model/treeModel.ts";
 
 export const TASKS = ["binary", "multiclass", "regression", "logarithmic", "survival"] as const;
 export type DrawnTask = (typeof TASKS)[number];

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { SHADE } from "../../../../../src/charts/colors.ts";
-import { BUCKETS } from "../../../../../src/data/features/buckets.ts";
-import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { explainSplines } from "../../../../../src/techniques/boostedSplines/explanation/effects.ts";
-import type { BoostedSplinesModel } from "../../../../../src/techniques/boostedSplines/model/model.ts";
-import { figuresOf } from "../../../../../src/techniques/trees/explanation/pictures.ts";
-import { cardSection, effectsJson } from "../../../../../src/techniques/trees/explanation/tables.ts";
-import type { Tree } from "../../../../../src/techniques/trees/model/treeModel.ts";
+import { SHADE } from "#src/charts/colors.ts";
+import { BUCKETS } from "#src/data/features/buckets.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { explainSplines } from "#src/techniques/boostedSplines/explanation/effects.ts";
+import type { BoostedSplinesModel } from "#src/techniques/boostedSplines/model/model.ts";
+import { figuresOf } from "#src/techniques/trees/explanation/pictures.ts";
+import { cardSection, effectsJson } from "#src/techniques/trees/explanation/tables.ts";
+import type { Tree } from "#src/techniques/trees/model/treeModel.ts";
 import { buildSchema, drawModel, TASKS } from "./drawnModels.ts";
 
 const SCHEMA = datasetSchemaShape.parse({

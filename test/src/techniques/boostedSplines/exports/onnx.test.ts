@@ -1,21 +1,15 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { codesOf } from "../../../../../node/models/rows.ts";
-import { effectiveSchema } from "../../../../../src/data/derivation/effectiveSchema.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { decodeOnnxModel, RUNTIME_DOMAIN } from "../../../../../src/learning/engine/onnxProtobuf.ts";
-import { importOnnx } from "../../../../../src/learning/formats/onnx/onnx.ts";
-import { predictRisks } from "../../../../../src/learning/survival/survivalForm.ts";
-import {
-	exportSplinesOnnx,
-	listHashedInputs,
-} from "../../../../../src/techniques/boostedSplines/formats/onnx.ts";
-import { decodeModel, encodeModel } from "../../../../../src/techniques/boostedSplines/model/encoding.ts";
-import {
-	type BoostedSplinesModel,
-	predict,
-} from "../../../../../src/techniques/boostedSplines/model/model.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import { codesOf } from "#node/models/rows.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { decodeOnnxModel, RUNTIME_DOMAIN } from "#src/learning/engine/onnxProtobuf.ts";
+import { importOnnx } from "#src/learning/formats/onnx/onnx.ts";
+import { predictRisks } from "#src/learning/survival/survivalForm.ts";
+import { exportSplinesOnnx, listHashedInputs } from "#src/techniques/boostedSplines/formats/onnx.ts";
+import { decodeModel, encodeModel } from "#src/techniques/boostedSplines/model/encoding.ts";
+import { type BoostedSplinesModel, predict } from "#src/techniques/boostedSplines/model/model.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { buildSchema, drawModel, drawRows, TASKS } from "./drawnModels.ts";
 import { measureGap, runOnnx } from "./runOnnx.ts";
 

@@ -1,10 +1,10 @@
 /** Generated tables, and a fit that adds the sites' values in process. */
-import type { FeatureColumn } from "../../../../../src/data/features/featureColumns.ts";
-import type { FitSetting, SiteRecords } from "../../../../../src/techniques/boostedSplines/fit/contract.ts";
-import { advanceFit, readResult, startFit } from "../../../../../src/techniques/boostedSplines/fit/fit.ts";
-import { FitSite } from "../../../../../src/techniques/boostedSplines/fit/site.ts";
-import type { FitState } from "../../../../../src/techniques/boostedSplines/fit/state.ts";
-import { decodeModel } from "../../../../../src/techniques/boostedSplines/model/encoding.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import type { FitSetting, SiteRecords } from "#src/techniques/boostedSplines/fit/contract.ts";
+import { advanceFit, readResult, startFit } from "#src/techniques/boostedSplines/fit/fit.ts";
+import { FitSite } from "#src/techniques/boostedSplines/fit/site.ts";
+import type { FitState } from "#src/techniques/boostedSplines/fit/state.ts";
+import { decodeModel } from "#src/techniques/boostedSplines/model/encoding.ts";
 
 export interface Row {
 	readonly codes: readonly number[];

@@ -1,13 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { unlistedCode } from "../../../../../src/data/features/buckets.ts";
-import type { FeatureColumn } from "../../../../../src/data/features/featureColumns.ts";
-import { startFit } from "../../../../../src/techniques/boostedSplines/fit/fit.ts";
-import {
-	type BoostedSplinesModel,
-	predict,
-	readInput,
-} from "../../../../../src/techniques/boostedSplines/model/model.ts";
-import { binOf, leafOf } from "../../../../../src/techniques/trees/model/treeModel.ts";
+import { unlistedCode } from "#src/data/features/buckets.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { startFit } from "#src/techniques/boostedSplines/fit/fit.ts";
+import { type BoostedSplinesModel, predict, readInput } from "#src/techniques/boostedSplines/model/model.ts";
+import { binOf, leafOf } from "#src/techniques/trees/model/treeModel.ts";
 import { createSetting, FLAG, fitSites, generateRows, listCategory, NUMBER, type Row } from "./fitting.ts";
 
 function binRow({ inputs, bins }: BoostedSplinesModel, { codes }: Row): Uint16Array {

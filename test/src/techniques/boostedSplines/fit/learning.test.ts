@@ -1,10 +1,10 @@
 /** Each table needs one ability of the fit. The model is compared with the function that generated the labels. */
 import { describe, expect, it } from "vitest";
-import { unlistedCode } from "../../../../../src/data/features/buckets.ts";
-import type { FeatureColumn } from "../../../../../src/data/features/featureColumns.ts";
-import { predictRisks } from "../../../../../src/learning/survival/survivalForm.ts";
-import { sumOf } from "../../../../../src/statistics/sumOf.ts";
-import { predict } from "../../../../../src/techniques/boostedSplines/model/model.ts";
+import { unlistedCode } from "#src/data/features/buckets.ts";
+import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import { predictRisks } from "#src/learning/survival/survivalForm.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import { predict } from "#src/techniques/boostedSplines/model/model.ts";
 import {
 	createSetting,
 	FLAG,

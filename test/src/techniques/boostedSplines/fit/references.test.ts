@@ -1,7 +1,7 @@
 /** The fit against other implementations. They have no penalty, curves or trees, so they agree within the sampling error. */
 import { describe, expect, it } from "vitest";
-import { predictRisks } from "../../../../../src/learning/survival/survivalForm.ts";
-import { predict } from "../../../../../src/techniques/boostedSplines/model/model.ts";
+import { predictRisks } from "#src/learning/survival/survivalForm.ts";
+import { predict } from "#src/techniques/boostedSplines/model/model.ts";
 import {
 	createSetting,
 	findLargestGap,

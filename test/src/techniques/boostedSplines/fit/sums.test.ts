@@ -1,25 +1,12 @@
 import { describe, expect, it, vi } from "vitest";
-import { equalBytes } from "../../../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../../../crypto/error.ts";
-import type { FitSetting } from "../../../../../src/techniques/boostedSplines/fit/contract.ts";
-import {
-	advanceFit,
-	planSum,
-	reportProgress,
-	startFit,
-} from "../../../../../src/techniques/boostedSplines/fit/fit.ts";
-import {
-	boundStateBytes,
-	boundSumLength,
-	MAX_FIT_SUMS,
-} from "../../../../../src/techniques/boostedSplines/fit/limits.ts";
-import { FitSite } from "../../../../../src/techniques/boostedSplines/fit/site.ts";
-import {
-	decodeFitState,
-	encodeFitState,
-	type FitState,
-} from "../../../../../src/techniques/boostedSplines/fit/state.ts";
-import { predict } from "../../../../../src/techniques/boostedSplines/model/model.ts";
+import { equalBytes } from "#crypto/encoding/cbor.ts";
+import { hasCode } from "#crypto/error.ts";
+import type { FitSetting } from "#src/techniques/boostedSplines/fit/contract.ts";
+import { advanceFit, planSum, reportProgress, startFit } from "#src/techniques/boostedSplines/fit/fit.ts";
+import { boundStateBytes, boundSumLength, MAX_FIT_SUMS } from "#src/techniques/boostedSplines/fit/limits.ts";
+import { FitSite } from "#src/techniques/boostedSplines/fit/site.ts";
+import { decodeFitState, encodeFitState, type FitState } from "#src/techniques/boostedSplines/fit/state.ts";
+import { predict } from "#src/techniques/boostedSplines/model/model.ts";
 import {
 	createRandom,
 	createSetting,

@@ -1,9 +1,9 @@
 /** The counts of the survey, compared with those of the records themselves. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { advanceFit, startFit } from "../../../../../src/techniques/boostedSplines/fit/fit.ts";
-import { FitSite } from "../../../../../src/techniques/boostedSplines/fit/site.ts";
-import { binOf } from "../../../../../src/techniques/trees/model/treeModel.ts";
+import { advanceFit, startFit } from "#src/techniques/boostedSplines/fit/fit.ts";
+import { FitSite } from "#src/techniques/boostedSplines/fit/site.ts";
+import { binOf } from "#src/techniques/trees/model/treeModel.ts";
 import { createSetting, generateRows, NUMBER, type Row, toRecords } from "./fitting.ts";
 
 /** Runs a fit of one numeric column up to the end of its survey. */

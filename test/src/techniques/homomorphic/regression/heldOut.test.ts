@@ -1,19 +1,16 @@
 /** The quality on held-out records, computed by both organizations and compared with the same in plaintext. */
 import { describe, expect, it } from "vitest";
-import { MatrixOwner, VectorOwner } from "../../../../../crypto/homomorphic/maskedProducts.ts";
-import { randomBytes } from "../../../../../crypto/primitives/random.ts";
-import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import type { Exchange } from "../../../../../src/techniques/homomorphic/regression/exchange.ts";
+import { MatrixOwner, VectorOwner } from "#crypto/homomorphic/maskedProducts.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import type { Exchange } from "#src/techniques/homomorphic/regression/exchange.ts";
 import {
 	accuracyMessageBytes,
 	contributeToAccuracy,
 	measureAccuracy,
-} from "../../../../../src/techniques/homomorphic/regression/heldOutAccuracy.ts";
-import {
-	contributeToError,
-	measureError,
-} from "../../../../../src/techniques/homomorphic/regression/heldOutError.ts";
-import { read, say } from "../../../../../src/techniques/homomorphic/regression/messages.ts";
+} from "#src/techniques/homomorphic/regression/heldOutAccuracy.ts";
+import { contributeToError, measureError } from "#src/techniques/homomorphic/regression/heldOutError.ts";
+import { read, say } from "#src/techniques/homomorphic/regression/messages.ts";
 
 type Change = (message: Uint8Array, turn: number) => Uint8Array;
 

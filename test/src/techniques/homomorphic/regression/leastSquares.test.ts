@@ -1,26 +1,17 @@
 /** The descent to least squares and its convergence check, with the encrypted products replaced by plain ones. */
 import { expect, it } from "vitest";
-import { effectiveSchema } from "../../../../../src/data/derivation/effectiveSchema.ts";
-import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import { warningsIn } from "../../../../../src/jobs/results/answerWarnings.ts";
-import {
-	averaged,
-	finished,
-	stepped,
-	untrained,
-} from "../../../../../src/techniques/homomorphic/regression/descent.ts";
-import {
-	gradientOf,
-	plainProducts,
-	scoresOf,
-} from "../../../../../src/techniques/homomorphic/regression/gradient.ts";
-import { averagingWeight } from "../../../../../src/techniques/homomorphic/regression/leastSquares.ts";
-import { type Part, read, say } from "../../../../../src/techniques/homomorphic/regression/messages.ts";
-import { firstStepOf, isLast, stepsOf } from "../../../../../src/techniques/homomorphic/regression/plan.ts";
-import { resultOf } from "../../../../../src/techniques/homomorphic/regression/result.ts";
-import { encryptedJobSchema } from "../../../../../src/techniques/homomorphic/regression/specification.ts";
-import { encryptedWorkerTasks } from "../../../../../src/techniques/homomorphic/regression/workerTasks.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { warningsIn } from "#src/jobs/results/answerWarnings.ts";
+import { averaged, finished, stepped, untrained } from "#src/techniques/homomorphic/regression/descent.ts";
+import { gradientOf, plainProducts, scoresOf } from "#src/techniques/homomorphic/regression/gradient.ts";
+import { averagingWeight } from "#src/techniques/homomorphic/regression/leastSquares.ts";
+import { type Part, read, say } from "#src/techniques/homomorphic/regression/messages.ts";
+import { firstStepOf, isLast, stepsOf } from "#src/techniques/homomorphic/regression/plan.ts";
+import { resultOf } from "#src/techniques/homomorphic/regression/result.ts";
+import { encryptedJobSchema } from "#src/techniques/homomorphic/regression/specification.ts";
+import { encryptedWorkerTasks } from "#src/techniques/homomorphic/regression/workerTasks.ts";
 
 const BATCH = 512;
 const NOISE = 2;

@@ -1,22 +1,22 @@
 /** Both organizations of an encrypted regression on one thread, beside the same training in the clear. */
 import { expect, it } from "vitest";
-import { randomBytes } from "../../../../../crypto/primitives/random.ts";
-import { disclosureOf } from "../../../../../src/catalog/techniques.ts";
-import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { type Part, read, say } from "../../../../../src/techniques/homomorphic/regression/messages.ts";
-import { EncryptedParty } from "../../../../../src/techniques/homomorphic/regression/party.ts";
-import { recordsOf } from "../../../../../src/techniques/homomorphic/regression/plan.ts";
-import { resultOf } from "../../../../../src/techniques/homomorphic/regression/result.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { type Part, read, say } from "#src/techniques/homomorphic/regression/messages.ts";
+import { EncryptedParty } from "#src/techniques/homomorphic/regression/party.ts";
+import { recordsOf } from "#src/techniques/homomorphic/regression/plan.ts";
+import { resultOf } from "#src/techniques/homomorphic/regression/result.ts";
 import {
 	type EncryptedJob,
 	encryptedJobSchema,
 	trainedRecords,
-} from "../../../../../src/techniques/homomorphic/regression/specification.ts";
+} from "#src/techniques/homomorphic/regression/specification.ts";
 import {
 	encryptedWorkerTasks,
 	type StageRecords,
-} from "../../../../../src/techniques/homomorphic/regression/workerTasks.ts";
-import type { Turn } from "../../../../../src/techniques/mpc/execution/host.ts";
+} from "#src/techniques/homomorphic/regression/workerTasks.ts";
+import type { Turn } from "#src/techniques/mpc/execution/host.ts";
 
 const RECORDS = 250;
 const TRUE_WEIGHTS = [2, -3, 1, 0.5, -2];

@@ -1,29 +1,26 @@
 /** Organizations that add up under encryption, on one thread. */
 import { beforeAll, expect, it, vi } from "vitest";
-import { decodeCanonical, encodeCanonical } from "../../../../../crypto/encoding/cbor.ts";
-import { CommonFactor } from "../../../../../crypto/homomorphic/commonFactor.ts";
-import { integerOf } from "../../../../../crypto/homomorphic/residues.ts";
-import { openSum } from "../../../../../crypto/homomorphic/sharedKey.ts";
-import { generateIdentitySeed, signingKeyFromSeed } from "../../../../../crypto/primitives/identity.ts";
-import { randomBytes } from "../../../../../crypto/primitives/random.ts";
-import { parseAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { encryptingHost } from "../../../../../src/techniques/homomorphic/host.ts";
-import { SUM_ENCODING } from "../../../../../src/techniques/homomorphic/sums/numbers.ts";
-import { ownPart } from "../../../../../src/techniques/homomorphic/sums/ownPart.ts";
-import { SumParty } from "../../../../../src/techniques/homomorphic/sums/party.ts";
-import { planSums } from "../../../../../src/techniques/homomorphic/sums/plan.ts";
-import {
-	type ResolvedSumsJob,
-	SUMMED_PROGRAMS,
-} from "../../../../../src/techniques/homomorphic/sums/specification.ts";
-import { encryptedSums } from "../../../../../src/techniques/homomorphic/sums/technique.ts";
-import { circuitHash } from "../../../../../src/techniques/mpc/circuit.ts";
-import type { ComputingHost, Turn } from "../../../../../src/techniques/mpc/execution/host.ts";
-import { resultOf } from "../../../../../src/techniques/mpc/plan.ts";
-import { readResult } from "../../../../../src/techniques/mpc/result.ts";
-import { programOf } from "../../../../../src/techniques/mpc/specification.ts";
-import { StageCircuit } from "../../../../../src/techniques/mpc/stageCircuit.ts";
-import { secureMpc } from "../../../../../src/techniques/mpc/technique.ts";
+import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { CommonFactor } from "#crypto/homomorphic/commonFactor.ts";
+import { integerOf } from "#crypto/homomorphic/residues.ts";
+import { openSum } from "#crypto/homomorphic/sharedKey.ts";
+import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import { parseAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { encryptingHost } from "#src/techniques/homomorphic/host.ts";
+import { SUM_ENCODING } from "#src/techniques/homomorphic/sums/numbers.ts";
+import { ownPart } from "#src/techniques/homomorphic/sums/ownPart.ts";
+import { SumParty } from "#src/techniques/homomorphic/sums/party.ts";
+import { planSums } from "#src/techniques/homomorphic/sums/plan.ts";
+import { type ResolvedSumsJob, SUMMED_PROGRAMS } from "#src/techniques/homomorphic/sums/specification.ts";
+import { encryptedSums } from "#src/techniques/homomorphic/sums/technique.ts";
+import { circuitHash } from "#src/techniques/mpc/circuit.ts";
+import type { ComputingHost, Turn } from "#src/techniques/mpc/execution/host.ts";
+import { resultOf } from "#src/techniques/mpc/plan.ts";
+import { readResult } from "#src/techniques/mpc/result.ts";
+import { programOf } from "#src/techniques/mpc/specification.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
+import { secureMpc } from "#src/techniques/mpc/technique.ts";
 import { runInTheClear } from "../../mpc/inTheClear.ts";
 import { peopleRecords, population } from "../../queries/recordsForTests.ts";
 

@@ -1,15 +1,11 @@
 import { describe, expect, it, vi } from "vitest";
-import { FIELDS } from "../../../../../crypto/mpc/fields/field.ts";
-import {
-	countInputs,
-	heldToLength,
-	sumOfCounts,
-} from "../../../../../src/techniques/mpc/arithmetic/bounds.ts";
-import { bitsToHold, overflowOf } from "../../../../../src/techniques/mpc/arithmetic/comparison.ts";
-import { Numbers } from "../../../../../src/techniques/mpc/arithmetic/numbers.ts";
-import { CircuitBuilder } from "../../../../../src/techniques/mpc/circuitBuilder.ts";
-import { Client } from "../../../../../src/techniques/mpc/execution/client.ts";
-import { StageCircuit } from "../../../../../src/techniques/mpc/stageCircuit.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
+import { countInputs, heldToLength, sumOfCounts } from "#src/techniques/mpc/arithmetic/bounds.ts";
+import { bitsToHold, overflowOf } from "#src/techniques/mpc/arithmetic/comparison.ts";
+import { Numbers } from "#src/techniques/mpc/arithmetic/numbers.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
+import { Client } from "#src/techniques/mpc/execution/client.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
 import { opened, openedByCommittee } from "../parties.ts";
 
 const { modulus } = FIELDS.p127;

@@ -8,8 +8,8 @@ import {
 	isNegative,
 	isZero,
 	nearest,
-} from "../../../../../src/techniques/mpc/arithmetic/comparison.ts";
-import { Numbers } from "../../../../../src/techniques/mpc/arithmetic/numbers.ts";
+} from "#src/techniques/mpc/arithmetic/comparison.ts";
+import { Numbers } from "#src/techniques/mpc/arithmetic/numbers.ts";
 import { run } from "./running.ts";
 
 /** A range of so many bits with its sign, and numbers from all over it, its ends and what is about 0 above all. */

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { overRoots, quotient } from "../../../../../src/techniques/mpc/arithmetic/division.ts";
-import { Numbers } from "../../../../../src/techniques/mpc/arithmetic/numbers.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import { overRoots, quotient } from "#src/techniques/mpc/arithmetic/division.ts";
+import { Numbers } from "#src/techniques/mpc/arithmetic/numbers.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { run } from "./running.ts";
 
 /** Whole numbers from 0 to below 2^bits, of every size alike, and the edges. */

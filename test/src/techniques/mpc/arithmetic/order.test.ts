@@ -1,14 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { atRanks, marked, ranks } from "../../../../../src/techniques/mpc/arithmetic/order.ts";
-import { prefixProducts, prefixSums } from "../../../../../src/techniques/mpc/arithmetic/prefixes.ts";
-import {
-	SIGMOID_RANGE,
-	sigmoid,
-	WIDE_RANGE,
-	wideSigmoid,
-} from "../../../../../src/techniques/mpc/arithmetic/sigmoid.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import { atRanks, marked, ranks } from "#src/techniques/mpc/arithmetic/order.ts";
+import { prefixProducts, prefixSums } from "#src/techniques/mpc/arithmetic/prefixes.ts";
+import { SIGMOID_RANGE, sigmoid, WIDE_RANGE, wideSigmoid } from "#src/techniques/mpc/arithmetic/sigmoid.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { run } from "./running.ts";
 
 const byValue = (a: bigint, b: bigint) => (a < b ? -1 : a > b ? 1 : 0);

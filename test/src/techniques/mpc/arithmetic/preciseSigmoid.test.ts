@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { preciseSigmoid, sigmoidRange } from "../../../../../src/techniques/mpc/arithmetic/preciseSigmoid.ts";
+import { preciseSigmoid, sigmoidRange } from "#src/techniques/mpc/arithmetic/preciseSigmoid.ts";
 import { run } from "./running.ts";
 
 it.each([192, 1536])(

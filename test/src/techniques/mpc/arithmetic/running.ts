@@ -1,8 +1,8 @@
 /** Operations on one vector, or two, of whole numbers in the clear. */
 
-import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import { Numbers, type Range } from "../../../../../src/techniques/mpc/arithmetic/numbers.ts";
-import { CircuitBuilder } from "../../../../../src/techniques/mpc/circuitBuilder.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { Numbers, type Range } from "#src/techniques/mpc/arithmetic/numbers.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
 import { type ClearRun, runInTheClear } from "../inTheClear.ts";
 
 export interface Given {

@@ -5,9 +5,9 @@ import {
 	factorErrors,
 	factorInputs,
 	upperPairs,
-} from "../../../../../src/techniques/mpc/arithmetic/semidefinite.ts";
-import { StageCircuit } from "../../../../../src/techniques/mpc/stageCircuit.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+} from "#src/techniques/mpc/arithmetic/semidefinite.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { runInTheClear } from "../inTheClear.ts";
 
 /** Whether a matrix passes with the factor that an honest party computes for it. */

@@ -1,18 +1,15 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { Row } from "../../../../../crypto/mpc/circuits/circuit.ts";
-import { add, isLess } from "../../../../../crypto/mpc/circuits/integers.ts";
-import {
-	ProgramCircuit,
-	type WrittenCircuit,
-} from "../../../../../src/techniques/mpc/garbled/programCircuit.ts";
-import { extremes } from "../../../../../src/techniques/mpc/garbled/programs/extremes.ts";
-import { largestGroups } from "../../../../../src/techniques/mpc/garbled/programs/largestGroups.ts";
-import { largestSite } from "../../../../../src/techniques/mpc/garbled/programs/largestSite.ts";
-import { median } from "../../../../../src/techniques/mpc/garbled/programs/median.ts";
-import { bytesByTurn } from "../../../../../src/techniques/mpc/garbled/traffic.ts";
-import type { QueryRecords } from "../../../../../src/techniques/queries/records.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import type { Row } from "#crypto/mpc/circuits/circuit.ts";
+import { add, isLess } from "#crypto/mpc/circuits/integers.ts";
+import { ProgramCircuit, type WrittenCircuit } from "#src/techniques/mpc/garbled/programCircuit.ts";
+import { extremes } from "#src/techniques/mpc/garbled/programs/extremes.ts";
+import { largestGroups } from "#src/techniques/mpc/garbled/programs/largestGroups.ts";
+import { largestSite } from "#src/techniques/mpc/garbled/programs/largestSite.ts";
+import { median } from "#src/techniques/mpc/garbled/programs/median.ts";
+import { bytesByTurn } from "#src/techniques/mpc/garbled/traffic.ts";
+import type { QueryRecords } from "#src/techniques/queries/records.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { computeGarbled, type Tamper } from "./inOneProcess.ts";
 
 const of = (...numbers: number[]) => Float64Array.from(numbers);

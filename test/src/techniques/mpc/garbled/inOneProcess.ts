@@ -1,9 +1,9 @@
 /** Two or three parties in one process that compute a garbled circuit, and cheat where a test wants it. */
-import { randomBytes } from "../../../../../crypto/primitives/random.ts";
-import type { Turn } from "../../../../../src/techniques/mpc/execution/host.ts";
-import { GarbledHost } from "../../../../../src/techniques/mpc/garbled/execution/host.ts";
-import type { WrittenCircuit } from "../../../../../src/techniques/mpc/garbled/programCircuit.ts";
-import { readResult } from "../../../../../src/techniques/mpc/result.ts";
+import { randomBytes } from "#crypto/primitives/random.ts";
+import type { Turn } from "#src/techniques/mpc/execution/host.ts";
+import { GarbledHost } from "#src/techniques/mpc/garbled/execution/host.ts";
+import type { WrittenCircuit } from "#src/techniques/mpc/garbled/programCircuit.ts";
+import { readResult } from "#src/techniques/mpc/result.ts";
 
 type Inputs = readonly Readonly<Record<string, Float64Array>>[];
 /** Replaces what a party sends in a turn; messages by receiver. */

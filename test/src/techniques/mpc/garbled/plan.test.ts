@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { checkAnyJob } from "../../../../../src/catalog/specification.ts";
-import { planMpc } from "../../../../../src/techniques/mpc/plan.ts";
-import type { ResolvedMpcJob } from "../../../../../src/techniques/mpc/specification.ts";
-import { planJob } from "../../../catalog/jobPlan.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { planMpc } from "#src/techniques/mpc/plan.ts";
+import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
 
 const columns = { days: { kind: "number", bounds: [0, 100] } };
 const file = {

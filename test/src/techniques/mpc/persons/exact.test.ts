@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { disclosureOf, techniqueOf } from "../../../../../src/catalog/techniques.ts";
-import { warningsIn } from "../../../../../src/jobs/results/answerWarnings.ts";
-import { ALL_PROGRAMS } from "../../../../../src/techniques/mpc/allPrograms.ts";
-import { ALL_GARBLED_PROGRAMS } from "../../../../../src/techniques/mpc/garbled/allPrograms.ts";
+import { disclosureOf, techniqueOf } from "#src/catalog/techniques.ts";
+import { warningsIn } from "#src/jobs/results/answerWarnings.ts";
+import { ALL_PROGRAMS } from "#src/techniques/mpc/allPrograms.ts";
+import { ALL_GARBLED_PROGRAMS } from "#src/techniques/mpc/garbled/allPrograms.ts";
 import { CAP, PRIVATE, programJob } from "../programJobs.ts";
 import {
 	circuitOf,

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { disclosureOf, techniqueOf, traitsOf } from "../../../../../src/catalog/techniques.ts";
-import { MAX_SITES_PER_PERSON } from "../../../../../src/jobs/keys/privacyUnit.ts";
-import { warningsIn } from "../../../../../src/jobs/results/answerWarnings.ts";
-import { ownPart } from "../../../../../src/techniques/homomorphic/sums/ownPart.ts";
-import { SUMMED_PROGRAMS } from "../../../../../src/techniques/homomorphic/sums/specification.ts";
-import { ALL_PROGRAMS } from "../../../../../src/techniques/mpc/allPrograms.ts";
-import type { ResolvedMpcJob } from "../../../../../src/techniques/mpc/specification.ts";
-import { mpcWorkerTasks } from "../../../../../src/techniques/mpc/workerTasks.ts";
+import { disclosureOf, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { MAX_SITES_PER_PERSON } from "#src/jobs/keys/privacyUnit.ts";
+import { warningsIn } from "#src/jobs/results/answerWarnings.ts";
+import { ownPart } from "#src/techniques/homomorphic/sums/ownPart.ts";
+import { SUMMED_PROGRAMS } from "#src/techniques/homomorphic/sums/specification.ts";
+import { ALL_PROGRAMS } from "#src/techniques/mpc/allPrograms.ts";
+import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
+import { mpcWorkerTasks } from "#src/techniques/mpc/workerTasks.ts";
 import { PRIVATE, programJob } from "../programJobs.ts";
 import {
 	circuitOf,

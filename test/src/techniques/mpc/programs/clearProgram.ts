@@ -1,10 +1,10 @@
 /** A program carried out in the clear, stage by stage, with the inputs that it takes of each site's records. */
-import type { DatasetSchema } from "../../../../../src/data/schema.ts";
-import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import { scheduleOf } from "../../../../../src/techniques/mpc/execution/schedule.ts";
-import type { Program, ProgramChoice } from "../../../../../src/techniques/mpc/program.ts";
-import { NOISE, StageCircuit } from "../../../../../src/techniques/mpc/stageCircuit.ts";
-import type { QueryRecords } from "../../../../../src/techniques/queries/records.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { scheduleOf } from "#src/techniques/mpc/execution/schedule.ts";
+import type { Program, ProgramChoice } from "#src/techniques/mpc/program.ts";
+import { NOISE, StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
+import type { QueryRecords } from "#src/techniques/queries/records.ts";
 import { runInTheClear } from "../inTheClear.ts";
 
 /** The sets of parties that share keys among 16. */

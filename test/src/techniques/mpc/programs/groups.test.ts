@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { groupBy, histogram } from "../../../../../src/techniques/mpc/programs/statistics/groupBy.ts";
-import { mean, variance } from "../../../../../src/techniques/mpc/programs/statistics/mean.ts";
-import { sum } from "../../../../../src/techniques/mpc/programs/statistics/sum.ts";
+import { groupBy, histogram } from "#src/techniques/mpc/programs/statistics/groupBy.ts";
+import { mean, variance } from "#src/techniques/mpc/programs/statistics/mean.ts";
+import { sum } from "#src/techniques/mpc/programs/statistics/sum.ts";
 import { type Person, peopleRecords, population } from "../../queries/recordsForTests.ts";
 import { runProgram } from "./clearProgram.ts";
 

@@ -3,16 +3,13 @@
  * others', or every value on the way stays under its mask, which `runInTheClear` asserts.
  */
 import { describe, expect, it } from "vitest";
-import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import { ALL_PROGRAMS } from "../../../../../src/techniques/mpc/allPrograms.ts";
-import { allInputs, inputsOf } from "../../../../../src/techniques/mpc/execution/inputs.ts";
-import { requireSafeOpenings } from "../../../../../src/techniques/mpc/openingCheck.ts";
-import { circuitsOf } from "../../../../../src/techniques/mpc/plan.ts";
-import {
-	momentBits,
-	momentInputs,
-} from "../../../../../src/techniques/mpc/programs/common/validatedMoments.ts";
-import { programOf, type ResolvedMpcJob } from "../../../../../src/techniques/mpc/specification.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { ALL_PROGRAMS } from "#src/techniques/mpc/allPrograms.ts";
+import { allInputs, inputsOf } from "#src/techniques/mpc/execution/inputs.ts";
+import { requireSafeOpenings } from "#src/techniques/mpc/openingCheck.ts";
+import { circuitsOf } from "#src/techniques/mpc/plan.ts";
+import { momentBits, momentInputs } from "#src/techniques/mpc/programs/common/validatedMoments.ts";
+import { programOf, type ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
 import { runInTheClear } from "../inTheClear.ts";
 import { opened } from "../parties.ts";
 import { CAP, programJob, recordsOf } from "../programJobs.ts";

@@ -1,8 +1,8 @@
 /** A program of one stage carried out on shares, by parties in one process: what clearProgram.ts is too slow for. */
-import type { DatasetSchema } from "../../../../../src/data/schema.ts";
-import type { Program, ProgramChoice } from "../../../../../src/techniques/mpc/program.ts";
-import { StageCircuit } from "../../../../../src/techniques/mpc/stageCircuit.ts";
-import type { QueryRecords } from "../../../../../src/techniques/queries/records.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { Program, ProgramChoice } from "#src/techniques/mpc/program.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
+import type { QueryRecords } from "#src/techniques/queries/records.ts";
 import { opened, type Together } from "../parties.ts";
 
 export interface SharedRun {

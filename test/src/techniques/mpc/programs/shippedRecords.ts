@@ -1,11 +1,11 @@
 /** Shipped data sets as sites have them, dealt out among so many. */
 import { join } from "node:path";
-import { loadCatalogDataset } from "../../../../../node/data/catalogRecords.ts";
-import { catalog } from "../../../../../src/data/catalog.ts";
-import { gather } from "../../../../../src/data/dataset.ts";
-import { columnsOf } from "../../../../../src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "../../../../../src/data/schema.ts";
-import type { QueryRecords } from "../../../../../src/techniques/queries/records.ts";
+import { loadCatalogDataset } from "#node/data/catalogRecords.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { gather } from "#src/data/dataset.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { QueryRecords } from "#src/techniques/queries/records.ts";
 
 const FOLDER = join(import.meta.dirname, "../../../../../data");
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { checkAnyJob } from "../../../../../src/catalog/specification.ts";
-import { capabilitiesOf } from "../../../../../src/catalog/techniques.ts";
-import type { AftFit } from "../../../../../src/techniques/study/aft/aft.ts";
-import { studies } from "../../../../../src/techniques/study/technique.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import type { AftFit } from "#src/techniques/study/aft/aft.ts";
+import { studies } from "#src/techniques/study/technique.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
 import { finishedStudy } from "../presentation/studies.ts";
 import { expectAgreement, readRows, readStored } from "../regression/agreement.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { MultinomialFit } from "../../../../../src/techniques/study/multinomial/multinomial.ts";
-import type { OrdinalFit } from "../../../../../src/techniques/study/ordinal/ordinal.ts";
+import type { MultinomialFit } from "#src/techniques/study/multinomial/multinomial.ts";
+import type { OrdinalFit } from "#src/techniques/study/ordinal/ordinal.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
 import { IN_R, type InR, MADE, ROTTERDAM, SIZES, VISITS } from "./tables.ts";
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { checkAnyJob } from "../../../../../src/catalog/specification.ts";
-import { capabilitiesOf } from "../../../../../src/catalog/techniques.ts";
-import { isExposedByFit } from "../../../../../src/techniques/study/ordinal/exposure.ts";
-import type { OrdinalFit } from "../../../../../src/techniques/study/ordinal/ordinal.ts";
-import { studies } from "../../../../../src/techniques/study/technique.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import { isExposedByFit } from "#src/techniques/study/ordinal/exposure.ts";
+import type { OrdinalFit } from "#src/techniques/study/ordinal/ordinal.ts";
+import { studies } from "#src/techniques/study/technique.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
 import { finishedStudy } from "../presentation/studies.ts";
 import { refusalOf } from "../regression/fitting.ts";

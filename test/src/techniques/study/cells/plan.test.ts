@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { planStudy } from "../../../../../src/techniques/study/rounds/studyPlan.ts";
+import { planStudy } from "#src/techniques/study/rounds/studyPlan.ts";
 import { finishedStudy } from "../presentation/studies.ts";
 
 test("the plan of a stratified table reserves memory for its cells", { tags: ["analyses"] }, () => {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { Fit } from "../../../../../src/techniques/study/contract/answer.ts";
-import type { AnalysisSpec } from "../../../../../src/techniques/study/contract/kind.ts";
-import { settingOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
+import type { Fit } from "#src/techniques/study/contract/answer.ts";
+import type { AnalysisSpec } from "#src/techniques/study/contract/kind.ts";
+import { settingOf } from "#src/techniques/study/job/analyses.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { type FilledColumn, runExact, runPrivate, type Split, splitStudy } from "../harness.ts";
 import { numeric, sequence } from "../survival/tables.ts";
 import { answerTo, jobOf, R, TABLES } from "./visits.ts";

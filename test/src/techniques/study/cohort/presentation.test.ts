@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import type { TableOne } from "../../../../../src/techniques/study/contract/answer.ts";
-import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
-import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
+import type { TableOne } from "#src/techniques/study/contract/answer.ts";
+import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
+import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { studyFigures, tidyRows } from "../presentation/reporting.ts";
 import { answerTo, jobOf, nameOf, R } from "./visits.ts";
 

@@ -1,9 +1,9 @@
 /** A modified submitter can sign the keys that select rows, and leave out `revision`. */
 import { expect, it } from "vitest";
-import { checkSignedJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { disclosureOf } from "../../../../../src/catalog/techniques.ts";
-import type { TableOne } from "../../../../../src/techniques/study/contract/answer.ts";
-import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
+import { checkSignedJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
+import type { TableOne } from "#src/techniques/study/contract/answer.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { jobOf, planOf, recordsOfSites } from "../pooledTable.ts";
 import { runStudy } from "../wholeStudy.ts";
 

@@ -1,12 +1,12 @@
 /** The visits of test/vectors/study/cohort.R at three organizations, and whole studies of them. */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../../src/catalog/techniques.ts";
-import type { StudyAnswer } from "../../../../../src/techniques/study/contract/answer.ts";
-import { studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import { StudyRun } from "../../../../../src/techniques/study/rounds/studyRun.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
+import { studyOf } from "#src/techniques/study/job/analyses.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { StudyRun } from "#src/techniques/study/rounds/studyRun.ts";
 import { addInRing, certifyAnswer, splitStudy } from "../harness.ts";
 import { category, numeric } from "../survival/tables.ts";
 

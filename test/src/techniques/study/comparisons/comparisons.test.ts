@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { capabilitiesOf } from "../../../../../src/catalog/techniques.ts";
-import type { ComparedFit } from "../../../../../src/techniques/study/comparisons/result.ts";
-import type { Coefficient, GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
-import { createFinding } from "../../../../../src/techniques/study/findings/shared.ts";
-import { kindOf } from "../../../../../src/techniques/study/job/analyses.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import type { ComparedFit } from "#src/techniques/study/comparisons/result.ts";
+import type { Coefficient, GlmFit } from "#src/techniques/study/contract/answer.ts";
+import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
+import { createFinding } from "#src/techniques/study/findings/shared.ts";
+import { kindOf } from "#src/techniques/study/job/analyses.ts";
 import { vector } from "../pooledTable.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
 import { jobOf, schemaOf, TABLES, tryOn } from "../trial/trying.ts";

@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { StudyTable } from "../../../../../src/techniques/study/contract/table.ts";
-import { binaryOf, groupingOf } from "../../../../../src/techniques/study/formula/columns.ts";
-import { designOf } from "../../../../../src/techniques/study/formula/design.ts";
-import type { Design } from "../../../../../src/techniques/study/formula/types.ts";
+import type { StudyTable } from "#src/techniques/study/contract/table.ts";
+import { binaryOf, groupingOf } from "#src/techniques/study/formula/columns.ts";
+import { designOf } from "#src/techniques/study/formula/design.ts";
+import type { Design } from "#src/techniques/study/formula/types.ts";
 import { category, number, setting, settingOf, stored, tableOf } from "./example.ts";
 
 const table = tableOf(stored.table);

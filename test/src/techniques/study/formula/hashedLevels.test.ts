@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { levelIndex } from "../../../../../src/techniques/study/formula/numbers.ts";
+import { levelIndex } from "#src/techniques/study/formula/numbers.ts";
 
 const SEX = { name: "sex", kind: "category", levels: ["#2175", "#3520"] } as const;
 

@@ -1,17 +1,17 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { checkExpression } from "../../../../../src/data/expressions/check.ts";
-import { evaluate } from "../../../../../src/data/expressions/evaluate.ts";
-import type { ColumnType } from "../../../../../src/data/expressions/expression.ts";
-import { designOf } from "../../../../../src/techniques/study/formula/design.ts";
-import { describeCode } from "../../../../../src/techniques/study/formula/factors.ts";
-import { parseFormula } from "../../../../../src/techniques/study/formula/parse.ts";
-import { textOf } from "../../../../../src/techniques/study/formula/syntax.ts";
-import { expand } from "../../../../../src/techniques/study/formula/terms.ts";
-import type { DesignOptions } from "../../../../../src/techniques/study/formula/types.ts";
-import { variableOf } from "../../../../../src/techniques/study/formula/variables.ts";
-import { compileSum } from "../../../../../src/techniques/study/models/predictorSteps.ts";
-import { SqlWriter } from "../../../../../src/techniques/study/recoding/sqlText.ts";
+import { checkExpression } from "#src/data/expressions/check.ts";
+import { evaluate } from "#src/data/expressions/evaluate.ts";
+import type { ColumnType } from "#src/data/expressions/expression.ts";
+import { designOf } from "#src/techniques/study/formula/design.ts";
+import { describeCode } from "#src/techniques/study/formula/factors.ts";
+import { parseFormula } from "#src/techniques/study/formula/parse.ts";
+import { textOf } from "#src/techniques/study/formula/syntax.ts";
+import { expand } from "#src/techniques/study/formula/terms.ts";
+import type { DesignOptions } from "#src/techniques/study/formula/types.ts";
+import { variableOf } from "#src/techniques/study/formula/variables.ts";
+import { compileSum } from "#src/techniques/study/models/predictorSteps.ts";
+import { SqlWriter } from "#src/techniques/study/recoding/sqlText.ts";
 import { setting, stored, tableOf } from "./example.ts";
 
 const CASES: { right: string; terms: string[]; rows: number[]; x: number[] }[] = JSON.parse(

@@ -1,12 +1,12 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { hasCode } from "../../../../../crypto/error.ts";
-import { MAX_LEVELS } from "../../../../../src/techniques/study/formula/columns.ts";
-import { designOf } from "../../../../../src/techniques/study/formula/design.ts";
-import { MAX_STRATA } from "../../../../../src/techniques/study/formula/model.ts";
-import { MAX_DEPTH } from "../../../../../src/techniques/study/formula/parse.ts";
-import { MAX_PARAMETERS } from "../../../../../src/techniques/study/formula/terms.ts";
-import { MAX_CHARACTERS } from "../../../../../src/techniques/study/formula/tokens.ts";
+import { hasCode } from "#crypto/error.ts";
+import { MAX_LEVELS } from "#src/techniques/study/formula/columns.ts";
+import { designOf } from "#src/techniques/study/formula/design.ts";
+import { MAX_STRATA } from "#src/techniques/study/formula/model.ts";
+import { MAX_DEPTH } from "#src/techniques/study/formula/parse.ts";
+import { MAX_PARAMETERS } from "#src/techniques/study/formula/terms.ts";
+import { MAX_CHARACTERS } from "#src/techniques/study/formula/tokens.ts";
 import { category, number, setting, settingOf, stored, tableOf } from "./example.ts";
 
 const names = (count: number) => Array.from({ length: count }, (_, index) => `v${index}`);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { capabilitiesOf } from "../../../../../src/catalog/techniques.ts";
-import type { GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { studies } from "../../../../../src/techniques/study/technique.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import type { GlmFit } from "#src/techniques/study/contract/answer.ts";
+import { studies } from "#src/techniques/study/technique.ts";
 import { fitOn, jobOn, makeHospitals } from "../mixed/hospitals.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
 import { expectAgreement, readRows, readStored } from "../regression/agreement.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { Draws } from "../../../../../src/techniques/study/imputation/draws.ts";
-import { hasSettled } from "../../../../../src/techniques/study/imputation/settling.ts";
+import { Draws } from "#src/techniques/study/imputation/draws.ts";
+import { hasSettled } from "#src/techniques/study/imputation/settling.ts";
 import { codesOf } from "../regression/fitting.ts";
 import { sequence } from "../survival/tables.ts";
 import { recovery, SCENARIOS, type Scenario, simulatedFit } from "./simulation.ts";

@@ -1,10 +1,10 @@
 import { gunzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import type { CoxFit, Fit, GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { Draws } from "../../../../../src/techniques/study/imputation/draws.ts";
-import { pooledTable } from "../../../../../src/techniques/study/imputation/rubin.ts";
-import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
-import { waldTable } from "../../../../../src/techniques/study/regression/wald.ts";
+import type { CoxFit, Fit, GlmFit } from "#src/techniques/study/contract/answer.ts";
+import { Draws } from "#src/techniques/study/imputation/draws.ts";
+import { pooledTable } from "#src/techniques/study/imputation/rubin.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
+import { waldTable } from "#src/techniques/study/regression/wald.ts";
 import { type ExactRun, type FilledColumn, runExact, type Split, splitStudy } from "../harness.ts";
 import { vector } from "../pooledTable.ts";
 import { codesOf, type Reference } from "../regression/fitting.ts";

@@ -1,13 +1,13 @@
 /** What a study that imputes asks of members, plans and reveals, and what remains of one that an earlier build signed. */
 import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { presentation } from "../../../../../node/api/jobs/presentation.ts";
-import { resultText } from "../../../../../node/cli/jobs/resultText.ts";
-import { asProposed, presentJob } from "../../../../../src/catalog/techniques.ts";
-import type { GlmFit, StudyAnswer } from "../../../../../src/techniques/study/contract/answer.ts";
-import { studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import { studies } from "../../../../../src/techniques/study/technique.ts";
+import { presentation } from "#node/api/jobs/presentation.ts";
+import { resultText } from "#node/cli/jobs/resultText.ts";
+import { asProposed, presentJob } from "#src/catalog/techniques.ts";
+import type { GlmFit, StudyAnswer } from "#src/techniques/study/contract/answer.ts";
+import { studyOf } from "#src/techniques/study/job/analyses.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { studies } from "#src/techniques/study/technique.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { planOf } from "../pooledTable.ts";
 import { jobOf, schemaOf, TABLES } from "../trial/trying.ts";

@@ -1,8 +1,8 @@
 /** Tables with gaps from known models, and how their imputed fits recover a coefficient. A benchmark uses it too. */
-import { hashFields } from "../../../../../crypto/primitives/hash.ts";
-import type { CoxFit, GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { Draws } from "../../../../../src/techniques/study/imputation/draws.ts";
-import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import type { CoxFit, GlmFit } from "#src/techniques/study/contract/answer.ts";
+import { Draws } from "#src/techniques/study/imputation/draws.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { type FilledColumn, runExact, splitStudy } from "../harness.ts";
 
 /** The columns `a` and `b` can have gaps. A survival time is `t`, with the event in `y`. */

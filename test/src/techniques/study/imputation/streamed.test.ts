@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import type { Draws } from "../../../../../src/techniques/study/imputation/draws.ts";
+import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
+import type { Draws } from "#src/techniques/study/imputation/draws.ts";
 import { copied } from "../copies.ts";
 import { jobOf, planOf, recordsOfSites } from "../pooledTable.ts";
 import { runStudy, type Streamed } from "../wholeStudy.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import type { MetaAnalysisSpec } from "../../../../../src/techniques/study/metaAnalysis/keys.ts";
-import { exactMetaAnalysis } from "../../../../../src/techniques/study/metaAnalysis/metaAnalysis.ts";
-import { poolTerm } from "../../../../../src/techniques/study/metaAnalysis/pooling.ts";
+import type { MetaAnalysisSpec } from "#src/techniques/study/metaAnalysis/keys.ts";
+import { exactMetaAnalysis } from "#src/techniques/study/metaAnalysis/metaAnalysis.ts";
+import { poolTerm } from "#src/techniques/study/metaAnalysis/pooling.ts";
 import { type ExactRun, runExact } from "../harness.ts";
 import { expectNear, numbers, PERSONS, periods, references, SITE, sizes } from "../siteFits/tables.ts";
 import { numeric } from "../survival/tables.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { presentJob } from "../../../../../src/catalog/techniques.ts";
-import type { Cause } from "../../../../../src/techniques/study/contract/finding.ts";
-import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
-import { addRemedy } from "../../../../../src/techniques/study/remedies/remedies.ts";
-import { studies } from "../../../../../src/techniques/study/technique.ts";
+import { presentJob } from "#src/catalog/techniques.ts";
+import type { Cause } from "#src/techniques/study/contract/finding.ts";
+import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
+import { addRemedy } from "#src/techniques/study/remedies/remedies.ts";
+import { studies } from "#src/techniques/study/technique.ts";
 import { tidyRows } from "../presentation/reporting.ts";
 import { refusalOf } from "../regression/fitting.ts";
 import { type Table, tryOn } from "../trial/trying.ts";

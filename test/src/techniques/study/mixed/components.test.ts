@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
+import type { GlmFit } from "#src/techniques/study/contract/answer.ts";
 import { codesOf } from "../regression/fitting.ts";
 import type { Table } from "../trial/trying.ts";
 import { cases, fitMixed, logisticModes, type Reference, tables } from "./components.ts";

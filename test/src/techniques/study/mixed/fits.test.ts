@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import type { GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
+import type { GlmFit } from "#src/techniques/study/contract/answer.ts";
 import { codesOf, refusalOf } from "../regression/fitting.ts";
 import { fitCase, fitTable, fixed, type Keys, type Reference, random, tables } from "./references.ts";
 

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { MAX_CLUSTERS } from "../../../../../src/data/features/clusterColumns.ts";
-import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
-import { studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import { studies } from "../../../../../src/techniques/study/technique.ts";
+import { MAX_CLUSTERS } from "#src/data/features/clusterColumns.ts";
+import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
+import { studyOf } from "#src/techniques/study/job/analyses.ts";
+import { studies } from "#src/techniques/study/technique.ts";
 import { jobOf, schemaOf } from "../trial/trying.ts";
 import { dealTable, fitOn, jobOn, makeHospitals, model } from "./hospitals.ts";
 

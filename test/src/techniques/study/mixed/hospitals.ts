@@ -1,10 +1,10 @@
 /** Runs analyses on tables whose column `h` names hospitals, and whose column `node` says who holds each row. */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import { clusterCode } from "../../../../../src/data/features/clusterCodes.ts";
-import type { ExactAnalysis } from "../../../../../src/techniques/study/contract/analysis.ts";
-import type { GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
+import { clusterCode } from "#src/data/features/clusterCodes.ts";
+import type { ExactAnalysis } from "#src/techniques/study/contract/analysis.ts";
+import type { GlmFit } from "#src/techniques/study/contract/answer.ts";
+import { studyOf } from "#src/techniques/study/job/analyses.ts";
 import { type ExactRun, runExact, splitStudy } from "../harness.ts";
 import { jobOf, schemaOf, type Table } from "../trial/trying.ts";
 

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
-import { settingOf, studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import { isReleased } from "../../../../../src/techniques/study/job/released.ts";
-import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import { clusterTermOf, sharedFormula } from "../../../../../src/techniques/study/mixed/clusterTerm.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
+import { settingOf, studyOf } from "#src/techniques/study/job/analyses.ts";
+import { isReleased } from "#src/techniques/study/job/released.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { clusterTermOf, sharedFormula } from "#src/techniques/study/mixed/clusterTerm.ts";
 
 const COLUMNS = {
 	y: { kind: "number", bounds: [0, 100] },

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { presentJob } from "../../../../../src/catalog/techniques.ts";
-import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
+import { presentJob } from "#src/catalog/techniques.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { runExact } from "../harness.ts";
 import { studyFigures, tidyRows } from "../presentation/reporting.ts";
 import { finishedStudy } from "../presentation/studies.ts";

@@ -1,8 +1,8 @@
 /** Real tables with their fits in R, from test/vectors/study/mixed.R. */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import { glmKind } from "../../../../../src/techniques/study/glm/kind.ts";
-import type { StatedGlm } from "../../../../../src/techniques/study/regression/keys.ts";
+import { glmKind } from "#src/techniques/study/glm/kind.ts";
+import type { StatedGlm } from "#src/techniques/study/regression/keys.ts";
 import { type ExactRun, type FilledColumn, runExact, type Split, splitStudy } from "../harness.ts";
 
 export type Keys = Omit<StatedGlm, "kind">;

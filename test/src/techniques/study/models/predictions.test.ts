@@ -1,10 +1,10 @@
 /** A study's fits as models, against R (test/vectors/study/predictions.R) and ONNX Runtime. */
 import { describe, expect, it } from "vitest";
-import { columnsOf } from "../../../../../src/data/features/featureColumns.ts";
-import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
-import { buildFitModel, type StudyFit } from "../../../../../src/techniques/study/models/fitModel.ts";
-import { describeOutputs } from "../../../../../src/techniques/study/models/outputs.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
+import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
+import { buildFitModel, type StudyFit } from "#src/techniques/study/models/fitModel.ts";
+import { describeOutputs } from "#src/techniques/study/models/outputs.ts";
 import { measureGap } from "../../boostedSplines/exports/runOnnx.ts";
 import { EXPECTED, fitAll, PICKED, predictBoth, ROWS, type Row } from "./rotterdam.ts";
 

@@ -1,14 +1,14 @@
 /** Studies of the Rotterdam table at four organizations, and their fits as models. */
 import { gunzipSync } from "node:zlib";
-import { codesOf } from "../../../../../node/models/rows.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../../src/catalog/techniques.ts";
-import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import { buildFitModel, type StudyFit } from "../../../../../src/techniques/study/models/fitModel.ts";
-import { isModelResult } from "../../../../../src/techniques/study/models/listFits.ts";
-import { exportFitOnnx } from "../../../../../src/techniques/study/models/onnx.ts";
-import { describeOutputs, predictFit } from "../../../../../src/techniques/study/models/outputs.ts";
+import { codesOf } from "#node/models/rows.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { buildFitModel, type StudyFit } from "#src/techniques/study/models/fitModel.ts";
+import { isModelResult } from "#src/techniques/study/models/listFits.ts";
+import { exportFitOnnx } from "#src/techniques/study/models/onnx.ts";
+import { describeOutputs, predictFit } from "#src/techniques/study/models/outputs.ts";
 import { runOnnx } from "../../boostedSplines/exports/runOnnx.ts";
 import { planOf, recordsOfSites, vector } from "../pooledTable.ts";
 import { runStudy } from "../wholeStudy.ts";

@@ -1,14 +1,14 @@
 /** The analysis `model_performance` in an exact study, from the job file to the report. */
 import { describe, expect, it } from "vitest";
-import { jobDocument } from "../../../../../node/jobs/reporting/jobDocument.ts";
-import { plainDisclosure } from "../../../../../src/catalog/plainDisclosure.ts";
-import { htmlOf } from "../../../../../src/documents/html.ts";
-import { studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import type { ModelPerformance } from "../../../../../src/techniques/study/performance/result.ts";
-import { studies } from "../../../../../src/techniques/study/technique.ts";
-import { triedStudy } from "../../../../../src/techniques/study/trial/parts.ts";
-import { measure } from "../../../learning/performance/measure.ts";
-import { drawBinary, drawSurvival } from "../../../learning/performance/pooled/pooling.ts";
+import { jobDocument } from "#node/jobs/reporting/jobDocument.ts";
+import { plainDisclosure } from "#src/catalog/plainDisclosure.ts";
+import { htmlOf } from "#src/documents/html.ts";
+import { studyOf } from "#src/techniques/study/job/analyses.ts";
+import type { ModelPerformance } from "#src/techniques/study/performance/result.ts";
+import { studies } from "#src/techniques/study/technique.ts";
+import { triedStudy } from "#src/techniques/study/trial/parts.ts";
+import { measure } from "#test/src/learning/performance/measure.ts";
+import { drawBinary, drawSurvival } from "#test/src/learning/performance/pooled/pooling.ts";
 import { HEADER, jobOf as jobOnTable, LINES, planOf, recordsOfSites } from "../pooledTable.ts";
 import { detailOfStudy } from "../presentation/jobDetail.ts";
 import { publish, type Row } from "../presentation/publishing.ts";

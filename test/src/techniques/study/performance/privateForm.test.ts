@@ -1,14 +1,14 @@
 /** The analysis `model_performance` with differential privacy, through the kernel's clipping and noise. */
 import { expect, it } from "vitest";
-import { createDraws, drawRows, NOISED_POPULATIONS } from "../../../../../bench/metrics/noisedPopulations.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../../src/catalog/techniques.ts";
-import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
-import { writeSentence } from "../../../../../src/techniques/study/findings/table.ts";
-import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import type { PerformanceSpec } from "../../../../../src/techniques/study/performance/keys.ts";
-import { performanceKind } from "../../../../../src/techniques/study/performance/kind.ts";
-import { measure } from "../../../learning/performance/measure.ts";
+import { createDraws, drawRows, NOISED_POPULATIONS } from "#bench/metrics/noisedPopulations.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
+import { writeSentence } from "#src/techniques/study/findings/table.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import type { PerformanceSpec } from "#src/techniques/study/performance/keys.ts";
+import { performanceKind } from "#src/techniques/study/performance/kind.ts";
+import { measure } from "#test/src/learning/performance/measure.ts";
 import { type FilledColumn, makePrivate, runPrivate, type Split, splitStudy } from "../harness.ts";
 
 const SPEC = { kind: "model_performance", score: "risk", outcome: "died" } as const;

@@ -1,7 +1,7 @@
 /** What a result says about its differences from the same formula on pooled records. */
 import { expect, it } from "vitest";
-import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
-import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
+import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
+import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { fitOn, jobOn, makeHospitals, model } from "../mixed/hospitals.ts";
 
 const TABLE = makeHospitals(new Array<number>(12).fill(20));

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { disclosureOf, presentJob } from "../../../../../src/catalog/techniques.ts";
-import type { CumulativeIncidence } from "../../../../../src/techniques/study/contract/answer.ts";
+import { disclosureOf, presentJob } from "#src/catalog/techniques.ts";
+import type { CumulativeIncidence } from "#src/techniques/study/contract/answer.ts";
 import { CURVES, jobOf, planOf, recordsOfSites } from "../pooledTable.ts";
 import { runStudy } from "../wholeStudy.ts";
 import { studyFigures, tidyRows } from "./reporting.ts";

@@ -1,9 +1,9 @@
 /** A submitter's labels and conditions, and a member's name, stay text in every view of every kind. */
 import { expect, test } from "vitest";
-import type { CallContext } from "../../../../../node/api/call.ts";
-import { jobResultText } from "../../../../../node/cli/jobs/resultText.ts";
-import { JobReports } from "../../../../../node/jobs/reporting/jobReports.ts";
-import { presentJob } from "../../../../../src/catalog/techniques.ts";
+import type { CallContext } from "#node/api/call.ts";
+import { jobResultText } from "#node/cli/jobs/resultText.ts";
+import { JobReports } from "#node/jobs/reporting/jobReports.ts";
+import { presentJob } from "#src/catalog/techniques.ts";
 import { detailOfStudy } from "./jobDetail.ts";
 import { finishedStudy } from "./studies.ts";
 

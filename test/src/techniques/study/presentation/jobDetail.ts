@@ -1,7 +1,7 @@
 /** A finished study as `job.show` returns it. */
-import type { JobDetail } from "../../../../../node/api/jobs/jobs.ts";
-import { stateDisclosure } from "../../../../../src/catalog/disclosureText.ts";
-import { presentJob } from "../../../../../src/catalog/techniques.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
+import { stateDisclosure } from "#src/catalog/disclosureText.ts";
+import { presentJob } from "#src/catalog/techniques.ts";
 import type { finishedStudy } from "./studies.ts";
 
 export function detailOfStudy({ job, answer }: ReturnType<typeof finishedStudy>): JobDetail {

@@ -1,17 +1,17 @@
 import { describe, expect, test } from "vitest";
-import { presentation } from "../../../../../node/api/jobs/presentation.ts";
-import { resultText } from "../../../../../node/cli/jobs/resultText.ts";
-import { disclosureOf, presentJob } from "../../../../../src/catalog/techniques.ts";
-import { quotedName } from "../../../../../src/techniques/study/formula/syntax.ts";
+import { presentation } from "#node/api/jobs/presentation.ts";
+import { resultText } from "#node/cli/jobs/resultText.ts";
+import { disclosureOf, presentJob } from "#src/catalog/techniques.ts";
+import { quotedName } from "#src/techniques/study/formula/syntax.ts";
 import {
 	createEstimateFormat,
 	estimateText,
 	fixed,
 	pText,
-} from "../../../../../src/techniques/study/presentation/numbers.ts";
-import { termRows } from "../../../../../src/techniques/study/presentation/termRows.ts";
-import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
-import { revealedParagraph } from "../../../../../src/techniques/study/results/revealed.ts";
+} from "#src/techniques/study/presentation/numbers.ts";
+import { termRows } from "#src/techniques/study/presentation/termRows.ts";
+import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
+import { revealedParagraph } from "#src/techniques/study/results/revealed.ts";
 import { gbsg2 } from "../survival/tables.ts";
 import { ANALYSES, finishedStudy } from "./studies.ts";
 

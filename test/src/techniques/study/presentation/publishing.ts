@@ -1,8 +1,8 @@
 /** Runs one or more exact analyses of some rows, and returns all that is published, with the first result. */
-import type { AnalysisResult } from "../../../../../src/techniques/study/contract/answer.ts";
-import { kindOf, settingOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
+import type { AnalysisResult } from "#src/techniques/study/contract/answer.ts";
+import { kindOf, settingOf } from "#src/techniques/study/job/analyses.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { jobOf, schemaOf } from "../trial/trying.ts";
 import { studyFigures, tidyRows } from "./reporting.ts";

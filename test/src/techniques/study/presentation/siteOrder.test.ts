@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
+import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { finishedStudy } from "./studies.ts";
 
 it("lists organizations by name, each with its own numbers", () => {

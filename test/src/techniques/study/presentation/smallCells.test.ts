@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { TableOne } from "../../../../../src/techniques/study/contract/answer.ts";
+import type { TableOne } from "#src/techniques/study/contract/answer.ts";
 import { publish, type Row } from "./publishing.ts";
 
 const rowsOf = (length: number, rowAt: (row: number) => Row) =>

@@ -1,9 +1,9 @@
 /** Finished studies of the GBSG2 table, for tests of what people see. */
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import type { StudyAnswer } from "../../../../../src/techniques/study/contract/answer.ts";
-import { studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import { StudyRun } from "../../../../../src/techniques/study/rounds/studyRun.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
+import { studyOf } from "#src/techniques/study/job/analyses.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { StudyRun } from "#src/techniques/study/rounds/studyRun.ts";
 import { certifyAnswer, runPrivate } from "../harness.ts";
 import { gbsg2 } from "../survival/tables.ts";
 

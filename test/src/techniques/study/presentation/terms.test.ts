@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
+import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { studyFigures, tidyRows } from "./reporting.ts";
 import { finishedStudy } from "./studies.ts";
 

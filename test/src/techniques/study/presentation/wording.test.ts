@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
+import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { studyFigures } from "./reporting.ts";
 import { finishedStudy } from "./studies.ts";
 

@@ -1,12 +1,12 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import type { NoisedSum } from "../../../../../src/techniques/study/contract/analysis.ts";
-import type { AnalysisKind, AnalysisSpec } from "../../../../../src/techniques/study/contract/kind.ts";
-import type { StudyTable } from "../../../../../src/techniques/study/contract/table.ts";
-import { coxKind } from "../../../../../src/techniques/study/cox/kind.ts";
-import { glmKind } from "../../../../../src/techniques/study/glm/kind.ts";
-import { seededRandomForTests } from "../../../../../testnet/simulate/seededRandom.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import type { NoisedSum } from "#src/techniques/study/contract/analysis.ts";
+import type { AnalysisKind, AnalysisSpec } from "#src/techniques/study/contract/kind.ts";
+import type { StudyTable } from "#src/techniques/study/contract/table.ts";
+import { coxKind } from "#src/techniques/study/cox/kind.ts";
+import { glmKind } from "#src/techniques/study/glm/kind.ts";
+import { sampleSize } from "#test/sampleSize.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { makePrivate, splitStudy } from "../harness.ts";
 
 const SPECS = [

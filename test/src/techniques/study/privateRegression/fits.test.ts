@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { regressionCoverage } from "../../../../../bench/studies/regressionCoverage.ts";
-import { simulatedModels, simulateTable } from "../../../../../bench/studies/regressionModels.ts";
-import type { CoxFit, Fit } from "../../../../../src/techniques/study/contract/answer.ts";
-import type { AnalysisKind, AnalysisSpec } from "../../../../../src/techniques/study/contract/kind.ts";
-import { coxKind } from "../../../../../src/techniques/study/cox/kind.ts";
-import { glmKind } from "../../../../../src/techniques/study/glm/kind.ts";
+import { regressionCoverage } from "#bench/studies/regressionCoverage.ts";
+import { simulatedModels, simulateTable } from "#bench/studies/regressionModels.ts";
+import type { CoxFit, Fit } from "#src/techniques/study/contract/answer.ts";
+import type { AnalysisKind, AnalysisSpec } from "#src/techniques/study/contract/kind.ts";
+import { coxKind } from "#src/techniques/study/cox/kind.ts";
+import { glmKind } from "#src/techniques/study/glm/kind.ts";
 import { type FilledColumn, runExact, runPrivate, splitStudy } from "../harness.ts";
 
 const modelOf = (name: string) => simulatedModels().find((model) => model.name === name)!;

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { type Outcome, survival } from "../../../../../bench/studies/outcomes.ts";
-import { regressionCoverage } from "../../../../../bench/studies/regressionCoverage.ts";
-import { model } from "../../../../../bench/studies/regressionModels.ts";
-import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { findBehaviors } from "../../../../../src/techniques/study/contract/revisions.ts";
-import { coxKind } from "../../../../../src/techniques/study/cox/kind.ts";
+import { type Outcome, survival } from "#bench/studies/outcomes.ts";
+import { regressionCoverage } from "#bench/studies/regressionCoverage.ts";
+import { model } from "#bench/studies/regressionModels.ts";
+import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
+import { findBehaviors } from "#src/techniques/study/contract/revisions.ts";
+import { coxKind } from "#src/techniques/study/cox/kind.ts";
 
 const TERMS = { terms: "smoker + score", truth: { smoker: 1.6, score: 0.3 } };
 const LONG_FOLLOW_UP = { censoring: (draws: { uniform(): number }) => 110 * draws.uniform() };

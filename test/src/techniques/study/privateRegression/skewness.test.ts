@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
+import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { runPrivate } from "../harness.ts";
 import { rotterdam } from "../survival/tables.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { kaplanMeierKind } from "../../../../../src/techniques/study/kaplanMeier/kind.ts";
+import { kaplanMeierKind } from "#src/techniques/study/kaplanMeier/kind.ts";
 import { runExact, runPrivate, splitStudy } from "../harness.ts";
 import { expectSensible, withCheckedBounds } from "../noisedBounds.ts";
 import { numeric, rotterdam, sequence } from "../survival/tables.ts";

@@ -1,6 +1,6 @@
 /** A Table 1 must not show a level whose total with a rare level another analysis shows. */
 import { describe, expect, it } from "vitest";
-import type { TableOne } from "../../../../../src/techniques/study/contract/answer.ts";
+import type { TableOne } from "#src/techniques/study/contract/answer.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
 
 /** Without a merge, the table hides `rare` and the next smallest level, `b`. */

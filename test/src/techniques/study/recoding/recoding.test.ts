@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { evaluate } from "../../../../../src/data/expressions/evaluate.ts";
-import type { CoxFit, KaplanMeier, TableOne } from "../../../../../src/techniques/study/contract/answer.ts";
-import { buildFitModel } from "../../../../../src/techniques/study/models/fitModel.ts";
-import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
-import { studies } from "../../../../../src/techniques/study/technique.ts";
+import { evaluate } from "#src/data/expressions/evaluate.ts";
+import type { CoxFit, KaplanMeier, TableOne } from "#src/techniques/study/contract/answer.ts";
+import { buildFitModel } from "#src/techniques/study/models/fitModel.ts";
+import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
+import { studies } from "#src/techniques/study/technique.ts";
 import { runPrivate } from "../harness.ts";
 import { tryOn } from "../trial/trying.ts";
 import { answerStudy, ROWS, resolveStudy, splitTables, valuesOf } from "./routes.ts";

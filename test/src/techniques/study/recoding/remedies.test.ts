@@ -1,12 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import type { Refusal } from "../../../../../src/techniques/study/contract/answer.ts";
-import {
-	dropRandomTerms,
-	dropTerm,
-	straightenSpline,
-} from "../../../../../src/techniques/study/remedies/dropTerms.ts";
-import { showStudyAnswer } from "../../../../../src/techniques/study/results/shownAnswer.ts";
+import type { Refusal } from "#src/techniques/study/contract/answer.ts";
+import { dropRandomTerms, dropTerm, straightenSpline } from "#src/techniques/study/remedies/dropTerms.ts";
+import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
 import { answerStudy, resolveStudy } from "./routes.ts";
 
 const glm = (formula: string, keys: object = {}) => ({ kind: "glm", formula, ...keys });

@@ -1,14 +1,14 @@
 /** Studies of a generated table at three organizations, in which 7 of 600 records have the route `rare`. */
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../../src/catalog/techniques.ts";
-import { readableColumns } from "../../../../../src/data/derivation/compile.ts";
-import { ChunkDeriver } from "../../../../../src/data/derivation/deriveChunk.ts";
-import { datasetSchemaShape, isEffective } from "../../../../../src/data/schema.ts";
-import { studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import { showStudyAnswer } from "../../../../../src/techniques/study/results/shownAnswer.ts";
-import { StudyRun } from "../../../../../src/techniques/study/rounds/studyRun.ts";
-import { studyTable } from "../../../../../src/techniques/study/rounds/studyTable.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import { readableColumns } from "#src/data/derivation/compile.ts";
+import { ChunkDeriver } from "#src/data/derivation/deriveChunk.ts";
+import { datasetSchemaShape, isEffective } from "#src/data/schema.ts";
+import { studyOf } from "#src/techniques/study/job/analyses.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
+import { StudyRun } from "#src/techniques/study/rounds/studyRun.ts";
+import { studyTable } from "#src/techniques/study/rounds/studyTable.ts";
 import { addInRing } from "../harness.ts";
 
 export const ROWS = 600;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { createFinding, describeFinding } from "../../../../../src/techniques/study/findings/shared.ts";
-import type { StudyRefusal } from "../../../../../src/techniques/study/findings/table.ts";
-import { writeReleasedSentence } from "../../../../../src/techniques/study/released/writeAnswer.ts";
+import { createFinding, describeFinding } from "#src/techniques/study/findings/shared.ts";
+import type { StudyRefusal } from "#src/techniques/study/findings/table.ts";
+import { writeReleasedSentence } from "#src/techniques/study/released/writeAnswer.ts";
 import type { FilledColumn } from "../harness.ts";
 import { fitOn, model } from "../mixed/hospitals.ts";
 import { number } from "./cases.ts";

@@ -1,7 +1,7 @@
 /** Compares a fit with one that a script in test/vectors/study has stored. */
 import { gunzipSync } from "node:zlib";
 import { expect } from "vitest";
-import type { Fit } from "../../../../../src/techniques/study/contract/answer.ts";
+import type { Fit } from "#src/techniques/study/contract/answer.ts";
 import { vector } from "../pooledTable.ts";
 import type { Row } from "../presentation/publishing.ts";
 

@@ -1,5 +1,5 @@
 /** Simulated tables and models on them. test/vectors/study/glm.ts stores R's fit of each. */
-import type { GlmSpec } from "../../../../../src/techniques/study/regression/keys.ts";
+import type { GlmSpec } from "#src/techniques/study/regression/keys.ts";
 import type { FilledColumn, Split } from "../harness.ts";
 
 export interface Case {

@@ -1,16 +1,11 @@
 /** Pearson's dispersion against R (test/vectors/study/dispersion.R), and what a result says about it. */
 import { describe, expect, it } from "vitest";
-import { disclosureOf } from "../../../../../src/catalog/techniques.ts";
-import type {
-	GlmFit,
-	MetaAnalysis,
-	Pearson,
-	StudyAnswer,
-} from "../../../../../src/techniques/study/contract/answer.ts";
-import { describeDispersion } from "../../../../../src/techniques/study/presentation/dispersionText.ts";
-import { contextsOf } from "../../../../../src/techniques/study/results/contexts.ts";
-import { shownFields } from "../../../../../src/techniques/study/results/shownCounts.ts";
-import { studies } from "../../../../../src/techniques/study/technique.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
+import type { GlmFit, MetaAnalysis, Pearson, StudyAnswer } from "#src/techniques/study/contract/answer.ts";
+import { describeDispersion } from "#src/techniques/study/presentation/dispersionText.ts";
+import { contextsOf } from "#src/techniques/study/results/contexts.ts";
+import { shownFields } from "#src/techniques/study/results/shownCounts.ts";
+import { studies } from "#src/techniques/study/technique.ts";
 import { fitOn, jobOn } from "../mixed/hospitals.ts";
 import { vector } from "../pooledTable.ts";
 import { publish, type Row } from "../presentation/publishing.ts";

@@ -1,8 +1,8 @@
 /** The families with a dispersion or theta, against R (test/vectors/study/families.R). */
 import { describe, expect, it } from "vitest";
-import { capabilitiesOf, disclosureOf } from "../../../../../src/catalog/techniques.ts";
-import { digammaMinusLog, trigammaMinusInverse } from "../../../../../src/statistics/gamma.ts";
-import type { GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
+import { capabilitiesOf, disclosureOf } from "#src/catalog/techniques.ts";
+import { digammaMinusLog, trigammaMinusInverse } from "#src/statistics/gamma.ts";
+import type { GlmFit } from "#src/techniques/study/contract/answer.ts";
 import { measureGap } from "../../boostedSplines/exports/runOnnx.ts";
 import { dealTable, fitOn, jobOn } from "../mixed/hospitals.ts";
 import { fitAll, PICKED, predictBoth } from "../models/rotterdam.ts";

@@ -1,8 +1,8 @@
 import { expect } from "vitest";
-import type { AlthingError } from "../../../../../crypto/error.ts";
-import type { Fit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { glmKind } from "../../../../../src/techniques/study/glm/kind.ts";
-import type { GlmSpec } from "../../../../../src/techniques/study/regression/keys.ts";
+import type { AlthingError } from "#crypto/error.ts";
+import type { Fit } from "#src/techniques/study/contract/answer.ts";
+import { glmKind } from "#src/techniques/study/glm/kind.ts";
+import type { GlmSpec } from "#src/techniques/study/regression/keys.ts";
 import { type FilledColumn, runExact, type Split, splitStudy } from "../harness.ts";
 
 export interface Reference {

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { glmKind } from "../../../../../src/techniques/study/glm/kind.ts";
-import type { GlmSpec } from "../../../../../src/techniques/study/regression/keys.ts";
+import { glmKind } from "#src/techniques/study/glm/kind.ts";
+import type { GlmSpec } from "#src/techniques/study/regression/keys.ts";
 import { splitStudy } from "../harness.ts";
 import { CASES, number, RIDGE, ROWS, simulated } from "./cases.ts";
 import { codesOf, expectAgreement, fitted, refusalOf } from "./fitting.ts";

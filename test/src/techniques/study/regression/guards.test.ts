@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { GlmSpec } from "../../../../../src/techniques/study/regression/keys.ts";
+import type { GlmSpec } from "#src/techniques/study/regression/keys.ts";
 import type { FilledColumn, Split } from "../harness.ts";
 import { number } from "./cases.ts";
 import { fitted, refusalOf } from "./fitting.ts";

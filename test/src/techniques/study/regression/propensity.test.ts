@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { glmKind } from "../../../../../src/techniques/study/glm/kind.ts";
-import { propensityKind } from "../../../../../src/techniques/study/propensity/kind.ts";
-import type { PropensitySpec } from "../../../../../src/techniques/study/regression/keys.ts";
+import { glmKind } from "#src/techniques/study/glm/kind.ts";
+import { propensityKind } from "#src/techniques/study/propensity/kind.ts";
+import type { PropensitySpec } from "#src/techniques/study/regression/keys.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { number, PROPENSITY, ROWS, simulated } from "./cases.ts";
 import { codesOf, expectAgreement, refusalOf } from "./fitting.ts";

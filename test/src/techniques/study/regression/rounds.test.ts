@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import type { ExactSum, Steps } from "../../../../../src/techniques/study/contract/analysis.ts";
-import { alongside, pastGuards } from "../../../../../src/techniques/study/contract/composition.ts";
-import { coxKind } from "../../../../../src/techniques/study/cox/kind.ts";
+import type { ExactSum, Steps } from "#src/techniques/study/contract/analysis.ts";
+import { alongside, pastGuards } from "#src/techniques/study/contract/composition.ts";
+import { coxKind } from "#src/techniques/study/cox/kind.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { fitOn, makeHospitals, model } from "../mixed/hospitals.ts";
 import { sequence } from "../survival/tables.ts";

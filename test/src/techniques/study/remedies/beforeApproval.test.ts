@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { AlthingError } from "../../../../../crypto/error.ts";
-import type { JsonObject } from "../../../../../node/api/common.ts";
-import { checkJobFile } from "../../../../../node/jobs/status/jobCheck.ts";
-import { addStepToCheck, addStepToError } from "../../../../../node/jobs/status/nextSteps.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../../src/catalog/techniques.ts";
-import { suggestStudy } from "../../../../../src/techniques/study/remedies/nextStep.ts";
+import { AlthingError } from "#crypto/error.ts";
+import type { JsonObject } from "#node/api/common.ts";
+import { checkJobFile } from "#node/jobs/status/jobCheck.ts";
+import { addStepToCheck, addStepToError } from "#node/jobs/status/nextSteps.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import { suggestStudy } from "#src/techniques/study/remedies/nextStep.ts";
 import { SCHEMA } from "../recoding/routes.ts";
 
 const PRIVATE = { privacy: { mechanism: "distributed_gaussian", epsilon: 1 } };

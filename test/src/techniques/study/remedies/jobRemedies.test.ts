@@ -7,7 +7,7 @@ import {
 	followRemedies,
 	listNames,
 	repeatColumn,
-} from "../../../catalog/remedyCases.ts";
+} from "#test/src/catalog/remedyCases.ts";
 
 const NUMBER = { kind: "number", bounds: [0, 100] };
 const SCHEMA = {

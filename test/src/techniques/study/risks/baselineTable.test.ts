@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { presentBaseline } from "../../../../../src/techniques/study/cox/baselineSection.ts";
+import { presentBaseline } from "#src/techniques/study/cox/baselineSection.ts";
 import { lung, run } from "./cases.ts";
 
 const times = [10, 20, 30, 40, 50, 60, 70];

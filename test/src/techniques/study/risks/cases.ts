@@ -1,8 +1,8 @@
 /** The tables and the results of test/vectors/study/risks.R. */
 import { readFileSync } from "node:fs";
 import { expect } from "vitest";
-import type { AnalysisResult } from "../../../../../src/techniques/study/contract/answer.ts";
-import type { GroupComparison } from "../../../../../src/techniques/study/contract/contrasts.ts";
+import type { AnalysisResult } from "#src/techniques/study/contract/answer.ts";
+import type { GroupComparison } from "#src/techniques/study/contract/contrasts.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
 import { PAPER_TABLES, TABLES, type Table } from "../trial/trying.ts";
 

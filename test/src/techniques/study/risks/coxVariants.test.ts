@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { findObstacle } from "../../../../../src/techniques/study/models/listFits.ts";
+import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
+import { findObstacle } from "#src/techniques/study/models/listFits.ts";
 import { publish } from "../presentation/publishing.ts";
 import { bmt, colon, findGap, inR, listCodes, mgus, pbc, run, veteran } from "./cases.ts";
 

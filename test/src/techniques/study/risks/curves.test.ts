@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { KaplanMeier } from "../../../../../src/techniques/study/contract/answer.ts";
+import type { KaplanMeier } from "#src/techniques/study/contract/answer.ts";
 import { publish } from "../presentation/publishing.ts";
 import { colon, expectComparison, inR, listCodes, lung, run, veteran } from "./cases.ts";
 

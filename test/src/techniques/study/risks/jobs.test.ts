@@ -1,8 +1,8 @@
 /** What the keys for absolute risks, competing events and periods refuse, disclose and show to the local trial. */
 import { describe, expect, it } from "vitest";
-import { kindOf, settingOf, studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import { analysisText } from "../../../../../src/techniques/study/job/analysisText.ts";
-import { hasNewerKind } from "../../../../../src/techniques/study/job/released.ts";
+import { kindOf, settingOf, studyOf } from "#src/techniques/study/job/analyses.ts";
+import { analysisText } from "#src/techniques/study/job/analysisText.ts";
+import { hasNewerKind } from "#src/techniques/study/job/released.ts";
 import { makePrivate } from "../harness.ts";
 import { jobOf, schemaOf, siteOf, TABLES, tryOn } from "../trial/trying.ts";
 

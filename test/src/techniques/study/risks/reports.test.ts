@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { jobDocument } from "../../../../../node/jobs/reporting/jobDocument.ts";
-import { htmlOf } from "../../../../../src/documents/html.ts";
+import { jobDocument } from "#node/jobs/reporting/jobDocument.ts";
+import { htmlOf } from "#src/documents/html.ts";
 import { detailOfStudy } from "../presentation/jobDetail.ts";
 import { studyFigures, tidyRows } from "../presentation/reporting.ts";
 import { finishedStudy } from "../presentation/studies.ts";

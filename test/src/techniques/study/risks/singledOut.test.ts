@@ -1,9 +1,9 @@
 /** What the gradients of several scenarios reveal of a record with an extreme prediction. */
 import { describe, expect, it } from "vitest";
-import { dot } from "../../../../../src/statistics/matrices.ts";
-import type { GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { findSafeWeights } from "../../../../../src/techniques/study/risks/leverageGuard.ts";
-import { Span } from "../../../../../src/techniques/study/trial/span.ts";
+import { dot } from "#src/statistics/matrices.ts";
+import type { GlmFit } from "#src/techniques/study/contract/answer.ts";
+import { findSafeWeights } from "#src/techniques/study/risks/leverageGuard.ts";
+import { Span } from "#src/techniques/study/trial/span.ts";
 import type { Row } from "../presentation/publishing.ts";
 import { jobOf, schemaOf, siteOf, TABLES, type Table, tryOn } from "../trial/trying.ts";
 import { listCodes, OUTLIER, run, standardizeAt } from "./cases.ts";

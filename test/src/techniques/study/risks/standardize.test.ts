@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { exp } from "../../../../../src/statistics/elementary.ts";
-import type { CoxFit, GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
+import { exp } from "#src/statistics/elementary.ts";
+import type { CoxFit, GlmFit } from "#src/techniques/study/contract/answer.ts";
 import {
 	colon,
 	expectComparison,

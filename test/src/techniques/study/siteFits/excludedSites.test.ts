@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import type { MetaAnalysis } from "../../../../../src/techniques/study/contract/answer.ts";
-import type { AnalysisSpec } from "../../../../../src/techniques/study/contract/kind.ts";
-import { kindOf } from "../../../../../src/techniques/study/job/analyses.ts";
-import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
+import type { MetaAnalysis } from "#src/techniques/study/contract/answer.ts";
+import type { AnalysisSpec } from "#src/techniques/study/contract/kind.ts";
+import { kindOf } from "#src/techniques/study/job/analyses.ts";
+import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { studyFigures } from "../presentation/reporting.ts";
 import { finishedStudy } from "../presentation/studies.ts";

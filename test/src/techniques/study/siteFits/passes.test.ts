@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { MetaAnalysis, Validation } from "../../../../../src/techniques/study/contract/answer.ts";
+import type { MetaAnalysis, Validation } from "#src/techniques/study/contract/answer.ts";
 import { copied } from "../copies.ts";
 import { jobOf, planOf, recordsOfSites } from "../pooledTable.ts";
 import { runStudy } from "../wholeStudy.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import type { MetaAnalysis, Validation } from "../../../../../src/techniques/study/contract/answer.ts";
+import type { MetaAnalysis, Validation } from "#src/techniques/study/contract/answer.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
 
 /** Three hospitals of 120. The last has this many women, and the others 60 each. */

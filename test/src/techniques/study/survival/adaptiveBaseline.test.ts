@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { coxKind } from "../../../../../src/techniques/study/cox/kind.ts";
-import { isReleased } from "../../../../../src/techniques/study/job/released.ts";
-import type { StudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import type { CoxSpec } from "../../../../../src/techniques/study/survival/survivalKeys.ts";
+import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
+import { coxKind } from "#src/techniques/study/cox/kind.ts";
+import { isReleased } from "#src/techniques/study/job/released.ts";
+import type { StudyJob } from "#src/techniques/study/job/studyJob.ts";
+import type { CoxSpec } from "#src/techniques/study/survival/survivalKeys.ts";
 import { type ExactRun, runExact } from "../harness.ts";
 import { rotterdam, sequence } from "./tables.ts";
 import { columns, inR, type Study, studyOf, weightedRotterdam } from "./timeToEvent.ts";

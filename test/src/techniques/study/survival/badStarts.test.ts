@@ -1,10 +1,10 @@
 /** The warning about invalid start times hides a small count, as those about other times do. */
 import { expect, it } from "vitest";
-import { withoutSmallCounts } from "../../../../../src/techniques/study/cohort/countedWarnings.ts";
-import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import type { StudySetting } from "../../../../../src/techniques/study/contract/table.ts";
-import { createFinding } from "../../../../../src/techniques/study/findings/shared.ts";
-import { writeReleasedSentence } from "../../../../../src/techniques/study/released/writeAnswer.ts";
+import { withoutSmallCounts } from "#src/techniques/study/cohort/countedWarnings.ts";
+import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
+import type { StudySetting } from "#src/techniques/study/contract/table.ts";
+import { createFinding } from "#src/techniques/study/findings/shared.ts";
+import { writeReleasedSentence } from "#src/techniques/study/released/writeAnswer.ts";
 import { publish } from "../presentation/publishing.ts";
 
 const CODE = "study.bad_starts";

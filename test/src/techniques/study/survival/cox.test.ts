@@ -1,14 +1,14 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { RowWeights } from "../../../../../src/techniques/study/contract/analysis.ts";
-import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { coxKind } from "../../../../../src/techniques/study/cox/kind.ts";
-import { concordantPairs } from "../../../../../src/techniques/study/survival/concordance.ts";
-import { coxDesignOf } from "../../../../../src/techniques/study/survival/coxModel.ts";
-import { predictorsOf } from "../../../../../src/techniques/study/survival/partialLikelihood.ts";
-import { ownRiskSets } from "../../../../../src/techniques/study/survival/riskSets.ts";
-import { MAX_STREAMED_CELL_VALUES } from "../../../../../src/techniques/study/survival/streamedBaseline.ts";
-import type { CoxSpec } from "../../../../../src/techniques/study/survival/survivalKeys.ts";
+import type { RowWeights } from "#src/techniques/study/contract/analysis.ts";
+import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
+import { coxKind } from "#src/techniques/study/cox/kind.ts";
+import { concordantPairs } from "#src/techniques/study/survival/concordance.ts";
+import { coxDesignOf } from "#src/techniques/study/survival/coxModel.ts";
+import { predictorsOf } from "#src/techniques/study/survival/partialLikelihood.ts";
+import { ownRiskSets } from "#src/techniques/study/survival/riskSets.ts";
+import { MAX_STREAMED_CELL_VALUES } from "#src/techniques/study/survival/streamedBaseline.ts";
+import type { CoxSpec } from "#src/techniques/study/survival/survivalKeys.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import {
 	gbsg2,

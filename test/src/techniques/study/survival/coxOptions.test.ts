@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { findBehaviors } from "../../../../../src/techniques/study/contract/revisions.ts";
-import { coxKind } from "../../../../../src/techniques/study/cox/kind.ts";
+import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
+import { findBehaviors } from "#src/techniques/study/contract/revisions.ts";
+import { coxKind } from "#src/techniques/study/cox/kind.ts";
 import { fitOf, tableOf } from "../terms/tables.ts";
 
 const inR: Record<string, Record<"estimates" | "errors" | "score" | "km", number[]>> = JSON.parse(

@@ -1,11 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import type {
-	CumulativeIncidence,
-	Curve,
-	KaplanMeier,
-} from "../../../../../src/techniques/study/contract/answer.ts";
-import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
+import type { CumulativeIncidence, Curve, KaplanMeier } from "#src/techniques/study/contract/answer.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { runExact } from "../harness.ts";
 import { resolveStudy } from "../recoding/routes.ts";
 import { fitOf, tableOf } from "../terms/tables.ts";

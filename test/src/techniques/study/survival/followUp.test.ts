@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { coxKind } from "../../../../../src/techniques/study/cox/kind.ts";
-import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
-import { kaplanMeierKind } from "../../../../../src/techniques/study/kaplanMeier/kind.ts";
+import { coxKind } from "#src/techniques/study/cox/kind.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
+import { kaplanMeierKind } from "#src/techniques/study/kaplanMeier/kind.ts";
 import { runExact, runPrivate, splitStudy } from "../harness.ts";
 import { numeric, rotterdamValues } from "./tables.ts";
 import type { Study } from "./timeToEvent.ts";

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { kaplanMeierKind } from "../../../../../src/techniques/study/kaplanMeier/kind.ts";
-import type { KaplanMeierSpec } from "../../../../../src/techniques/study/survival/survivalKeys.ts";
-import { finestStep, timeGridOf } from "../../../../../src/techniques/study/survival/timeGrid.ts";
+import { kaplanMeierKind } from "#src/techniques/study/kaplanMeier/kind.ts";
+import type { KaplanMeierSpec } from "#src/techniques/study/survival/survivalKeys.ts";
+import { finestStep, timeGridOf } from "#src/techniques/study/survival/timeGrid.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { category, gbsg2, numeric, references, rotterdam, sequence } from "./tables.ts";
 

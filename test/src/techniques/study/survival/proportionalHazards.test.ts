@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
+import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { type Case, type Columns, fitOf, inR, START_STOP, tableOf } from "../terms/tables.ts";
 import { gbsg2 } from "./tables.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { type Columns, expectAsInR, fitOf, inR, START_STOP, tableOf } from "../terms/tables.ts";
 
 const FORMULA = "Surv(start, stop, event) ~ age + transplant";

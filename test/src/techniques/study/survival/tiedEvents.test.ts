@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { forTiedEvents } from "../../../../../src/techniques/study/survival/tiedEvents.ts";
+import { forTiedEvents } from "#src/techniques/study/survival/tiedEvents.ts";
 
 function sumOver(d: number, term: (k: number) => number) {
 	let [sum, calls] = [0, 0];

@@ -1,7 +1,7 @@
 /** The tables and results of test/vectors/study/timeToEvent.R. */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import { propensityKind } from "../../../../../src/techniques/study/propensity/kind.ts";
+import { propensityKind } from "#src/techniques/study/propensity/kind.ts";
 import { runExact, type Split, splitStudy } from "../harness.ts";
 import { numeric, rotterdam } from "./tables.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import type { Curve } from "../../../../../src/techniques/study/contract/answer.ts";
-import { cumulativeIncidenceKind } from "../../../../../src/techniques/study/cumulativeIncidence/kind.ts";
-import { kaplanMeierKind } from "../../../../../src/techniques/study/kaplanMeier/kind.ts";
+import type { Curve } from "#src/techniques/study/contract/answer.ts";
+import { cumulativeIncidenceKind } from "#src/techniques/study/cumulativeIncidence/kind.ts";
+import { kaplanMeierKind } from "#src/techniques/study/kaplanMeier/kind.ts";
 import { type ExactRun, runExact, runPrivate, splitStudy } from "../harness.ts";
 import { category, numeric, rotterdam, sequence } from "./tables.ts";
 import { columns, inR, type Study, studyOf, weightedRotterdam } from "./timeToEvent.ts";

@@ -1,14 +1,10 @@
 import { readFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type {
-	LevelSummary,
-	NumberSummary,
-	TableOneRow,
-} from "../../../../../src/techniques/study/contract/answer.ts";
-import { tableOneKind } from "../../../../../src/techniques/study/tableOne/kind.ts";
-import { seededRandomForTests } from "../../../../../testnet/simulate/seededRandom.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import type { LevelSummary, NumberSummary, TableOneRow } from "#src/techniques/study/contract/answer.ts";
+import { tableOneKind } from "#src/techniques/study/tableOne/kind.ts";
+import { sampleSize } from "#test/sampleSize.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { type FilledColumn, runExact, type Split, splitStudy } from "../harness.ts";
 import { numeric, rotterdam, sequence } from "../survival/tables.ts";
 

@@ -1,9 +1,9 @@
 /** A reader tries every table that could lie behind a published row. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import type { LevelSummary, NumberSummary } from "../../../../../src/techniques/study/contract/answer.ts";
-import { tableOneKind } from "../../../../../src/techniques/study/tableOne/kind.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import type { LevelSummary, NumberSummary } from "#src/techniques/study/contract/answer.ts";
+import { tableOneKind } from "#src/techniques/study/tableOne/kind.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { numeric, sequence } from "../survival/tables.ts";
 

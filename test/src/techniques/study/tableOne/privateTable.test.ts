@@ -1,13 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { descriptiveCoverage } from "../../../../../bench/studies/descriptiveCoverage.ts";
-import { normalQuantile } from "../../../../../src/statistics/normal.ts";
-import type {
-	LevelSummary,
-	NumberSummary,
-	TableOneRow,
-} from "../../../../../src/techniques/study/contract/answer.ts";
-import { tableOneKind } from "../../../../../src/techniques/study/tableOne/kind.ts";
-import { wideBounds } from "../../../../../src/techniques/study/tableOne/wideBounds.ts";
+import { descriptiveCoverage } from "#bench/studies/descriptiveCoverage.ts";
+import { normalQuantile } from "#src/statistics/normal.ts";
+import type { LevelSummary, NumberSummary, TableOneRow } from "#src/techniques/study/contract/answer.ts";
+import { tableOneKind } from "#src/techniques/study/tableOne/kind.ts";
+import { wideBounds } from "#src/techniques/study/tableOne/wideBounds.ts";
 import { type FilledColumn, runPrivate, splitStudy } from "../harness.ts";
 import { expectSensible, withCheckedBounds } from "../noisedBounds.ts";
 import { numeric, sequence } from "../survival/tables.ts";

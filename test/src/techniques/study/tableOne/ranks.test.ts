@@ -1,15 +1,15 @@
 /** Table 1's rank tests and Fisher's test, against R (test/vectors/study/ranks.R), and what their sums reveal. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { capabilitiesOf, disclosureOf } from "../../../../../src/catalog/techniques.ts";
-import { chiSquaredTail } from "../../../../../src/statistics/distributions.ts";
-import { computeFisherTest } from "../../../../../src/statistics/fisher.ts";
-import { sumOf } from "../../../../../src/statistics/sumOf.ts";
-import type { TableOne, TableTest } from "../../../../../src/techniques/study/contract/answer.ts";
-import { findIntervals } from "../../../../../src/techniques/study/tableOne/exact/rankBins.ts";
-import { tableOneKind } from "../../../../../src/techniques/study/tableOne/kind.ts";
-import { layoutOf } from "../../../../../src/techniques/study/tableOne/layout.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import { capabilitiesOf, disclosureOf } from "#src/catalog/techniques.ts";
+import { chiSquaredTail } from "#src/statistics/distributions.ts";
+import { computeFisherTest } from "#src/statistics/fisher.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import type { TableOne, TableTest } from "#src/techniques/study/contract/answer.ts";
+import { findIntervals } from "#src/techniques/study/tableOne/exact/rankBins.ts";
+import { tableOneKind } from "#src/techniques/study/tableOne/kind.ts";
+import { layoutOf } from "#src/techniques/study/tableOne/layout.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { type ExactRun, runExact, type Split, splitStudy } from "../harness.ts";
 import { vector } from "../pooledTable.ts";
 import { publish, type Row } from "../presentation/publishing.ts";

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { hiddenCells } from "../../../../../src/techniques/study/tableOne/exact/suppression.ts";
-import { tableOneKind } from "../../../../../src/techniques/study/tableOne/kind.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import { hiddenCells } from "#src/techniques/study/tableOne/exact/suppression.ts";
+import { tableOneKind } from "#src/techniques/study/tableOne/kind.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { runExact, type Split, splitStudy } from "../harness.ts";
 import { numeric } from "../survival/tables.ts";
 

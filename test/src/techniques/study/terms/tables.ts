@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { expect } from "vitest";
-import type { CoxFit, Fit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
+import type { CoxFit, Fit } from "#src/techniques/study/contract/answer.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { type ExactRun, runExact, splitStudy } from "../harness.ts";
 import { numeric } from "../survival/tables.ts";
 

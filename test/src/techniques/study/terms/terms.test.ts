@@ -1,11 +1,11 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { Fit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { designOf } from "../../../../../src/techniques/study/formula/design.ts";
-import { naturalBasis } from "../../../../../src/techniques/study/formula/splineBasis.ts";
-import { KINDS } from "../../../../../src/techniques/study/job/kinds.ts";
-import { isReleased } from "../../../../../src/techniques/study/job/released.ts";
-import { jointTests } from "../../../../../src/techniques/study/terms/jointTests.ts";
+import type { Fit } from "#src/techniques/study/contract/answer.ts";
+import { designOf } from "#src/techniques/study/formula/design.ts";
+import { naturalBasis } from "#src/techniques/study/formula/splineBasis.ts";
+import { KINDS } from "#src/techniques/study/job/kinds.ts";
+import { isReleased } from "#src/techniques/study/job/released.ts";
+import { jointTests } from "#src/techniques/study/terms/jointTests.ts";
 import { runPrivate, splitStudy } from "../harness.ts";
 import { gbsg2, numeric, rotterdam, sequence } from "../survival/tables.ts";
 import { type Case, expectAsInR, fitOf, inR, START_STOP, tableOf } from "./tables.ts";

@@ -1,8 +1,8 @@
 /** Which analyses wait, and what a person's acceptance covers. */
 import { describe, expect, it } from "vitest";
-import { isAccepted } from "../../../../../src/techniques/study/trial/findings.ts";
-import type { OtherJob } from "../../../../../src/techniques/study/trial/question.ts";
-import { describeAnalysis } from "../../../../../src/techniques/study/trial/sentences.ts";
+import { isAccepted } from "#src/techniques/study/trial/findings.ts";
+import type { OtherJob } from "#src/techniques/study/trial/question.ts";
+import { describeAnalysis } from "#src/techniques/study/trial/sentences.ts";
 import { randomTable } from "./histories.ts";
 import { jobOf, schemaOf, siteOf, tryOn } from "./trying.ts";
 

@@ -1,11 +1,11 @@
 /** What trials keep changes their cost, and never their outcome. */
 import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
-import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import { TrialMemory } from "../../../../../src/techniques/study/trial/memory.ts";
-import type { OtherJob } from "../../../../../src/techniques/study/trial/question.ts";
-import { tryStudy } from "../../../../../src/techniques/study/trial/trial.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { TrialMemory } from "#src/techniques/study/trial/memory.ts";
+import type { OtherJob } from "#src/techniques/study/trial/question.ts";
+import { tryStudy } from "#src/techniques/study/trial/trial.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { randomTable, studiesOn } from "./histories.ts";
 import { jobOf, schemaOf, sourceOf, type Table } from "./trying.ts";
 

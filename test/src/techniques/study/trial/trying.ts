@@ -1,16 +1,16 @@
 /** Tries studies on tables in memory. */
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import { oneAtATime } from "../../../../../node/api/oneAtATime.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../../src/catalog/techniques.ts";
-import type { RecordSource } from "../../../../../src/data/columns.ts";
-import { columnsOf, dayOf } from "../../../../../src/data/features/featureColumns.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
-import { TrialMemory } from "../../../../../src/techniques/study/trial/memory.ts";
-import type { OtherJob } from "../../../../../src/techniques/study/trial/question.ts";
-import { tryStudy } from "../../../../../src/techniques/study/trial/trial.ts";
+import { oneAtATime } from "#node/api/oneAtATime.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import type { RecordSource } from "#src/data/columns.ts";
+import { columnsOf, dayOf } from "#src/data/features/featureColumns.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { TrialMemory } from "#src/techniques/study/trial/memory.ts";
+import type { OtherJob } from "#src/techniques/study/trial/question.ts";
+import { tryStudy } from "#src/techniques/study/trial/trial.ts";
 
 type Cell = number | string | null;
 /** By column. A column `id` names persons. */

@@ -1,15 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { jsonSchemaOf, keyRows } from "../../../../../scripts/reference/keys.ts";
-import type {
-	Estimate,
-	Performance,
-	Validation,
-} from "../../../../../src/techniques/study/contract/answer.ts";
-import { BINS } from "../../../../../src/techniques/study/validation/histogram.ts";
-import type { ValidationSpec } from "../../../../../src/techniques/study/validation/keys.ts";
-import { validationKeys } from "../../../../../src/techniques/study/validation/keys.ts";
-import { PERFORMANCE_VALUES } from "../../../../../src/techniques/study/validation/sitePerformance.ts";
-import { exactValidation } from "../../../../../src/techniques/study/validation/validation.ts";
+import { jsonSchemaOf, keyRows } from "#scripts/reference/keys.ts";
+import type { Estimate, Performance, Validation } from "#src/techniques/study/contract/answer.ts";
+import { BINS } from "#src/techniques/study/validation/histogram.ts";
+import type { ValidationSpec } from "#src/techniques/study/validation/keys.ts";
+import { validationKeys } from "#src/techniques/study/validation/keys.ts";
+import { PERFORMANCE_VALUES } from "#src/techniques/study/validation/sitePerformance.ts";
+import { exactValidation } from "#src/techniques/study/validation/validation.ts";
 import { type ExactRun, runExact, splitStudy } from "../harness.ts";
 import {
 	expectNear,

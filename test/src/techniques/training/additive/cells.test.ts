@@ -1,19 +1,16 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { bucketOfText, unlistedCode } from "../../../../../src/data/features/buckets.ts";
-import { FeatureEncoder } from "../../../../../src/data/features/featureEncoder.ts";
-import {
-	additiveStateSchema,
-	encodeAdditiveState,
-} from "../../../../../src/techniques/training/additive/additiveState.ts";
-import type { Axis } from "../../../../../src/techniques/training/additive/cells/axes.ts";
-import { newGroup } from "../../../../../src/techniques/training/additive/cells/groups.ts";
-import { networkOf } from "../../../../../src/techniques/training/additive/network.ts";
-import { scorerOf } from "../../../../../src/techniques/training/additive/scorer.ts";
-import { shapesOf } from "../../../../../src/techniques/training/additive/terms.ts";
-import { cellsFor, PHASES } from "../../../../../src/techniques/training/job/additiveChoice.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
+import { bucketOfText, unlistedCode } from "#src/data/features/buckets.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import { additiveStateSchema, encodeAdditiveState } from "#src/techniques/training/additive/additiveState.ts";
+import type { Axis } from "#src/techniques/training/additive/cells/axes.ts";
+import { newGroup } from "#src/techniques/training/additive/cells/groups.ts";
+import { networkOf } from "#src/techniques/training/additive/network.ts";
+import { scorerOf } from "#src/techniques/training/additive/scorer.ts";
+import { shapesOf } from "#src/techniques/training/additive/terms.ts";
+import { cellsFor, PHASES } from "#src/techniques/training/job/additiveChoice.ts";
+import { training } from "#src/techniques/training/technique.ts";
 import { additiveSum, rowAt } from "../exactSums.ts";
 import {
 	batchOf,

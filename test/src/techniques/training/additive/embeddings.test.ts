@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { Batch } from "../../../../../src/learning/batch.ts";
-import { initialAdditiveState } from "../../../../../src/techniques/training/additive/additiveState.ts";
+import type { Batch } from "#src/learning/batch.ts";
+import { initialAdditiveState } from "#src/techniques/training/additive/additiveState.ts";
 import { drawsOf, fitted, jobOf, mean, numbers, predictions, TWO_CLASSES } from "./fitting.ts";
 
 const WIDTH = 32;

@@ -1,16 +1,13 @@
 import { expect, it } from "vitest";
-import { bucketOfText, unlistedCode } from "../../../../../src/data/features/buckets.ts";
-import { createTrainer } from "../../../../../src/learning/trainer.ts";
-import { networkEffects, scoresOf } from "../../../../../src/techniques/evaluation/networkEffects.ts";
-import { planAdditive } from "../../../../../src/techniques/training/additive/additiveRound.ts";
-import { additiveStateSchema } from "../../../../../src/techniques/training/additive/additiveState.ts";
-import {
-	listDoubtfulCodes,
-	typicalInputs,
-} from "../../../../../src/techniques/training/quality/typicalInputs.ts";
-import type { GlobalState } from "../../../../../src/techniques/training/release/globalState.ts";
-import { picturesOf } from "../../../../../src/techniques/trees/explanation/pictures.ts";
-import { cardSection } from "../../../../../src/techniques/trees/explanation/tables.ts";
+import { bucketOfText, unlistedCode } from "#src/data/features/buckets.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { networkEffects, scoresOf } from "#src/techniques/evaluation/networkEffects.ts";
+import { planAdditive } from "#src/techniques/training/additive/additiveRound.ts";
+import { additiveStateSchema } from "#src/techniques/training/additive/additiveState.ts";
+import { listDoubtfulCodes, typicalInputs } from "#src/techniques/training/quality/typicalInputs.ts";
+import type { GlobalState } from "#src/techniques/training/release/globalState.ts";
+import { picturesOf } from "#src/techniques/trees/explanation/pictures.ts";
+import { cardSection } from "#src/techniques/trees/explanation/tables.ts";
 import { batchOf, drawsOf, explained, fitted, jobOf, predictions } from "./fitting.ts";
 
 const COLUMNS = [

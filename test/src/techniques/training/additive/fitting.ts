@@ -1,20 +1,14 @@
 /** Fits models to generated tables, with seeded noise of about the size that three organizations add at epsilon 2. */
 
-import { FeatureEncoder, scaledLabel } from "../../../../../src/data/features/featureEncoder.ts";
-import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import type { Batch } from "../../../../../src/learning/batch.ts";
-import { createTrainer } from "../../../../../src/learning/trainer.ts";
-import {
-	afterAdditiveRound,
-	planAdditive,
-} from "../../../../../src/techniques/training/additive/additiveRound.ts";
-import {
-	type AdditiveState,
-	initialAdditiveState,
-} from "../../../../../src/techniques/training/additive/additiveState.ts";
-import { networkOf } from "../../../../../src/techniques/training/additive/network.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { modelOf } from "../../../../../src/techniques/training/plan/plan.ts";
+import { FeatureEncoder, scaledLabel } from "#src/data/features/featureEncoder.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import type { Batch } from "#src/learning/batch.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { afterAdditiveRound, planAdditive } from "#src/techniques/training/additive/additiveRound.ts";
+import { type AdditiveState, initialAdditiveState } from "#src/techniques/training/additive/additiveState.ts";
+import { networkOf } from "#src/techniques/training/additive/network.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
 import { additiveSum } from "../exactSums.ts";
 
 export const TWO_CLASSES = { column: "y", kind: "class", classes: ["no", "yes"] };

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { additiveStateSchema } from "../../../../../src/techniques/training/additive/additiveState.ts";
-import type { Axis } from "../../../../../src/techniques/training/additive/cells/axes.ts";
-import { newGroup } from "../../../../../src/techniques/training/additive/cells/groups.ts";
-import { networkOf } from "../../../../../src/techniques/training/additive/network.ts";
-import { shapesOf } from "../../../../../src/techniques/training/additive/terms.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
+import { additiveStateSchema } from "#src/techniques/training/additive/additiveState.ts";
+import type { Axis } from "#src/techniques/training/additive/cells/axes.ts";
+import { newGroup } from "#src/techniques/training/additive/cells/groups.ts";
+import { networkOf } from "#src/techniques/training/additive/network.ts";
+import { shapesOf } from "#src/techniques/training/additive/terms.ts";
+import { training } from "#src/techniques/training/technique.ts";
 import { batchOf, drawsOf, fitted, jobOf, predictions, specOf } from "./fitting.ts";
 
 const COLUMNS = [

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { labelPhase } from "../../../../../src/techniques/training/additive/labelScale.ts";
+import { labelPhase } from "#src/techniques/training/additive/labelScale.ts";
 import { batchOf, drawsOf, fitted, jobOf, numbers } from "./fitting.ts";
 
 const BOUND = 8192;

@@ -1,6 +1,6 @@
 /** The kernel's made-up rows miss a cache, so each phase is also tested on a table. `npm run mistakes` plants one. */
 import { expect, it } from "vitest";
-import { PHASES } from "../../../../../src/techniques/training/job/additiveChoice.ts";
+import { PHASES } from "#src/techniques/training/job/additiveChoice.ts";
 import { dependentPhases } from "./dependentPhases.ts";
 import { TWO_CLASSES } from "./fitting.ts";
 

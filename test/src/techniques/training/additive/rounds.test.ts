@@ -1,13 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { scorerOf } from "../../../../../src/techniques/training/additive/scorer.ts";
-import { MAX_CURVES, PHASES } from "../../../../../src/techniques/training/job/additiveChoice.ts";
-import { modelOf } from "../../../../../src/techniques/training/plan/plan.ts";
-import {
-	decodeGlobalState,
-	encodeGlobalState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
+import { scorerOf } from "#src/techniques/training/additive/scorer.ts";
+import { MAX_CURVES, PHASES } from "#src/techniques/training/job/additiveChoice.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
+import { decodeGlobalState, encodeGlobalState } from "#src/techniques/training/release/globalState.ts";
+import { training } from "#src/techniques/training/technique.ts";
 import { additiveSum, rowAt } from "../exactSums.ts";
 import { TestFederation, WHO } from "../federation.ts";
 import {

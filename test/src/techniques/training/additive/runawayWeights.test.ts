@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { phaseOf } from "../../../../../src/techniques/training/job/additiveChoice.ts";
+import { phaseOf } from "#src/techniques/training/job/additiveChoice.ts";
 import { batchOf, drawsOf, explained, fitted, jobOf, predictions } from "./fitting.ts";
 
 const COLUMNS = [

@@ -1,22 +1,19 @@
 /** A row's sparse and vectorized arithmetic, against the model's definition in plain dense loops. */
 import { describe, expect, it } from "vitest";
-import { BUCKET_BITS, bucketOfBits, bucketOfNumber } from "../../../../../src/data/features/buckets.ts";
-import type { Row } from "../../../../../src/jobs/kernel/statistic.ts";
+import { BUCKET_BITS, bucketOfBits, bucketOfNumber } from "#src/data/features/buckets.ts";
+import type { Row } from "#src/jobs/kernel/statistic.ts";
 import {
 	type AdditiveState,
 	coordinateCount,
 	initialAdditiveState,
-} from "../../../../../src/techniques/training/additive/additiveState.ts";
-import { type Axis, levelCount } from "../../../../../src/techniques/training/additive/cells/axes.ts";
-import { type Group, newGroup } from "../../../../../src/techniques/training/additive/cells/groups.ts";
-import { factorWeights, type Pair, pairLine } from "../../../../../src/techniques/training/additive/pairs.ts";
-import {
-	createGradientWriter,
-	createSquareWriter,
-} from "../../../../../src/techniques/training/additive/rows/products.ts";
-import { scorerOf } from "../../../../../src/techniques/training/additive/scorer.ts";
-import { shapesOf, type Terms, writeTerms } from "../../../../../src/techniques/training/additive/terms.ts";
-import { blocksOf } from "../../../../../src/techniques/training/automatic/columns.ts";
+} from "#src/techniques/training/additive/additiveState.ts";
+import { type Axis, levelCount } from "#src/techniques/training/additive/cells/axes.ts";
+import { type Group, newGroup } from "#src/techniques/training/additive/cells/groups.ts";
+import { factorWeights, type Pair, pairLine } from "#src/techniques/training/additive/pairs.ts";
+import { createGradientWriter, createSquareWriter } from "#src/techniques/training/additive/rows/products.ts";
+import { scorerOf } from "#src/techniques/training/additive/scorer.ts";
+import { shapesOf, type Terms, writeTerms } from "#src/techniques/training/additive/terms.ts";
+import { blocksOf } from "#src/techniques/training/automatic/columns.ts";
 import { rowAt } from "../exactSums.ts";
 import { batchOf, drawsOf, jobOf, numbers } from "./fitting.ts";
 

@@ -1,15 +1,15 @@
 /** Private survival models of 4,000 training records, with the noise that three organizations add at epsilon 2. */
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { describe, expect, it } from "vitest";
-import { importOnnx } from "../../../../../src/learning/formats/onnx/onnx.ts";
-import { exportSurvivalNetwork } from "../../../../../src/learning/survival/onnxRisks.ts";
-import { findFollowUpEnd, predictRisks } from "../../../../../src/learning/survival/survivalForm.ts";
-import { planAdditive } from "../../../../../src/techniques/training/additive/additiveRound.ts";
-import { readSurvivalForm } from "../../../../../src/techniques/training/additive/survival/survivalModel.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { modelOf } from "../../../../../src/techniques/training/plan/plan.ts";
-import { type Design, drawLabel, estimateKaplanMeier } from "../../../learning/survival/cohorts.ts";
-import { measureConcordances } from "../../../learning/survival/measureBlocks.ts";
+import { importOnnx } from "#src/learning/formats/onnx/onnx.ts";
+import { exportSurvivalNetwork } from "#src/learning/survival/onnxRisks.ts";
+import { findFollowUpEnd, predictRisks } from "#src/learning/survival/survivalForm.ts";
+import { planAdditive } from "#src/techniques/training/additive/additiveRound.ts";
+import { readSurvivalForm } from "#src/techniques/training/additive/survival/survivalModel.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
+import { type Design, drawLabel, estimateKaplanMeier } from "#test/src/learning/survival/cohorts.ts";
+import { measureConcordances } from "#test/src/learning/survival/measureBlocks.ts";
 import { additiveWriter, rowAt } from "../exactSums.ts";
 import { batchOf, drawsOf, fitted, mean, numbers, predictions } from "./fitting.ts";
 

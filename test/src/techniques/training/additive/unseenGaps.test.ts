@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { phaseOf } from "../../../../../src/techniques/training/job/additiveChoice.ts";
+import { phaseOf } from "#src/techniques/training/job/additiveChoice.ts";
 import { batchOf, drawsOf, fitted, jobOf, mean, predictions } from "./fitting.ts";
 
 const OTHER = { name: "x", kind: "number", bounds: [-5, 5], missing: 0 };

@@ -1,31 +1,24 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { trainNetwork } from "../../../../../src/analysis/simulation/networks.ts";
-import type { Dataset } from "../../../../../src/data/dataset.ts";
-import { mapFeatures } from "../../../../../src/jobs/kernel/rowSums.ts";
-import { initialParameters } from "../../../../../src/learning/model.ts";
-import { createTrainer } from "../../../../../src/learning/trainer.ts";
-import { afterAutomaticRound } from "../../../../../src/techniques/training/automatic/automaticRound.ts";
+import { trainNetwork } from "#src/analysis/simulation/networks.ts";
+import type { Dataset } from "#src/data/dataset.ts";
+import { mapFeatures } from "#src/jobs/kernel/rowSums.ts";
+import { initialParameters } from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { afterAutomaticRound } from "#src/techniques/training/automatic/automaticRound.ts";
 import {
 	type AutomaticState,
 	initialAutomaticState,
-} from "../../../../../src/techniques/training/automatic/automaticState.ts";
-import { columnsOfSchema } from "../../../../../src/techniques/training/automatic/columns.ts";
-import { folded, standardization } from "../../../../../src/techniques/training/automatic/coordinates.ts";
-import { STATISTICS_NORM } from "../../../../../src/techniques/training/automatic/measuring.ts";
-import {
-	deviationsOf,
-	initialScaling,
-	rescaled,
-} from "../../../../../src/techniques/training/automatic/scaling.ts";
-import { SCALING_ROUNDS } from "../../../../../src/techniques/training/job/automaticChoice.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { modelOf, planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import {
-	decodeGlobalState,
-	encodeGlobalState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
-import { seededRandomForTests } from "../../../../../testnet/simulate/seededRandom.ts";
+} from "#src/techniques/training/automatic/automaticState.ts";
+import { columnsOfSchema } from "#src/techniques/training/automatic/columns.ts";
+import { folded, standardization } from "#src/techniques/training/automatic/coordinates.ts";
+import { STATISTICS_NORM } from "#src/techniques/training/automatic/measuring.ts";
+import { deviationsOf, initialScaling, rescaled } from "#src/techniques/training/automatic/scaling.ts";
+import { SCALING_ROUNDS } from "#src/techniques/training/job/automaticChoice.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { modelOf, planTraining } from "#src/techniques/training/plan/plan.ts";
+import { decodeGlobalState, encodeGlobalState } from "#src/techniques/training/release/globalState.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { automaticSum, rowSum } from "../exactSums.ts";
 
 const SEED = new Uint8Array(32);

@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
-import { initialParameters } from "../../../../../src/learning/model.ts";
-import { initialOptimizerState } from "../../../../../src/learning/optimizer.ts";
-import { createTrainer } from "../../../../../src/learning/trainer.ts";
-import { afterAutomaticRound } from "../../../../../src/techniques/training/automatic/automaticRound.ts";
-import { initialAutomaticState } from "../../../../../src/techniques/training/automatic/automaticState.ts";
-import { columnsOfSchema } from "../../../../../src/techniques/training/automatic/columns.ts";
-import { optimizerOf } from "../../../../../src/techniques/training/job/trainingChoice.ts";
-import { modelOf } from "../../../../../src/techniques/training/plan/plan.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
+import { initialParameters } from "#src/learning/model.ts";
+import { initialOptimizerState } from "#src/learning/optimizer.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { afterAutomaticRound } from "#src/techniques/training/automatic/automaticRound.ts";
+import { initialAutomaticState } from "#src/techniques/training/automatic/automaticState.ts";
+import { columnsOfSchema } from "#src/techniques/training/automatic/columns.ts";
+import { optimizerOf } from "#src/techniques/training/job/trainingChoice.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
+import { training } from "#src/techniques/training/technique.ts";
 import {
 	batchOf,
 	drawsOf,

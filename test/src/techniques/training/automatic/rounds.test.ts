@@ -1,9 +1,6 @@
 /** The automatic optimizer in rounds as nodes run them, with dropouts and restarts. */
 import { describe, expect, it } from "vitest";
-import {
-	decodeGlobalState,
-	encodeGlobalState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
+import { decodeGlobalState, encodeGlobalState } from "#src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, TestFederation, WHO } from "../federation.ts";
 
 const training = { optimizer: "automatic", rounds: 36, serverLearningRate: 1, expectedBatch: undefined };

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { columnsOfSchema } from "../../../../../src/techniques/training/automatic/columns.ts";
-import { whitenRow } from "../../../../../src/techniques/training/automatic/whitening.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { columnsOfSchema } from "#src/techniques/training/automatic/columns.ts";
+import { whitenRow } from "#src/techniques/training/automatic/whitening.ts";
 
 const [WIDTH, WARDS] = [200, 99];
 /** 301 inputs in blocks of 217, so the categories lie in both. */

@@ -1,22 +1,19 @@
 /** What a node reports of capped sums, and what the intervals of a basic final evaluation cover. */
 import { beforeEach, describe, expect, it } from "vitest";
-import { evaluationView } from "../../../../../node/models/evaluationView.ts";
+import { evaluationView } from "#node/models/evaluationView.ts";
 import {
 	addSamplingError,
 	planFinalEvaluation,
-} from "../../../../../src/techniques/training/evaluation/finalEvaluation.ts";
-import { metricsOf } from "../../../../../src/techniques/training/evaluation/metrics.ts";
+} from "#src/techniques/training/evaluation/finalEvaluation.ts";
+import { metricsOf } from "#src/techniques/training/evaluation/metrics.ts";
 import {
 	basicIntervalNote,
 	listMetricCaveats,
 	metricsText,
-} from "../../../../../src/techniques/training/evaluation/metricText.ts";
-import type { ScoreKind } from "../../../../../src/techniques/training/evaluation/scoreKind.ts";
-import { uncappedMetrics } from "../../../../../src/techniques/training/evaluation/uncappedEvaluation.ts";
-import {
-	type ReportingJob,
-	selectReportable,
-} from "../../../../../src/techniques/training/release/reportableMetrics.ts";
+} from "#src/techniques/training/evaluation/metricText.ts";
+import type { ScoreKind } from "#src/techniques/training/evaluation/scoreKind.ts";
+import { uncappedMetrics } from "#src/techniques/training/evaluation/uncappedEvaluation.ts";
+import { type ReportingJob, selectReportable } from "#src/techniques/training/release/reportableMetrics.ts";
 import { normal, random, reseed } from "./simulatedEvaluation.ts";
 
 const RANGE = 200;

@@ -1,8 +1,8 @@
 /** A small seeded version of `npm run bench -- metrics`. A tree model's training is seeded too, so every run is the same. */
 import { expect, it } from "vitest";
-import { POPULATIONS } from "../../../../../bench/metrics/populations.ts";
-import { findCoverage, MIN_COVERAGE, summarize, summarizeBy } from "../../../../../bench/metrics/summary.ts";
-import { type Outcome, runTrials } from "../../../../../bench/metrics/trials.ts";
+import { POPULATIONS } from "#bench/metrics/populations.ts";
+import { findCoverage, MIN_COVERAGE, summarize, summarizeBy } from "#bench/metrics/summary.ts";
+import { type Outcome, runTrials } from "#bench/metrics/trials.ts";
 
 const OPTIONS = { runs: 20, populationRows: 20_000, seed: 1 };
 /** Among 40 intervals that cover 95 %, more misses than this occur once in a thousand times. */

@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
-import { trainTrees } from "../../../../../src/analysis/simulation/trees.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { asProposed, techniqueOf, traitsOf } from "../../../../../src/catalog/techniques.ts";
-import type { Specification } from "../../../../../src/jobs/specification.ts";
-import type { PrivacyEvent } from "../../../../../src/privacy/accounting/events.ts";
-import { rdpOf } from "../../../../../src/privacy/accounting/rdp.ts";
-import { TREE_KINDS } from "../../../../../src/techniques/trees/job/treeJob.ts";
-import { accuracyOf, dealt, generatedTable } from "../../../../../testnet/simulate/generatedTables.ts";
+import { trainTrees } from "#src/analysis/simulation/trees.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import type { PrivacyEvent } from "#src/privacy/accounting/events.ts";
+import { rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { TREE_KINDS } from "#src/techniques/trees/job/treeJob.ts";
+import { accuracyOf, dealt, generatedTable } from "#testnet/simulate/generatedTables.ts";
 import { treeJob, WHO } from "../../trees/training/treeJobs.ts";
 
 const ROUNDS = 6;

@@ -1,26 +1,18 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { evaluationView } from "../../../../../node/models/evaluationView.ts";
-import type { Participation } from "../../../../../src/jobs/participation.ts";
-import type { Evaluation } from "../../../../../src/learning/trainer.ts";
-import { Noise } from "../../../../../src/privacy/kernel/noise.ts";
-import { finalContribution } from "../../../../../src/techniques/training/evaluation/finalContribution.ts";
+import { evaluationView } from "#node/models/evaluationView.ts";
+import type { Participation } from "#src/jobs/participation.ts";
+import type { Evaluation } from "#src/learning/trainer.ts";
+import { Noise } from "#src/privacy/kernel/noise.ts";
+import { finalContribution } from "#src/techniques/training/evaluation/finalContribution.ts";
 import {
 	finalMetrics,
 	planFinalEvaluation,
 	testRecordRoom,
-} from "../../../../../src/techniques/training/evaluation/finalEvaluation.ts";
-import {
-	LOSS_BOUND,
-	metricsOf,
-	type RoundMetrics,
-} from "../../../../../src/techniques/training/evaluation/metrics.ts";
-import {
-	informative,
-	metricsText,
-	modelCaveat,
-} from "../../../../../src/techniques/training/evaluation/metricText.ts";
-import { seededWordsForTests } from "../../../privacy/seededWordsForTests.ts";
+} from "#src/techniques/training/evaluation/finalEvaluation.ts";
+import { LOSS_BOUND, metricsOf, type RoundMetrics } from "#src/techniques/training/evaluation/metrics.ts";
+import { informative, metricsText, modelCaveat } from "#src/techniques/training/evaluation/metricText.ts";
+import { seededWordsForTests } from "#test/src/privacy/seededWordsForTests.ts";
 
 const THREE = { participants: 3, corruption: 0, minimumSurvivors: 3 };
 const SHARED = { mechanism: "distributed_gaussian", epsilon: 2, unit: "record" };

@@ -1,24 +1,24 @@
 import { expect, it } from "vitest";
-import { addWide, fromWide } from "../../../../../crypto/masking/wideRing.ts";
-import { evaluationView } from "../../../../../node/models/evaluationView.ts";
-import { Noise } from "../../../../../src/privacy/kernel/noise.ts";
-import { finalContribution } from "../../../../../src/techniques/training/evaluation/finalContribution.ts";
+import { addWide, fromWide } from "#crypto/masking/wideRing.ts";
+import { evaluationView } from "#node/models/evaluationView.ts";
+import { Noise } from "#src/privacy/kernel/noise.ts";
+import { finalContribution } from "#src/techniques/training/evaluation/finalContribution.ts";
 import {
 	type FinalEvaluationPlan,
 	finalMetrics,
 	type NamedEvaluation,
 	planFinalEvaluation,
-} from "../../../../../src/techniques/training/evaluation/finalEvaluation.ts";
-import { LOSS_BOUND } from "../../../../../src/techniques/training/evaluation/metrics.ts";
-import { metricsText } from "../../../../../src/techniques/training/evaluation/metricText.ts";
-import { checkJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { AttachedTrainer } from "../../../../../src/techniques/training/local/attachedTrainer.ts";
-import { LocalTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
-import { totalCharges } from "../../../../../src/techniques/training/plan/charges.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
-import { seededWordsForTests } from "../../../privacy/seededWordsForTests.ts";
+} from "#src/techniques/training/evaluation/finalEvaluation.ts";
+import { LOSS_BOUND } from "#src/techniques/training/evaluation/metrics.ts";
+import { metricsText } from "#src/techniques/training/evaluation/metricText.ts";
+import { checkJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { AttachedTrainer } from "#src/techniques/training/local/attachedTrainer.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import { totalCharges } from "#src/techniques/training/plan/charges.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
+import { training } from "#src/techniques/training/technique.ts";
+import { seededWordsForTests } from "#test/src/privacy/seededWordsForTests.ts";
 import { digitsJob, digitsSites, WHO } from "../federation.ts";
 import { numbered, questioning, withTrainer } from "../local/digitsProcess.ts";
 

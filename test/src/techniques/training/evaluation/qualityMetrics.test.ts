@@ -1,14 +1,14 @@
 import { expect, it } from "vitest";
-import { evaluationView } from "../../../../../node/models/evaluationView.ts";
-import { measure } from "../../../../../src/analysis/measures.ts";
-import { trainTrees } from "../../../../../src/analysis/simulation/trees.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { asProposed, capabilitiesOf, techniqueOf } from "../../../../../src/catalog/techniques.ts";
-import type { Specification } from "../../../../../src/jobs/specification.ts";
-import { qualityRows, verdictsOn } from "../../../../../src/techniques/training/evaluation/qualityText.ts";
-import { Smoother, smoothed } from "../../../../../src/techniques/training/evaluation/smoothing.ts";
-import { predict } from "../../../../../src/techniques/trees/model/treeModel.ts";
-import { dealt } from "../../../../../testnet/simulate/generatedTables.ts";
+import { evaluationView } from "#node/models/evaluationView.ts";
+import { measure } from "#src/analysis/measures.ts";
+import { trainTrees } from "#src/analysis/simulation/trees.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed, capabilitiesOf, techniqueOf } from "#src/catalog/techniques.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import { qualityRows, verdictsOn } from "#src/techniques/training/evaluation/qualityText.ts";
+import { Smoother, smoothed } from "#src/techniques/training/evaluation/smoothing.ts";
+import { predict } from "#src/techniques/trees/model/treeModel.ts";
+import { dealt } from "#testnet/simulate/generatedTables.ts";
 import { PRIVATE, tablesOfEachTask, treeJob, WHO } from "../../trees/training/treeJobs.ts";
 
 const jobOf = (training: object = {}, privacy: object = PRIVATE) =>

@@ -1,11 +1,8 @@
 import { expect, it } from "vitest";
-import { capabilitiesOf } from "../../../../../src/catalog/techniques.ts";
-import {
-	keepOnlyAccuracy,
-	measuresQuality,
-} from "../../../../../src/techniques/training/evaluation/scoreKind.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { modelFor } from "../../../../../src/techniques/training/job/modelChoice.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import { keepOnlyAccuracy, measuresQuality } from "#src/techniques/training/evaluation/scoreKind.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { modelFor } from "#src/techniques/training/job/modelChoice.ts";
 
 it.each(["hits", "graded"])("keeps a score of the kind %s without a label", (scoreKind) => {
 	const answer = { lossSum: 2, correct: 3, scoreKind };

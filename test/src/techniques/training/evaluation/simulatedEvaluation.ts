@@ -1,13 +1,10 @@
 /** Releases a quality tally with the noise of a final evaluation at epsilon 2, and returns what users see. */
-import { evaluationView } from "../../../../../node/models/evaluationView.ts";
-import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import type { Predictions } from "../../../../../src/learning/measures/predictions.ts";
-import {
-	type QualityShape,
-	QualityTally,
-} from "../../../../../src/learning/measures/quality/qualityTally.ts";
-import { mapTotals } from "../../../../../src/privacy/kernel/encodeCells.ts";
-import { qualityMetrics } from "../../../../../src/techniques/training/evaluation/qualityMetrics.ts";
+import { evaluationView } from "#node/models/evaluationView.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import type { Predictions } from "#src/learning/measures/predictions.ts";
+import { type QualityShape, QualityTally } from "#src/learning/measures/quality/qualityTally.ts";
+import { mapTotals } from "#src/privacy/kernel/encodeCells.ts";
+import { qualityMetrics } from "#src/techniques/training/evaluation/qualityMetrics.ts";
 
 export let random = seededRandomForTests(52);
 /** Lets a test draw the same numbers whichever tests ran before it. */

@@ -1,33 +1,30 @@
 /** Jobs without noise report their metrics at any scale, and only those that were measured. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { addWide } from "../../../../../crypto/masking/wideRing.ts";
-import { evaluationView } from "../../../../../node/models/evaluationView.ts";
-import { evaluationFacts, recordedFacts, shownMetrics } from "../../../../../node/models/records.ts";
-import { prepare } from "../../../../../src/data/schema.ts";
-import { splitHeldOut } from "../../../../../src/data/split/partition.ts";
-import { NO_LOSS_CAP } from "../../../../../src/learning/loss.ts";
-import { createTrainer } from "../../../../../src/learning/trainer.ts";
-import { Noise } from "../../../../../src/privacy/kernel/noise.ts";
-import { trainingDisclosure } from "../../../../../src/techniques/training/disclosure.ts";
-import { finalContribution } from "../../../../../src/techniques/training/evaluation/finalContribution.ts";
-import { releasedMetrics } from "../../../../../src/techniques/training/evaluation/finalEvaluation.ts";
-import { metricsText } from "../../../../../src/techniques/training/evaluation/metricText.ts";
+import { addWide } from "#crypto/masking/wideRing.ts";
+import { evaluationView } from "#node/models/evaluationView.ts";
+import { evaluationFacts, recordedFacts, shownMetrics } from "#node/models/records.ts";
+import { prepare } from "#src/data/schema.ts";
+import { splitHeldOut } from "#src/data/split/partition.ts";
+import { NO_LOSS_CAP } from "#src/learning/loss.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { Noise } from "#src/privacy/kernel/noise.ts";
+import { trainingDisclosure } from "#src/techniques/training/disclosure.ts";
+import { finalContribution } from "#src/techniques/training/evaluation/finalContribution.ts";
+import { releasedMetrics } from "#src/techniques/training/evaluation/finalEvaluation.ts";
+import { metricsText } from "#src/techniques/training/evaluation/metricText.ts";
 import {
 	decodeRealSums,
 	encodeRealSums,
 	planLimbBits,
-} from "../../../../../src/techniques/training/evaluation/realSums.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { AttachedTrainer } from "../../../../../src/techniques/training/local/attachedTrainer.ts";
-import type { Ask } from "../../../../../src/techniques/training/local/trainerMessage.ts";
-import { epochLoop } from "../../../../../src/techniques/training/ownLoop/localLoops.ts";
-import {
-	applyLoopRound,
-	loopContribution,
-} from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
+} from "#src/techniques/training/evaluation/realSums.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { AttachedTrainer } from "#src/techniques/training/local/attachedTrainer.ts";
+import type { Ask } from "#src/techniques/training/local/trainerMessage.ts";
+import { epochLoop } from "#src/techniques/training/ownLoop/localLoops.ts";
+import { applyLoopRound, loopContribution } from "#src/techniques/training/ownLoop/loopRound.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
 import { TestFederation } from "../federation.ts";
 import { numbered, questioning } from "../local/digitsProcess.ts";
 import { flowerJob, runFlowerJob } from "../ownLoop/flowerSites.ts";

@@ -1,17 +1,13 @@
 import { beforeEach, expect, it } from "vitest";
-import { measure } from "../../../../../src/analysis/measures.ts";
-import {
-	metricsText,
-	percentText,
-	scoreText,
-} from "../../../../../src/techniques/training/evaluation/metricText.ts";
+import { measure } from "#src/analysis/measures.ts";
+import { metricsText, percentText, scoreText } from "#src/techniques/training/evaluation/metricText.ts";
 import {
 	intervalNote,
 	leadMargin,
 	ofRarerClass,
 	qualityRows,
 	verdictsOn,
-} from "../../../../../src/techniques/training/evaluation/qualityText.ts";
+} from "#src/techniques/training/evaluation/qualityText.ts";
 import { drawn, mean, normal, random, reseed, shown, sigmoid } from "./simulatedEvaluation.ts";
 
 type Shown = ReturnType<typeof shown>;

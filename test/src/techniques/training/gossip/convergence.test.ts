@@ -1,6 +1,6 @@
 /** Learning by gossip on the shipped digits, dealt unevenly: beside FedAvg, alone, and with one that lies. */
 import { beforeAll, describe, expect, it } from "vitest";
-import { trainTogether } from "../../../../../bench/training/sitesInOneProcess.ts";
+import { trainTogether } from "#bench/training/sitesInOneProcess.ts";
 import { dealUnevenly, digitsSpec, type Gossiped, trainByGossip } from "./sitesByGossip.ts";
 
 const SITES = 10;

@@ -1,8 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { sha256 } from "../../../../../crypto/primitives/hash.ts";
-import { mix } from "../../../../../src/techniques/training/gossip/mixing.ts";
-import { drawTopology, neighboursOf } from "../../../../../src/techniques/training/gossip/topology.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { mix } from "#src/techniques/training/gossip/mixing.ts";
+import { drawTopology, neighboursOf } from "#src/techniques/training/gossip/topology.ts";
 
 const WIDE = 1e6;
 

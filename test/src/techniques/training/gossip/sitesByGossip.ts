@@ -2,29 +2,22 @@
  * A gossip job without its network: shipped digits dealt unevenly by label, every node training and
  * averaging exactly as the daemons do.
  */
-import { loadCatalogDataset } from "../../../../../node/data/catalogRecords.ts";
-import { gather } from "../../../../../src/data/dataset.ts";
-import { prepare } from "../../../../../src/data/schema.ts";
-import { splitHeldOut } from "../../../../../src/data/split/partition.ts";
-import {
-	dirichletPartitionForTestnets,
-	seededRandomForTests,
-} from "../../../../../src/data/testnetPartition.ts";
-import { float32ToBytes } from "../../../../../src/learning/littleEndian.ts";
-import { createTrainer } from "../../../../../src/learning/trainer.ts";
-import { exchange } from "../../../../../src/techniques/training/gossip/exchange.ts";
-import type { GossipPlan } from "../../../../../src/techniques/training/gossip/gossipPlan.ts";
-import { drawTopology, neighboursOf } from "../../../../../src/techniques/training/gossip/topology.ts";
-import {
-	checkJobSpec,
-	type ResolvedJobSpec,
-	resolveJobSpec,
-} from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { LocalTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
-import { HELD_OUT_FRACTION, type LocalData } from "../../../../../src/techniques/training/local/localData.ts";
-import type { TrainingPlan } from "../../../../../src/techniques/training/plan/trainingPlan.ts";
-import { decodeGlobalState } from "../../../../../src/techniques/training/release/globalState.ts";
-import { planJob } from "../../../catalog/jobPlan.ts";
+import { loadCatalogDataset } from "#node/data/catalogRecords.ts";
+import { gather } from "#src/data/dataset.ts";
+import { prepare } from "#src/data/schema.ts";
+import { splitHeldOut } from "#src/data/split/partition.ts";
+import { dirichletPartitionForTestnets, seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { float32ToBytes } from "#src/learning/littleEndian.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { exchange } from "#src/techniques/training/gossip/exchange.ts";
+import type { GossipPlan } from "#src/techniques/training/gossip/gossipPlan.ts";
+import { drawTopology, neighboursOf } from "#src/techniques/training/gossip/topology.ts";
+import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import { HELD_OUT_FRACTION, type LocalData } from "#src/techniques/training/local/localData.ts";
+import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
+import { decodeGlobalState } from "#src/techniques/training/release/globalState.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
 
 const DATA = "digits-8x8";
 const digits = await loadCatalogDataset(DATA, "data");

@@ -1,12 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { sha256 } from "../../../../../crypto/primitives/hash.ts";
-import {
-	drawTopology,
-	neighboursOf,
-	type Topology,
-} from "../../../../../src/techniques/training/gossip/topology.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { drawTopology, neighboursOf, type Topology } from "#src/techniques/training/gossip/topology.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const names = (count: number) =>
 	Array.from({ length: count }, (_, index) => `peer-${String(index).padStart(4, "0")}`);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { maxCohortSize } from "../../../../../src/techniques/training/job/cohortTreeChoice.ts";
-import type { JobSpec } from "../../../../../src/techniques/training/job/jobSchema.ts";
-import { checkJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
+import { maxCohortSize } from "#src/techniques/training/job/cohortTreeChoice.ts";
+import type { JobSpec } from "#src/techniques/training/job/jobSchema.ts";
+import { checkJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import { TREE_JOB } from "../treeJob.ts";
 
 const inTheOpen = {

@@ -1,13 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { admissionView } from "../../../../../node/data/admissionView.ts";
-import { type CorrelationHistory, combine } from "../../../../../src/privacy/correlatedNoise/encoder.ts";
-import {
-	decodeGlobalState,
-	encodeGlobalState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
-import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
-import { type PlannedJob, planJob } from "../../../jobs/kernel/site.ts";
+import { admissionView } from "#node/data/admissionView.ts";
+import { type CorrelationHistory, combine } from "#src/privacy/correlatedNoise/encoder.ts";
+import { decodeGlobalState, encodeGlobalState } from "#src/techniques/training/release/globalState.ts";
+import { applyRelease } from "#src/techniques/training/release/release.ts";
+import { training } from "#src/techniques/training/technique.ts";
+import { type PlannedJob, planJob } from "#test/src/jobs/kernel/site.ts";
 
 const TREE = { samplingRate: undefined, correlation: "tree", minimumSeparation: 8 };
 const TRAINING = { rounds: 16, optimizer: "sgd", momentum: 0, serverLearningRate: 1 };

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
-import { parseOpenJob } from "../../../../../src/catalog/protocolChoice.ts";
-import { applyGradient, initialOptimizerState } from "../../../../../src/learning/optimizer.ts";
-import { checkJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { rateFactorsOf } from "../../../../../src/techniques/training/job/learningRateFactors.ts";
-import { optimizerOf } from "../../../../../src/techniques/training/job/trainingChoice.ts";
-import { withFineTuning } from "../../../../../src/techniques/training/job/untunedJob.ts";
+import { parseOpenJob } from "#src/catalog/protocolChoice.ts";
+import { applyGradient, initialOptimizerState } from "#src/learning/optimizer.ts";
+import { checkJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { rateFactorsOf } from "#src/techniques/training/job/learningRateFactors.ts";
+import { optimizerOf } from "#src/techniques/training/job/trainingChoice.ts";
+import { withFineTuning } from "#src/techniques/training/job/untunedJob.ts";
 
 const HASH = "ab".repeat(32);
 const ADAPTER = 100_000;

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { capabilitiesOf } from "../../../../../src/catalog/techniques.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { withPipelining } from "../../../../../src/techniques/training/job/pipelining.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { withPipelining } from "#src/techniques/training/job/pipelining.ts";
 
 /** A perceptron of about `width` squared parameters. */
 const jobOf = (width: number, aggregation = {}, set = "breast-cancer") =>

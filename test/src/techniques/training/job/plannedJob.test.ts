@@ -1,21 +1,17 @@
 /** The planner's choices, and its cost against the charges of the real plan. */
 import { describe, expect, it } from "vitest";
-import { parseOpenJob } from "../../../../../src/catalog/protocolChoice.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import { asProposed, techniqueOf } from "../../../../../src/catalog/techniques.ts";
-import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { composed, gaussian } from "../../../../../src/privacy/accounting/events.ts";
-import { RdpFilter } from "../../../../../src/privacy/accounting/filter.ts";
-import { gaussianNoiseMultiplier } from "../../../../../src/privacy/accounting/gaussian.ts";
-import { pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
-import { rdpOf } from "../../../../../src/privacy/accounting/rdp.ts";
-import { cellsFor } from "../../../../../src/techniques/training/job/additiveChoice.ts";
-import { trainingPlanHash } from "../../../../../src/techniques/training/job/openTraining.ts";
-import {
-	modelChoices,
-	plannedJob,
-	type TrainingRequest,
-} from "../../../../../src/techniques/training/job/plannedJob.ts";
+import { parseOpenJob } from "#src/catalog/protocolChoice.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed, techniqueOf } from "#src/catalog/techniques.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { composed, gaussian } from "#src/privacy/accounting/events.ts";
+import { RdpFilter } from "#src/privacy/accounting/filter.ts";
+import { gaussianNoiseMultiplier } from "#src/privacy/accounting/gaussian.ts";
+import { pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
+import { rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { cellsFor } from "#src/techniques/training/job/additiveChoice.ts";
+import { trainingPlanHash } from "#src/techniques/training/job/openTraining.ts";
+import { modelChoices, plannedJob, type TrainingRequest } from "#src/techniques/training/job/plannedJob.ts";
 
 type Asked = Partial<TrainingRequest>;
 

@@ -1,7 +1,7 @@
 /** Trainings that are refused when they are planned, and are accepted after each change that the message offers. */
 import { describe } from "vitest";
 import { parse } from "yaml";
-import { modelChoices } from "../../../../../src/techniques/training/job/plannedJob.ts";
+import { modelChoices } from "#src/techniques/training/job/plannedJob.ts";
 import {
 	applyChange,
 	buildCategory,
@@ -13,7 +13,7 @@ import {
 	readNumber,
 	repeatColumn,
 	resolveDraft,
-} from "../../../catalog/remedyCases.ts";
+} from "#test/src/catalog/remedyCases.ts";
 
 const NUMBER = { kind: "number", bounds: [0, 100] };
 const SCHEMA = {

@@ -1,27 +1,24 @@
 /** Jobs with retired options. retiredJobs.json was written by a version that still ran them. */
 import { hash } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { toHex } from "../../../../../crypto/encoding/cbor.ts";
-import { parseOpenJob } from "../../../../../src/catalog/protocolChoice.ts";
+import { toHex } from "#crypto/encoding/cbor.ts";
+import { parseOpenJob } from "#src/catalog/protocolChoice.ts";
 import {
 	checkAnyJob,
 	checkSignedJob,
 	parseAnyJob,
 	resolveSpecification,
 	specificationHash,
-} from "../../../../../src/catalog/specification.ts";
-import { disclosureOf, techniqueOf, traitsOf } from "../../../../../src/catalog/techniques.ts";
-import type { DatasetSchema } from "../../../../../src/data/schema.ts";
-import type { SumPlan } from "../../../../../src/jobs/sumRounds.ts";
-import type { ResolvedJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { LocalTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import {
-	decodeGlobalState,
-	encodeGlobalState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
-import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
-import { planJob } from "../../../catalog/jobPlan.ts";
+} from "#src/catalog/specification.ts";
+import { disclosureOf, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { decodeGlobalState, encodeGlobalState } from "#src/techniques/training/release/globalState.ts";
+import { applyRelease } from "#src/techniques/training/release/release.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
 import { emptySite } from "../federation.ts";
 import stored from "./retiredJobs.json" with { type: "json" };
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { contributionMsOf } from "../../../../../src/jobs/keys/commonKeys.ts";
-import { checkJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
+import { contributionMsOf } from "#src/jobs/keys/commonKeys.ts";
+import { checkJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 
 const jobOf = (aggregation: object, more: object = {}) =>
 	checkJobSpec({

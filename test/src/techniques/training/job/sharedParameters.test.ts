@@ -1,12 +1,12 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { valuesOf, whole } from "../../../../../src/privacy/values.ts";
+import { valuesOf, whole } from "#src/privacy/values.ts";
 import {
 	placedValues,
 	placeShared,
 	sharedValues,
 	takeShared,
-} from "../../../../../src/techniques/training/job/sharedParameters.ts";
+} from "#src/techniques/training/job/sharedParameters.ts";
 
 test("lazy shared values equal the copied ones, in any block", async () => {
 	const edges = fc.uniqueArray(fc.nat(40), { minLength: 2 });

@@ -1,14 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { float32ToBytes } from "../../../../../src/learning/littleEndian.ts";
-import {
-	initialParameters,
-	type Model,
-	multilayerPerceptron,
-	parseModel,
-} from "../../../../../src/learning/model.ts";
-import { createTrainer } from "../../../../../src/learning/trainer.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { startingModelOf, trainableModel } from "../../../../../src/techniques/training/job/startingModel.ts";
+import { float32ToBytes } from "#src/learning/littleEndian.ts";
+import { initialParameters, type Model, multilayerPerceptron, parseModel } from "#src/learning/model.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { startingModelOf, trainableModel } from "#src/techniques/training/job/startingModel.ts";
 
 const INPUTS = 4;
 const tanh = { kind: "activation", function: "tanh" } as const;

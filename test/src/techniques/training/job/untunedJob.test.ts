@@ -1,14 +1,10 @@
 import { describe, expect, it } from "vitest";
-import {
-	checkSignedJob,
-	parseAnyJob,
-	resolveSpecification,
-} from "../../../../../src/catalog/specification.ts";
-import { asProposed } from "../../../../../src/catalog/techniques.ts";
-import { DECLARED_SIZE } from "../../../../../src/jobs/commonDisclosures.ts";
-import type { ResolvedJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { fitsPublicBatch } from "../../../../../src/techniques/training/plan/declaredBatch.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
+import { checkSignedJob, parseAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import { DECLARED_SIZE } from "#src/jobs/commonDisclosures.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { fitsPublicBatch } from "#src/techniques/training/plan/declaredBatch.ts";
+import { training } from "#src/techniques/training/technique.ts";
 
 function proposed(keys: string, kind = "softmax_regression", technique = "federated_learning") {
 	const text = `name: digits\ntechnique: ${technique}\ndata: {set: digits-8x8}\nmodel: {kind: ${kind}}\n${keys}`;

@@ -1,26 +1,20 @@
 /** The node's algorithms with a model that another process computes: what they ask, and what becomes of bad answers. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { AlthingError } from "../../../../../crypto/error.ts";
-import { createTrainer, type Trainer } from "../../../../../src/learning/trainer.ts";
-import { decode, fromRing } from "../../../../../src/privacy/fixedPoint.ts";
-import { trainingDisclosure } from "../../../../../src/techniques/training/disclosure.ts";
-import {
-	AttachedTrainer,
-	type Questioning,
-} from "../../../../../src/techniques/training/local/attachedTrainer.ts";
-import { LocalTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import { decode, fromRing } from "#src/privacy/fixedPoint.ts";
+import { trainingDisclosure } from "#src/techniques/training/disclosure.ts";
+import { AttachedTrainer, type Questioning } from "#src/techniques/training/local/attachedTrainer.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
 import {
 	measureInfluence,
 	requireBoundedMetrics,
 	requireSameSums,
-} from "../../../../../src/techniques/training/local/influence.ts";
-import type { Ask, TrainerMessage } from "../../../../../src/techniques/training/local/trainerMessage.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import type { TrainingPlan } from "../../../../../src/techniques/training/plan/trainingPlan.ts";
-import {
-	type GlobalState,
-	initialState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
+} from "#src/techniques/training/local/influence.ts";
+import type { Ask, TrainerMessage } from "#src/techniques/training/local/trainerMessage.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
+import { type GlobalState, initialState } from "#src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, type Overrides, seededBytesForTests, WHO } from "../federation.ts";
 import { answering, numbered, questioning, withTrainer } from "./digitsProcess.ts";
 

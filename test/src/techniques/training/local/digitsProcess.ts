@@ -1,16 +1,12 @@
 /** What an organization's own process answers about the digits, computed by the node's engine in its place. */
-import type { SplitDataset } from "../../../../../src/data/split/partition.ts";
-import { parameterLayout } from "../../../../../src/learning/model.ts";
-import type { Batch, Trainer } from "../../../../../src/learning/trainer.ts";
-import {
-	checkJobSpec,
-	type ResolvedJobSpec,
-	resolveJobSpec,
-} from "../../../../../src/techniques/training/job/jobSpec.ts";
-import type { Questioning } from "../../../../../src/techniques/training/local/attachedTrainer.ts";
-import type { LocalData } from "../../../../../src/techniques/training/local/localData.ts";
-import type { Ask, TrainerMessage } from "../../../../../src/techniques/training/local/trainerMessage.ts";
-import { modelOf } from "../../../../../src/techniques/training/plan/plan.ts";
+import type { SplitDataset } from "#src/data/split/partition.ts";
+import { parameterLayout } from "#src/learning/model.ts";
+import type { Batch, Trainer } from "#src/learning/trainer.ts";
+import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import type { Questioning } from "#src/techniques/training/local/attachedTrainer.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
+import type { Ask, TrainerMessage } from "#src/techniques/training/local/trainerMessage.ts";
+import { modelOf } from "#src/techniques/training/plan/plan.ts";
 
 const HASH = "ab".repeat(32);
 

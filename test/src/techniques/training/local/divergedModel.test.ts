@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { initialParameters, multilayerPerceptron } from "../../../../../src/learning/model.ts";
-import { createTrainer, type Trainer } from "../../../../../src/learning/trainer.ts";
-import { requireAnswers } from "../../../../../src/techniques/training/local/divergedModel.ts";
+import { initialParameters, multilayerPerceptron } from "#src/learning/model.ts";
+import { createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import { requireAnswers } from "#src/techniques/training/local/divergedModel.ts";
 
 const model = multilayerPerceptron(2, [16, 16, 16, 16, 16, 16, 16, 16], 2, "relu");
 const data = {

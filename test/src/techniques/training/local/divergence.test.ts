@@ -1,9 +1,9 @@
 /** Local training that diverges on one record takes as many steps as otherwise. */
 import { expect, test } from "vitest";
-import { createTrainer, type Trainer } from "../../../../../src/learning/trainer.ts";
-import { LocalTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
+import { createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
 import { digitsJob, digitsSites, WHO } from "../federation.ts";
 
 /** The starting model overflows only on a record whose first two pixels are set. */

@@ -1,15 +1,12 @@
 /** A rehearsal does at least the model's work of any cohort. Rows are counted in place of time. */
 import { afterEach, expect, it, vi } from "vitest";
-import { blankRows } from "../../../../../src/data/blankRecords.ts";
-import { JobCache } from "../../../../../src/jobs/jobCache.ts";
-import type { Batch } from "../../../../../src/learning/batch.ts";
-import { BatchedTrainer } from "../../../../../src/learning/engine/batchedTrainer.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import {
-	encodeGlobalState,
-	initialState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
-import { trainingWorkerTasks } from "../../../../../src/techniques/training/workerTasks.ts";
+import { blankRows } from "#src/data/blankRecords.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import type { Batch } from "#src/learning/batch.ts";
+import { BatchedTrainer } from "#src/learning/engine/batchedTrainer.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { encodeGlobalState, initialState } from "#src/techniques/training/release/globalState.ts";
+import { trainingWorkerTasks } from "#src/techniques/training/workerTasks.ts";
 import { digitsJob, type Overrides, WHO } from "../federation.ts";
 
 const clock = vi.hoisted(() => ({ nowMs: 0, exampleMs: 0 }));
@@ -18,7 +15,7 @@ vi.mock("node:timers/promises", () => ({
 		clock.nowMs += ms;
 	},
 }));
-vi.mock(import("../../../../../src/data/batches/exampleBatches.ts"), async (load) => {
+vi.mock(import("#src/data/batches/exampleBatches.ts"), async (load) => {
 	const real = await load();
 	const batchOfExamples: typeof real.batchOfExamples = (records, examples, rowsPerPerson) => {
 		clock.nowMs += clock.exampleMs * examples.length;

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { countLimbs } from "../../../../../src/techniques/training/plan/narrowPlan.ts";
-import { joinLimbs, splitIntoLimbs } from "../../../../../src/techniques/training/release/narrow/limbs.ts";
+import { countLimbs } from "#src/techniques/training/plan/narrowPlan.ts";
+import { joinLimbs, splitIntoLimbs } from "#src/techniques/training/release/narrow/limbs.ts";
 
 const EDGES = [
 	0n,

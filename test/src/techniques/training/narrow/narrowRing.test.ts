@@ -1,25 +1,22 @@
 /** Large jobs through the worker's tasks, with a trainer whose updates the test chooses. */
 import { describe, expect, it } from "vitest";
-import { validatedNorm } from "../../../../../protocols/aggregation/configuration/validationRules.ts";
-import { addInto, reduce } from "../../../../../protocols/aggregation/tasks/pieces.ts";
-import { JobCache } from "../../../../../src/jobs/jobCache.ts";
-import type { LocalJob } from "../../../../../src/jobs/localJob.ts";
-import type { SumPlan } from "../../../../../src/jobs/sumRounds.ts";
-import { fromRing } from "../../../../../src/privacy/fixedPoint.ts";
-import { normOf, valuesOf } from "../../../../../src/privacy/values.ts";
-import type { ResolvedJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { BFLOAT16_ERROR } from "../../../../../src/techniques/training/plan/narrowPlan.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import type { NoisedRing } from "../../../../../src/techniques/training/plan/trainingPlan.ts";
-import { parametersInState } from "../../../../../src/techniques/training/release/globalState.ts";
-import {
-	dropLowBits,
-	restoreLowBits,
-} from "../../../../../src/techniques/training/release/narrow/noisedRing.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
-import { trainingWorkerTasks } from "../../../../../src/techniques/training/workerTasks.ts";
-import { seededRandomForTests } from "../../../../../testnet/simulate/seededRandom.ts";
-import { vectorOf } from "../../../privacy/kernel/unpaid.ts";
+import { validatedNorm } from "#protocols/aggregation/configuration/validationRules.ts";
+import { addInto, reduce } from "#protocols/aggregation/tasks/pieces.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import type { LocalJob } from "#src/jobs/localJob.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { fromRing } from "#src/privacy/fixedPoint.ts";
+import { normOf, valuesOf } from "#src/privacy/values.ts";
+import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { BFLOAT16_ERROR } from "#src/techniques/training/plan/narrowPlan.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import type { NoisedRing } from "#src/techniques/training/plan/trainingPlan.ts";
+import { parametersInState } from "#src/techniques/training/release/globalState.ts";
+import { dropLowBits, restoreLowBits } from "#src/techniques/training/release/narrow/noisedRing.ts";
+import { training } from "#src/techniques/training/technique.ts";
+import { trainingWorkerTasks } from "#src/techniques/training/workerTasks.ts";
+import { vectorOf } from "#test/src/privacy/kernel/unpaid.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { digitsJob, digitsSites, type Overrides, WHO } from "../federation.ts";
 import { flowerJob } from "../ownLoop/flowerSites.ts";
 

@@ -1,10 +1,7 @@
 import { expect, it } from "vitest";
-import { parseOpenJob } from "../../../../../src/catalog/protocolChoice.ts";
-import { initialOptimizerState } from "../../../../../src/learning/optimizer.ts";
-import {
-	decodeGlobalState,
-	encodeGlobalState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
+import { parseOpenJob } from "#src/catalog/protocolChoice.ts";
+import { initialOptimizerState } from "#src/learning/optimizer.ts";
+import { decodeGlobalState, encodeGlobalState } from "#src/techniques/training/release/globalState.ts";
 import { flowerJob, runFlowerJob } from "./flowerSites.ts";
 
 const TRAINING = { algorithm: "fedavg", rounds: 8, metrics: { loss: [0, 9], acc: [0, 9] } };

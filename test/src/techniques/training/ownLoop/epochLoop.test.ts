@@ -1,12 +1,9 @@
 import { expect, it } from "vitest";
-import { leavesRoundOpen } from "../../../../../src/techniques/training/job/loopChoice.ts";
-import {
-	applyLoopRound,
-	loopContribution,
-} from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
+import { leavesRoundOpen } from "#src/techniques/training/job/loopChoice.ts";
+import { applyLoopRound, loopContribution } from "#src/techniques/training/ownLoop/loopRound.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
+import { training } from "#src/techniques/training/technique.ts";
 import { flowerJob } from "./flowerSites.ts";
 
 const { flower: _, ...TRAINER } = flowerJob().model as { flower: unknown };

@@ -1,24 +1,17 @@
 /** The rounds of a Flower job at three sites, without a network. */
 
-import { addWide } from "../../../../../crypto/masking/wideRing.ts";
-import {
-	checkJobSpec,
-	type ResolvedJobSpec,
-	resolveJobSpec,
-} from "../../../../../src/techniques/training/job/jobSpec.ts";
-import type { AppRequest } from "../../../../../src/techniques/training/local/appMessages.ts";
-import { appLoop } from "../../../../../src/techniques/training/ownLoop/localLoops.ts";
-import type { LoopReply } from "../../../../../src/techniques/training/ownLoop/loopMetrics.ts";
-import {
-	applyLoopRound,
-	loopContribution,
-} from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
+import { addWide } from "#crypto/masking/wideRing.ts";
+import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import type { AppRequest } from "#src/techniques/training/local/appMessages.ts";
+import { appLoop } from "#src/techniques/training/ownLoop/localLoops.ts";
+import type { LoopReply } from "#src/techniques/training/ownLoop/loopMetrics.ts";
+import { applyLoopRound, loopContribution } from "#src/techniques/training/ownLoop/loopRound.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	initialState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
+} from "#src/techniques/training/release/globalState.ts";
 
 const HASH = "ab".repeat(32);
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { withStrategy } from "../../../../../node/trainers/apps.ts";
-import { parseOpenJob } from "../../../../../src/catalog/protocolChoice.ts";
-import { checkJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
+import { withStrategy } from "#node/trainers/apps.ts";
+import { parseOpenJob } from "#src/catalog/protocolChoice.ts";
+import { checkJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { training } from "#src/techniques/training/technique.ts";
 import { flowerJob, runFlowerJob } from "./flowerSites.ts";
 
 const FEDAVG = { algorithm: "fedavg", rounds: 1 };

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { AlthingError } from "../../../../../crypto/error.ts";
-import { withStrategy } from "../../../../../node/trainers/apps.ts";
-import { capabilitiesOf } from "../../../../../src/catalog/techniques.ts";
-import type { AppRequest } from "../../../../../src/techniques/training/local/appMessages.ts";
-import { loopRing } from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
+import { AlthingError } from "#crypto/error.ts";
+import { withStrategy } from "#node/trainers/apps.ts";
+import { capabilitiesOf } from "#src/catalog/techniques.ts";
+import type { AppRequest } from "#src/techniques/training/local/appMessages.ts";
+import { loopRing } from "#src/techniques/training/ownLoop/loopRound.ts";
 import { flowerJob, runFlowerJob } from "./flowerSites.ts";
 
 const TRAINING = { algorithm: "fedavg", rounds: 4, serverStep: { memory: 2 }, metrics: { loss: [0, 9] } };

@@ -1,11 +1,8 @@
 import { expect, it } from "vitest";
-import { Checkpoints } from "../../../../../node/models/checkpoints.ts";
-import { evaluationFacts, factsOf, shownMetrics } from "../../../../../node/models/records.ts";
-import {
-	metricEntries,
-	namedMetricsIn,
-} from "../../../../../src/techniques/training/evaluation/namedMetrics.ts";
-import { selectModelMetrics } from "../../../../../src/techniques/training/ownLoop/trainingMetrics.ts";
+import { Checkpoints } from "#node/models/checkpoints.ts";
+import { evaluationFacts, factsOf, shownMetrics } from "#node/models/records.ts";
+import { metricEntries, namedMetricsIn } from "#src/techniques/training/evaluation/namedMetrics.ts";
+import { selectModelMetrics } from "#src/techniques/training/ownLoop/trainingMetrics.ts";
 import { flowerJob, runFlowerJob } from "./flowerSites.ts";
 
 const read = (round: Readonly<Record<string, number>>) =>

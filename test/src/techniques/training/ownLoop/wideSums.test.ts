@@ -1,11 +1,8 @@
 /** A loop's conversions by block give the same bits as plain loops. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import {
-	applyLoopRound,
-	loopContribution,
-} from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
+import { applyLoopRound, loopContribution } from "#src/techniques/training/ownLoop/loopRound.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import { flowerJob } from "./flowerSites.ts";
 
 const spec = flowerJob();

@@ -1,8 +1,8 @@
 /** Noise chosen from the released loss: the controller, its filter, and a federation that trains so. */
 import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { RdpFilter } from "../../../../../src/privacy/accounting/filter.ts";
-import { type RdpCurve, rdpOf } from "../../../../../src/privacy/accounting/rdp.ts";
+import { RdpFilter } from "#src/privacy/accounting/filter.ts";
+import { type RdpCurve, rdpOf } from "#src/privacy/accounting/rdp.ts";
 import {
 	ADAPTIVE_LEVELS,
 	ALLOWANCE,
@@ -10,20 +10,16 @@ import {
 	allocationAfter,
 	initialAllocation,
 	levelIn,
-} from "../../../../../src/techniques/training/plan/adaptiveNoise.ts";
-import {
-	levelCharged,
-	trainingCharges,
-	trainingEvent,
-} from "../../../../../src/techniques/training/plan/charges.ts";
-import { noiseLevelOf, planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
+} from "#src/techniques/training/plan/adaptiveNoise.ts";
+import { levelCharged, trainingCharges, trainingEvent } from "#src/techniques/training/plan/charges.ts";
+import { noiseLevelOf, planTraining } from "#src/techniques/training/plan/plan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	initialState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
-import { planTuning } from "../../../../../src/techniques/training/tuning.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+} from "#src/techniques/training/release/globalState.ts";
+import { planTuning } from "#src/techniques/training/tuning.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { digitsJob, digitsSites, TestFederation, WHO } from "../federation.ts";
 
 const EPSILON = 8;

@@ -1,14 +1,11 @@
 /** Weights by records under a norm bound: the weighted mean while nothing is cut, and what a claim can do. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { gather } from "../../../../../src/data/dataset.ts";
-import { valuesOf, whole } from "../../../../../src/privacy/values.ts";
-import type { LocalData } from "../../../../../src/techniques/training/local/localData.ts";
-import {
-	weightedDivisor,
-	weightedWithin,
-} from "../../../../../src/techniques/training/plan/boundedWeight.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+import { gather } from "#src/data/dataset.ts";
+import { valuesOf, whole } from "#src/privacy/values.ts";
+import type { LocalData } from "#src/techniques/training/local/localData.ts";
+import { weightedDivisor, weightedWithin } from "#src/techniques/training/plan/boundedWeight.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { digitsJob, digitsSites, TestFederation } from "../federation.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 2 };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { SumPlan } from "../../../../../src/jobs/sumRounds.ts";
-import { planJob } from "../../../catalog/jobPlan.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { planJob } from "#test/src/catalog/jobPlan.ts";
 import { digitsJob, type Overrides } from "../federation.ts";
 
 const MODEL = { kind: "multilayer_perceptron", hidden: [512, 512] };

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { epsilonBounds } from "../../../../../src/privacy/accounting/accountant.ts";
-import { Noise } from "../../../../../src/privacy/kernel/noise.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { noisedReport } from "../../../../../src/techniques/training/local/noisedReport.ts";
-import { totalCharges, trainingCharges } from "../../../../../src/techniques/training/plan/charges.ts";
-import { reportOf } from "../../../../../src/techniques/training/plan/lossReports.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { NO_IDEA } from "../../../../../src/techniques/training/selection/history.ts";
+import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
+import { Noise } from "#src/privacy/kernel/noise.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { noisedReport } from "#src/techniques/training/local/noisedReport.ts";
+import { totalCharges, trainingCharges } from "#src/techniques/training/plan/charges.ts";
+import { reportOf } from "#src/techniques/training/plan/lossReports.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { NO_IDEA } from "#src/techniques/training/selection/history.ts";
 import { WHO } from "../federation.ts";
 
 const utility = { strategy: "utility", size: 4 };

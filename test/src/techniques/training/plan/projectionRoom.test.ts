@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { MIN_PROJECTED_COORDINATES } from "../../../../../crypto/aggregation/leakageBound.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { requireProjectionRoom } from "../../../../../src/techniques/training/plan/projectionRoom.ts";
+import { MIN_PROJECTED_COORDINATES } from "#crypto/aggregation/leakageBound.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { requireProjectionRoom } from "#src/techniques/training/plan/projectionRoom.ts";
 
 /** A softmax regression of so many features and two classes: 2 (features + 1) parameters. */
 function job(features: number, overrides: object = {}) {

@@ -1,17 +1,17 @@
 /** Which jobs can have a rule on shares, and what a site shares in them. */
 import { describe, expect, it } from "vitest";
-import { sha256 } from "../../../../../crypto/primitives/hash.ts";
-import { training } from "../../../../../src/catalog/allTechniques.ts";
-import { float32ToBytes } from "../../../../../src/learning/littleEndian.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { training } from "#src/catalog/allTechniques.ts";
+import { float32ToBytes } from "#src/learning/littleEndian.ts";
 import {
 	participantOrderFor,
 	planSharedRounds,
 	type SharedTrainingPlan,
 	withoutParticipants,
-} from "../../../../../src/techniques/training/plan/sharedRounds.ts";
-import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
-import { sharedInputs, sharedResult } from "../../../../../src/techniques/training/release/sharedUpdate.ts";
-import type { SHARED_RULES } from "../../../../../src/techniques/training/robustness/shares/allRules.ts";
+} from "#src/techniques/training/plan/sharedRounds.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
+import { sharedInputs, sharedResult } from "#src/techniques/training/release/sharedUpdate.ts";
+import type { SHARED_RULES } from "#src/techniques/training/robustness/shares/allRules.ts";
 import { digitsJob } from "../federation.ts";
 
 const HASH = new Uint8Array(32);

@@ -1,26 +1,19 @@
 /** Jobs with `training.records: all` and `optimizer: append`: what is asked, stored, charged, disclosed and refused. */
 
 import { describe, expect, it } from "vitest";
-import { metricNotes } from "../../../../../node/models/cardMetrics.ts";
-import { JobCache } from "../../../../../src/jobs/jobCache.ts";
-import type { SumPlan } from "../../../../../src/jobs/sumRounds.ts";
-import {
-	checkJobSpec,
-	type ResolvedJobSpec,
-	resolveJobSpec,
-} from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { AttachedTrainer } from "../../../../../src/techniques/training/local/attachedTrainer.ts";
-import type { TrainerMessage } from "../../../../../src/techniques/training/local/trainerMessage.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { trainedPart } from "../../../../../src/techniques/training/release/appendedSums.ts";
-import {
-	encodeGlobalState,
-	initialState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
-import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
-import { trainingWorkerTasks } from "../../../../../src/techniques/training/workerTasks.ts";
-import { vectorOf } from "../../../privacy/kernel/unpaid.ts";
+import { metricNotes } from "#node/models/cardMetrics.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { AttachedTrainer } from "#src/techniques/training/local/attachedTrainer.ts";
+import type { TrainerMessage } from "#src/techniques/training/local/trainerMessage.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { trainedPart } from "#src/techniques/training/release/appendedSums.ts";
+import { encodeGlobalState, initialState } from "#src/techniques/training/release/globalState.ts";
+import { applyRelease } from "#src/techniques/training/release/release.ts";
+import { training } from "#src/techniques/training/technique.ts";
+import { trainingWorkerTasks } from "#src/techniques/training/workerTasks.ts";
+import { vectorOf } from "#test/src/privacy/kernel/unpaid.ts";
 import { questioning } from "../local/digitsProcess.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };

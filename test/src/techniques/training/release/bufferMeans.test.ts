@@ -1,16 +1,16 @@
 /** A trainer's buffers: averaged in each round, beside the update and its norm. */
 import { describe, expect, it } from "vitest";
-import { parameterViews } from "../../../../../src/learning/model.ts";
-import { trainingDisclosure } from "../../../../../src/techniques/training/disclosure.ts";
-import { mix } from "../../../../../src/techniques/training/gossip/mixing.ts";
-import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
-import { AttachedTrainer } from "../../../../../src/techniques/training/local/attachedTrainer.ts";
-import { LocalTrainer } from "../../../../../src/techniques/training/local/contribution.ts";
-import type { Ask } from "../../../../../src/techniques/training/local/trainerMessage.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
-import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
+import { parameterViews } from "#src/learning/model.ts";
+import { trainingDisclosure } from "#src/techniques/training/disclosure.ts";
+import { mix } from "#src/techniques/training/gossip/mixing.ts";
+import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { AttachedTrainer } from "#src/techniques/training/local/attachedTrainer.ts";
+import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
+import type { Ask } from "#src/techniques/training/local/trainerMessage.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
+import { applyRelease } from "#src/techniques/training/release/release.ts";
+import { training } from "#src/techniques/training/technique.ts";
 import { numbered, questioning } from "../local/digitsProcess.ts";
 
 const HASH = "ab".repeat(32);

@@ -1,15 +1,15 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { fromRing, toRing } from "../../../../../src/privacy/fixedPoint.ts";
-import { Noise } from "../../../../../src/privacy/kernel/noise.ts";
-import { privacySchema } from "../../../../../src/techniques/training/job/privacyChoice.ts";
-import { scheduleContradiction } from "../../../../../src/techniques/training/job/scheduleChoice.ts";
-import { trainingSchema } from "../../../../../src/techniques/training/job/trainingChoice.ts";
+import { fromRing, toRing } from "#src/privacy/fixedPoint.ts";
+import { Noise } from "#src/privacy/kernel/noise.ts";
+import { privacySchema } from "#src/techniques/training/job/privacyChoice.ts";
+import { scheduleContradiction } from "#src/techniques/training/job/scheduleChoice.ts";
+import { trainingSchema } from "#src/techniques/training/job/trainingChoice.ts";
 import {
 	bufferOf,
 	finishContribution,
 	stalenessWeight,
-} from "../../../../../src/techniques/training/release/bufferedRounds.ts";
+} from "#src/techniques/training/release/bufferedRounds.ts";
 
 const BITS = 24;
 

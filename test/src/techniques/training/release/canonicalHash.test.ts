@@ -1,14 +1,14 @@
 import { expect, it } from "vitest";
-import { sha256 } from "../../../../../crypto/primitives/hash.ts";
-import { JobCache } from "../../../../../src/jobs/jobCache.ts";
-import { parametersHash } from "../../../../../src/learning/model.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import { parametersHash } from "#src/learning/model.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	initialState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
-import { trainingWorkerTasks } from "../../../../../src/techniques/training/workerTasks.ts";
+} from "#src/techniques/training/release/globalState.ts";
+import { trainingWorkerTasks } from "#src/techniques/training/workerTasks.ts";
 import { digitsJob } from "../federation.ts";
 
 it.each([true, false])("a large state comes with its hashes (in place: %s)", async (ownsState) => {

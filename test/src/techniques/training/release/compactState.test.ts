@@ -1,18 +1,18 @@
 import { expect, it } from "vitest";
-import { sha256 } from "../../../../../crypto/primitives/hash.ts";
-import { JobNetwork } from "../../../../../node/models/networks/jobNetwork.ts";
-import { JobCache } from "../../../../../src/jobs/jobCache.ts";
-import { parametersHash } from "../../../../../src/learning/model.ts";
-import { afterAdditiveRound } from "../../../../../src/techniques/training/additive/additiveRound.ts";
-import { networkOf } from "../../../../../src/techniques/training/additive/network.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { JobNetwork } from "#node/models/networks/jobNetwork.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import { parametersHash } from "#src/learning/model.ts";
+import { afterAdditiveRound } from "#src/techniques/training/additive/additiveRound.ts";
+import { networkOf } from "#src/techniques/training/additive/network.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	initialState,
 	withNetwork,
-} from "../../../../../src/techniques/training/release/globalState.ts";
-import { trainingWorkerTasks } from "../../../../../src/techniques/training/workerTasks.ts";
+} from "#src/techniques/training/release/globalState.ts";
+import { trainingWorkerTasks } from "#src/techniques/training/workerTasks.ts";
 import { batchOf, drawsOf, fitted, jobOf, numbers, TWO_CLASSES } from "../additive/fitting.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3, largestSize: 100 };

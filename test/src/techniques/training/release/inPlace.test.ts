@@ -1,13 +1,13 @@
 /** A large model is moved in its own memory: the bits must be those of a step that leaves everything as it was. */
 import { describe, expect, test } from "vitest";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	encodeGlobalStateInto,
 	initialState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
-import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
+} from "#src/techniques/training/release/globalState.ts";
+import { applyRelease } from "#src/techniques/training/release/release.ts";
 import { digitsJob, type Overrides, WHO } from "../federation.ts";
 
 const OPEN = { privacy: { mechanism: "none" } };

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { initialState } from "#src/techniques/training/release/globalState.ts";
 import { digitsJob, WHO } from "../federation.ts";
 
 it.each([

@@ -1,17 +1,14 @@
 /** What a job with reputation keeps from round to round, and which participants it is for. */
 import { describe, expect, test } from "vitest";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	initialState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
-import { applyRelease } from "../../../../../src/techniques/training/release/release.ts";
-import {
-	reputationAfter,
-	reputationRules,
-} from "../../../../../src/techniques/training/release/reputationUpdate.ts";
-import { inputValidationRules } from "../../../../../src/techniques/training/release/robustUpdate.ts";
+} from "#src/techniques/training/release/globalState.ts";
+import { applyRelease } from "#src/techniques/training/release/release.ts";
+import { reputationAfter, reputationRules } from "#src/techniques/training/release/reputationUpdate.ts";
+import { inputValidationRules } from "#src/techniques/training/release/robustUpdate.ts";
 import { digitsJob } from "../federation.ts";
 
 const job = (attackers = 1, more: Parameters<typeof digitsJob>[0] = {}) =>

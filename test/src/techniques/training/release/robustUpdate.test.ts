@@ -4,22 +4,22 @@ import {
 	largestProjectedNorm,
 	projectSigns,
 	SQUARES_LIMIT,
-} from "../../../../../crypto/masking/signProjection.ts";
-import { gather } from "../../../../../src/data/dataset.ts";
-import { fromRing } from "../../../../../src/privacy/fixedPoint.ts";
-import { valuesOf, whole } from "../../../../../src/privacy/values.ts";
-import { trainingCharges } from "../../../../../src/techniques/training/plan/charges.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
+} from "#crypto/masking/signProjection.ts";
+import { gather } from "#src/data/dataset.ts";
+import { fromRing } from "#src/privacy/fixedPoint.ts";
+import { valuesOf, whole } from "#src/privacy/values.ts";
+import { trainingCharges } from "#src/techniques/training/plan/charges.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import {
 	decodeGlobalState,
 	encodeGlobalState,
 	initialState,
-} from "../../../../../src/techniques/training/release/globalState.ts";
+} from "#src/techniques/training/release/globalState.ts";
 import {
 	inputValidationRules,
 	normBoundAfter,
 	robustUpdate,
-} from "../../../../../src/techniques/training/release/robustUpdate.ts";
+} from "#src/techniques/training/release/robustUpdate.ts";
 import { digitsJob, digitsSites, TestFederation, WHO } from "../federation.ts";
 
 const job = (more: { robustness?: object; updateNormBound?: number; privacy?: object } = {}) =>

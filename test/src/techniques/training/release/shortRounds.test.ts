@@ -1,14 +1,14 @@
 import { expect, it } from "vitest";
-import { JobCache } from "../../../../../src/jobs/jobCache.ts";
-import type { SumPlan } from "../../../../../src/jobs/sumRounds.ts";
-import { unseal } from "../../../../../src/privacy/kernel/sealing.ts";
-import { additiveStatistic } from "../../../../../src/techniques/training/additive/additiveRound.ts";
-import { PHASES } from "../../../../../src/techniques/training/job/additiveChoice.ts";
-import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { decodeGlobalState } from "../../../../../src/techniques/training/release/globalState.ts";
-import { training } from "../../../../../src/techniques/training/technique.ts";
-import { trainingWorkerTasks } from "../../../../../src/techniques/training/workerTasks.ts";
-import { tableOf } from "../../../jobs/kernel/site.ts";
+import { JobCache } from "#src/jobs/jobCache.ts";
+import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { unseal } from "#src/privacy/kernel/sealing.ts";
+import { additiveStatistic } from "#src/techniques/training/additive/additiveRound.ts";
+import { PHASES } from "#src/techniques/training/job/additiveChoice.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { decodeGlobalState } from "#src/techniques/training/release/globalState.ts";
+import { training } from "#src/techniques/training/technique.ts";
+import { trainingWorkerTasks } from "#src/techniques/training/workerTasks.ts";
+import { tableOf } from "#test/src/jobs/kernel/site.ts";
 import { jobOf, numbers, TWO_CLASSES } from "../additive/fitting.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3, largestSize: 200 };

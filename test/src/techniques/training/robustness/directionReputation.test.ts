@@ -4,8 +4,8 @@ import {
 	excludedByReputation,
 	nextReputations,
 	nextStandings,
-} from "../../../../../crypto/aggregation/directionReputation.ts";
-import { alignment } from "../../../../../src/techniques/training/robustness/vectors.ts";
+} from "#crypto/aggregation/directionReputation.ts";
+import { alignment } from "#src/techniques/training/robustness/vectors.ts";
 
 describe("reputation by direction", () => {
 	it("measures how far a bounded update agrees with the aggregate", () => {

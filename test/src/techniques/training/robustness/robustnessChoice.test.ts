@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import {
 	robustnessContradiction,
 	robustnessSchema,
-} from "../../../../../src/techniques/training/robustness/robustnessChoice.ts";
+} from "#src/techniques/training/robustness/robustnessChoice.ts";
 
 const clear = (more: object) => {
 	const choice = robustnessSchema.parse({ mode: "clear", rule: "coordinate_median", attackers: 1, ...more });

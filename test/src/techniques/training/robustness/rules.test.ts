@@ -1,33 +1,24 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { publicPermutation } from "../../../../../crypto/masking/publicPermutation.ts";
-import { sha256 } from "../../../../../crypto/primitives/hash.ts";
-import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import { minVectors, requireBreakdown } from "../../../../../src/techniques/training/robustness/breakdown.ts";
-import {
-	centeredClipping,
-	normClippedMean,
-} from "../../../../../src/techniques/training/robustness/clipping.ts";
+import { publicPermutation } from "#crypto/masking/publicPermutation.ts";
+import { sha256 } from "#crypto/primitives/hash.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { minVectors, requireBreakdown } from "#src/techniques/training/robustness/breakdown.ts";
+import { centeredClipping, normClippedMean } from "#src/techniques/training/robustness/clipping.ts";
 import {
 	coordinateMedian,
 	meanAroundMedian,
 	trimmedMean,
-} from "../../../../../src/techniques/training/robustness/coordinates.ts";
-import { geometricMedian } from "../../../../../src/techniques/training/robustness/geometricMedian.ts";
-import { squaredDistances } from "../../../../../src/techniques/training/robustness/gram.ts";
-import { bulyan, krum, selectByKrum } from "../../../../../src/techniques/training/robustness/krum.ts";
-import {
-	mixBuckets,
-	mixNearestNeighbours,
-} from "../../../../../src/techniques/training/robustness/mixing.ts";
-import {
-	requireChoiceFits,
-	robustAggregate,
-} from "../../../../../src/techniques/training/robustness/robustAggregate.ts";
-import { CLEAR_RULES } from "../../../../../src/techniques/training/robustness/robustnessChoice.ts";
-import { trustScoredMean } from "../../../../../src/techniques/training/robustness/trustScore.ts";
-import { mean, norm, type Vectors } from "../../../../../src/techniques/training/robustness/vectors.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+} from "#src/techniques/training/robustness/coordinates.ts";
+import { geometricMedian } from "#src/techniques/training/robustness/geometricMedian.ts";
+import { squaredDistances } from "#src/techniques/training/robustness/gram.ts";
+import { bulyan, krum, selectByKrum } from "#src/techniques/training/robustness/krum.ts";
+import { mixBuckets, mixNearestNeighbours } from "#src/techniques/training/robustness/mixing.ts";
+import { requireChoiceFits, robustAggregate } from "#src/techniques/training/robustness/robustAggregate.ts";
+import { CLEAR_RULES } from "#src/techniques/training/robustness/robustnessChoice.ts";
+import { trustScoredMean } from "#src/techniques/training/robustness/trustScore.ts";
+import { mean, norm, type Vectors } from "#src/techniques/training/robustness/vectors.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 import { distance, rows, vectorsOf } from "./vectorsForTests.ts";
 
 const SEED = sha256(new Uint8Array([1]));

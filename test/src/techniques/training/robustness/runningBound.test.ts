@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { nextNormBound } from "../../../../../src/techniques/training/robustness/runningBound.ts";
+import { nextNormBound } from "#src/techniques/training/robustness/runningBound.ts";
 
 const next = (norms: readonly number[], bound: number, largest = 10) => nextNormBound(norms, bound, largest);
 

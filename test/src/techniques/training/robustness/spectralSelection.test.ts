@@ -1,13 +1,13 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import { gramMatrix } from "../../../../../src/techniques/training/robustness/gram.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import { gramMatrix } from "#src/techniques/training/robustness/gram.ts";
 import {
 	centred,
 	droppedEachPass,
 	leadingProjections,
 	selectBySpectrum,
-} from "../../../../../src/techniques/training/robustness/spectralSelection.ts";
+} from "#src/techniques/training/robustness/spectralSelection.ts";
 import { rows, vectorsOf } from "./vectorsForTests.ts";
 
 describe("spectral selection", () => {

@@ -1,10 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { minSafeSurvivors } from "../../../../../crypto/aggregation/limits.ts";
-import { selectionContradiction, selectionSchema } from "../../../../../src/jobs/keys/selectionChoice.ts";
-import {
-	contributorsOf,
-	requireSafeCohort,
-} from "../../../../../src/techniques/training/selection/cohort.ts";
+import { minSafeSurvivors } from "#crypto/aggregation/limits.ts";
+import { selectionContradiction, selectionSchema } from "#src/jobs/keys/selectionChoice.ts";
+import { contributorsOf, requireSafeCohort } from "#src/techniques/training/selection/cohort.ts";
 
 describe("what fractions of a cohort are fractions of", () => {
 	test.each([

@@ -1,17 +1,14 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { hashFields } from "../../../../../crypto/primitives/hash.ts";
-import { type SelectionChoice, selectionSchema } from "../../../../../src/jobs/keys/selectionChoice.ts";
+import { hashFields } from "#crypto/primitives/hash.ts";
+import { type SelectionChoice, selectionSchema } from "#src/jobs/keys/selectionChoice.ts";
 import {
 	emptyHistory,
 	historyAfter,
 	type SelectionHistory,
-} from "../../../../../src/techniques/training/selection/history.ts";
-import {
-	type SelectionRule,
-	selectParticipants,
-} from "../../../../../src/techniques/training/selection/select.ts";
-import { sampleSize } from "../../../../sampleSize.ts";
+} from "#src/techniques/training/selection/history.ts";
+import { type SelectionRule, selectParticipants } from "#src/techniques/training/selection/select.ts";
+import { sampleSize } from "#test/sampleSize.ts";
 
 const peersOf = (count: number) =>
 	Array.from({ length: count }, (_, i) => `peer-${String(i).padStart(4, "0")}`);

@@ -1,18 +1,14 @@
 import { expect, it } from "vitest";
-import { trainTrees } from "../../../../../src/analysis/simulation/trees.ts";
-import { datasetSchemaShape, prepare } from "../../../../../src/data/schema.ts";
-import { sumOf } from "../../../../../src/statistics/sumOf.ts";
-import { orderedShares } from "../../../../../src/techniques/trees/bins/constantColumn.ts";
-import {
-	fitDistribution,
-	sharesBetween,
-	sharesOf,
-} from "../../../../../src/techniques/trees/bins/distribution.ts";
-import { explain } from "../../../../../src/techniques/trees/explanation/effects.ts";
-import { predict } from "../../../../../src/techniques/trees/model/treeModel.ts";
-import type { Probe } from "../../../../../src/techniques/trees/state/treeState.ts";
-import { seededRandomForTests } from "../../../../../testnet/simulate/seededRandom.ts";
-import { seededWordsForTests } from "../../../privacy/seededWordsForTests.ts";
+import { trainTrees } from "#src/analysis/simulation/trees.ts";
+import { datasetSchemaShape, prepare } from "#src/data/schema.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import { orderedShares } from "#src/techniques/trees/bins/constantColumn.ts";
+import { fitDistribution, sharesBetween, sharesOf } from "#src/techniques/trees/bins/distribution.ts";
+import { explain } from "#src/techniques/trees/explanation/effects.ts";
+import { predict } from "#src/techniques/trees/model/treeModel.ts";
+import type { Probe } from "#src/techniques/trees/state/treeState.ts";
+import { seededWordsForTests } from "#test/src/privacy/seededWordsForTests.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { BEACON, PRIVATE, treeJob, WHO } from "../training/treeJobs.ts";
 
 const description = datasetSchemaShape.parse({

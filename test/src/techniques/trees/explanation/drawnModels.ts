@@ -1,15 +1,9 @@
 /** Models for tables with every kind of column and split, drawn from a seed instead of trained. */
 
-import { columnsOf } from "../../../../../src/data/features/featureColumns.ts";
-import { type DatasetSchema, datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { seededRandomForTests } from "../../../../../src/data/testnetPartition.ts";
-import type {
-	Axis,
-	ColumnBins,
-	Term,
-	Tree,
-	TreeModel,
-} from "../../../../../src/techniques/trees/model/treeModel.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import type { Axis, ColumnBins, Term, Tree, TreeModel } from "#src/techniques/trees/model/treeModel.ts";
 
 const LABELS = {
 	binary: { kind: "class", column: "outcome", classes: ["alive", "died"] },

@@ -1,16 +1,11 @@
 import { describe, expect, test } from "vitest";
-import { codesOf } from "../../../../../node/models/rows.ts";
-import { Captions } from "../../../../../src/techniques/trees/explanation/captions.ts";
-import { explain } from "../../../../../src/techniques/trees/explanation/effects.ts";
-import { picturesOf } from "../../../../../src/techniques/trees/explanation/pictures.ts";
-import { cardSection } from "../../../../../src/techniques/trees/explanation/tables.ts";
-import { TREE_KINDS } from "../../../../../src/techniques/trees/job/treeJob.ts";
-import {
-	binOf,
-	predict,
-	type Tree,
-	type TreeModel,
-} from "../../../../../src/techniques/trees/model/treeModel.ts";
+import { codesOf } from "#node/models/rows.ts";
+import { Captions } from "#src/techniques/trees/explanation/captions.ts";
+import { explain } from "#src/techniques/trees/explanation/effects.ts";
+import { picturesOf } from "#src/techniques/trees/explanation/pictures.ts";
+import { cardSection } from "#src/techniques/trees/explanation/tables.ts";
+import { TREE_KINDS } from "#src/techniques/trees/job/treeJob.ts";
+import { binOf, predict, type Tree, type TreeModel } from "#src/techniques/trees/model/treeModel.ts";
 import { awkwardRows, describedFor, drawnModel } from "./drawnModels.ts";
 
 describe("effects", () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { techniqueOf, traitsOf } from "../../../../../src/catalog/techniques.ts";
-import { generatedTable } from "../../../../../testnet/simulate/generatedTables.ts";
+import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { generatedTable } from "#testnet/simulate/generatedTables.ts";
 import { PRIVATE, treeJob } from "./treeJobs.ts";
 
 const { description } = generatedTable("readmissions", 0);

@@ -1,27 +1,16 @@
 import { describe, expect, it } from "vitest";
-import { trainTrees } from "../../../../../src/analysis/simulation/trees.ts";
-import { FeatureEncoder } from "../../../../../src/data/features/featureEncoder.ts";
-import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { sumOf } from "../../../../../src/statistics/sumOf.ts";
-import { withValues } from "../../../../../src/techniques/trees/growth/leaves.ts";
-import { tableOf } from "../../../../../src/techniques/trees/job/table.ts";
-import { TREE_KINDS } from "../../../../../src/techniques/trees/job/treeJob.ts";
-import {
-	binOf,
-	isBranch,
-	leavesOf,
-	predict,
-	type Tree,
-} from "../../../../../src/techniques/trees/model/treeModel.ts";
-import { TreeParticipant } from "../../../../../src/techniques/trees/rounds/treeParticipant.ts";
-import { decodeTreeState } from "../../../../../src/techniques/trees/state/treeState.ts";
-import {
-	accuracyOf,
-	type DescribedTable,
-	dealt,
-	generatedTable,
-} from "../../../../../testnet/simulate/generatedTables.ts";
-import { seededRandomForTests } from "../../../../../testnet/simulate/seededRandom.ts";
+import { trainTrees } from "#src/analysis/simulation/trees.ts";
+import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import { withValues } from "#src/techniques/trees/growth/leaves.ts";
+import { tableOf } from "#src/techniques/trees/job/table.ts";
+import { TREE_KINDS } from "#src/techniques/trees/job/treeJob.ts";
+import { binOf, isBranch, leavesOf, predict, type Tree } from "#src/techniques/trees/model/treeModel.ts";
+import { TreeParticipant } from "#src/techniques/trees/rounds/treeParticipant.ts";
+import { decodeTreeState } from "#src/techniques/trees/state/treeState.ts";
+import { accuracyOf, type DescribedTable, dealt, generatedTable } from "#testnet/simulate/generatedTables.ts";
+import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { BEACON, PRIVATE, treeJob, WHO } from "./treeJobs.ts";
 
 const patients = generatedTable("readmissions", 6000);

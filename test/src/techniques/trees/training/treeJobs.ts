@@ -1,6 +1,6 @@
-import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
-import type { ResolvedTreeJob } from "../../../../../src/techniques/trees/job/treeJob.ts";
-import { generatedTable } from "../../../../../testnet/simulate/generatedTables.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import type { ResolvedTreeJob } from "#src/techniques/trees/job/treeJob.ts";
+import { generatedTable } from "#testnet/simulate/generatedTables.ts";
 
 export const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
 export const BEACON = new Uint8Array(32).fill(7);

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
-import { boost } from "../../../../../src/techniques/vertical/trees/boosting.ts";
-import { addPartScores, type PartTree } from "../../../../../src/techniques/vertical/trees/model.ts";
-import { noiseSizes, treeNoise } from "../../../../../src/techniques/vertical/trees/noise.ts";
-import { seededWordsForTests } from "../../../privacy/seededWordsForTests.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
+import { boost } from "#src/techniques/vertical/trees/boosting.ts";
+import { addPartScores, type PartTree } from "#src/techniques/vertical/trees/model.ts";
+import { noiseSizes, treeNoise } from "#src/techniques/vertical/trees/noise.ts";
+import { seededWordsForTests } from "#test/src/privacy/seededWordsForTests.ts";
 import { treesJob } from "./job.ts";
 
 const ROWS = 1200;

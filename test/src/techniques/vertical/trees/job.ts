@@ -3,7 +3,7 @@ import {
 	requireConsistent,
 	type VerticalTreesJob,
 	verticalTreesSchema,
-} from "../../../../../src/techniques/vertical/trees/specification.ts";
+} from "#src/techniques/vertical/trees/specification.ts";
 
 export const WHO = { participants: 3, corruption: 0, minimumSurvivors: 2 };
 

@@ -1,26 +1,15 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { pldEpsilon } from "../../../../../src/privacy/accounting/pld/index.ts";
-import { effectiveNoiseMultiplier } from "../../../../../src/privacy/integerNoise.ts";
-import { RandomWords } from "../../../../../src/privacy/samplers/randomWords.ts";
-import { normalTail } from "../../../../../src/statistics/normal.ts";
-import {
-	GAIN_SENSITIVITY,
-	gradientsOf,
-	LEAF_SENSITIVITY,
-} from "../../../../../src/techniques/vertical/trees/gradients.ts";
-import { noiseSizes, treeNoise } from "../../../../../src/techniques/vertical/trees/noise.ts";
-import {
-	DRAWN,
-	planVerticalTrees,
-	verticalTreesCharges,
-} from "../../../../../src/techniques/vertical/trees/plan.ts";
-import {
-	noiseProbabilityFor,
-	randomizedLabels,
-} from "../../../../../src/techniques/vertical/trees/randomizedLabels.ts";
-import { CandidateSplits } from "../../../../../src/techniques/vertical/trees/splits.ts";
-import { seededWordsForTests } from "../../../privacy/seededWordsForTests.ts";
+import { pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
+import { effectiveNoiseMultiplier } from "#src/privacy/integerNoise.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { normalTail } from "#src/statistics/normal.ts";
+import { GAIN_SENSITIVITY, gradientsOf, LEAF_SENSITIVITY } from "#src/techniques/vertical/trees/gradients.ts";
+import { noiseSizes, treeNoise } from "#src/techniques/vertical/trees/noise.ts";
+import { DRAWN, planVerticalTrees, verticalTreesCharges } from "#src/techniques/vertical/trees/plan.ts";
+import { noiseProbabilityFor, randomizedLabels } from "#src/techniques/vertical/trees/randomizedLabels.ts";
+import { CandidateSplits } from "#src/techniques/vertical/trees/splits.ts";
+import { seededWordsForTests } from "#test/src/privacy/seededWordsForTests.ts";
 import { treesJob, WHO } from "./job.ts";
 
 describe("one row", () => {

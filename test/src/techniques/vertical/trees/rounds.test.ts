@@ -1,15 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { DIGEST, evaluate, trainTrees } from "../../../../../bench/trees/verticalTreesRounds.ts";
-import { dealtTable } from "../../../../../bench/trees/verticalTreesTables.ts";
-import { RandomWords } from "../../../../../src/privacy/samplers/randomWords.ts";
-import { alignmentVector } from "../../../../../src/techniques/vertical/alignment.ts";
-import {
-	initialState,
-	nextState,
-	publicationsIn,
-} from "../../../../../src/techniques/vertical/trees/globalState.ts";
-import type { PartTree } from "../../../../../src/techniques/vertical/trees/model.ts";
-import { planVerticalTrees } from "../../../../../src/techniques/vertical/trees/plan.ts";
+import { DIGEST, evaluate, trainTrees } from "#bench/trees/verticalTreesRounds.ts";
+import { dealtTable } from "#bench/trees/verticalTreesTables.ts";
+import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
+import { alignmentVector } from "#src/techniques/vertical/alignment.ts";
+import { initialState, nextState, publicationsIn } from "#src/techniques/vertical/trees/globalState.ts";
+import type { PartTree } from "#src/techniques/vertical/trees/model.ts";
+import { planVerticalTrees } from "#src/techniques/vertical/trees/plan.ts";
 import {
 	decodePublication,
 	encodePublication,
@@ -17,9 +13,9 @@ import {
 	framed,
 	MAX_DESCRIPTION_BYTES,
 	unframed,
-} from "../../../../../src/techniques/vertical/trees/publication.ts";
-import { unfitForTrees } from "../../../../../src/techniques/vertical/trees/unfit.ts";
-import { seededWordsForTests } from "../../../privacy/seededWordsForTests.ts";
+} from "#src/techniques/vertical/trees/publication.ts";
+import { unfitForTrees } from "#src/techniques/vertical/trees/unfit.ts";
+import { seededWordsForTests } from "#test/src/privacy/seededWordsForTests.ts";
 import { treesJob, WHO } from "./job.ts";
 
 const spec = treesJob();

@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import {
 	largestGroupsUnderMpc,
 	largestSiteUnderMpc,
-} from "../../../../../../src/techniques/mpc/garbled/programs/secretShared.ts";
-import { peopleRecords, population } from "../../../queries/recordsForTests.ts";
+} from "#src/techniques/mpc/garbled/programs/secretShared.ts";
+import { peopleRecords, population } from "#test/src/techniques/queries/recordsForTests.ts";
 import { runProgram } from "../../programs/clearProgram.ts";
 
 const people = population(300);

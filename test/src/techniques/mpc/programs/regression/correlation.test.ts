@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { correlation } from "../../../../../../src/techniques/mpc/programs/regression/correlation.ts";
-import { type Person, peopleRecords, population } from "../../../queries/recordsForTests.ts";
+import { correlation } from "#src/techniques/mpc/programs/regression/correlation.ts";
+import { type Person, peopleRecords, population } from "#test/src/techniques/queries/recordsForTests.ts";
 import { recordsOf } from "../../programJobs.ts";
 import { runProgram } from "../clearProgram.ts";
 

@@ -1,13 +1,13 @@
 /** Programs over columns that different organizations have of the same people, beside the same over one table. */
 import { expect, it } from "vitest";
-import { parseAnyJob } from "../../../../../../src/catalog/specification.ts";
-import type { DatasetSchema } from "../../../../../../src/data/schema.ts";
-import type { Program, ProgramChoice } from "../../../../../../src/techniques/mpc/program.ts";
-import { correlation } from "../../../../../../src/techniques/mpc/programs/regression/correlation.ts";
-import { linearRegression } from "../../../../../../src/techniques/mpc/programs/regression/linearRegression.ts";
-import { StageCircuit } from "../../../../../../src/techniques/mpc/stageCircuit.ts";
-import type { QueryRecords } from "../../../../../../src/techniques/queries/records.ts";
-import { peopleRecords, population } from "../../../queries/recordsForTests.ts";
+import { parseAnyJob } from "#src/catalog/specification.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import type { Program, ProgramChoice } from "#src/techniques/mpc/program.ts";
+import { correlation } from "#src/techniques/mpc/programs/regression/correlation.ts";
+import { linearRegression } from "#src/techniques/mpc/programs/regression/linearRegression.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
+import type { QueryRecords } from "#src/techniques/queries/records.ts";
+import { peopleRecords, population } from "#test/src/techniques/queries/recordsForTests.ts";
 import { runInTheClear } from "../../inTheClear.ts";
 import { runProgram } from "../clearProgram.ts";
 

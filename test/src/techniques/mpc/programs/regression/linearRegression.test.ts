@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { linearRegression } from "../../../../../../src/techniques/mpc/programs/regression/linearRegression.ts";
+import { linearRegression } from "#src/techniques/mpc/programs/regression/linearRegression.ts";
 import { recordsOf } from "../../programJobs.ts";
 import { runProgram, SETS_OF_SIXTEEN } from "../clearProgram.ts";
 import { shippedRecords } from "../shippedRecords.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { quantiles } from "../../../../../../src/techniques/mpc/programs/statistics/quantiles.ts";
-import { peopleRecords, population } from "../../../queries/recordsForTests.ts";
+import { quantiles } from "#src/techniques/mpc/programs/statistics/quantiles.ts";
+import { peopleRecords, population } from "#test/src/techniques/queries/recordsForTests.ts";
 import { runProgram } from "../clearProgram.ts";
 
 const people = population(501);

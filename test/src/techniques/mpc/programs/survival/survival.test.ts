@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { simulatedTrial } from "../../../../../../scripts/simulated-trial.ts";
-import { survival } from "../../../../../../src/techniques/mpc/programs/survival/survival.ts";
+import { simulatedTrial } from "#scripts/simulated-trial.ts";
+import { survival } from "#src/techniques/mpc/programs/survival/survival.ts";
 import { recordsOf } from "../../programJobs.ts";
 import { runProgram } from "../clearProgram.ts";
 import { shippedRecords } from "../shippedRecords.ts";

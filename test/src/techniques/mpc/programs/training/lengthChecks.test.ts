@@ -1,11 +1,7 @@
 import { expect, it } from "vitest";
-import { Numbers } from "../../../../../../src/techniques/mpc/arithmetic/numbers.ts";
-import { CircuitBuilder } from "../../../../../../src/techniques/mpc/circuitBuilder.ts";
-import {
-	areShorter,
-	holdsAlways,
-	shortRows,
-} from "../../../../../../src/techniques/mpc/programs/training/lengthChecks.ts";
+import { Numbers } from "#src/techniques/mpc/arithmetic/numbers.ts";
+import { CircuitBuilder } from "#src/techniques/mpc/circuitBuilder.ts";
+import { areShorter, holdsAlways, shortRows } from "#src/techniques/mpc/programs/training/lengthChecks.ts";
 import { run } from "../../arithmetic/running.ts";
 import { runInTheClear } from "../../inTheClear.ts";
 

@@ -1,11 +1,8 @@
 import { expect, it } from "vitest";
-import { planMpc } from "../../../../../../src/techniques/mpc/plan.ts";
-import {
-	type LogisticChoice,
-	takesIrls,
-} from "../../../../../../src/techniques/mpc/programs/training/logisticKeys.ts";
-import { StageCircuit } from "../../../../../../src/techniques/mpc/stageCircuit.ts";
-import { secureMpc } from "../../../../../../src/techniques/mpc/technique.ts";
+import { planMpc } from "#src/techniques/mpc/plan.ts";
+import { type LogisticChoice, takesIrls } from "#src/techniques/mpc/programs/training/logisticKeys.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
+import { secureMpc } from "#src/techniques/mpc/technique.ts";
 import { programJob } from "../../programJobs.ts";
 
 const MIB = 2 ** 20;

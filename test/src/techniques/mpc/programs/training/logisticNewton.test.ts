@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { effectiveSchema } from "../../../../../../src/data/derivation/effectiveSchema.ts";
-import { type DatasetSchema, registeredSchemaShape } from "../../../../../../src/data/schema.ts";
-import { logisticRegression } from "../../../../../../src/techniques/mpc/programs/training/logisticRegression.ts";
-import { StageCircuit } from "../../../../../../src/techniques/mpc/stageCircuit.ts";
+import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { type DatasetSchema, registeredSchemaShape } from "#src/data/schema.ts";
+import { logisticRegression } from "#src/techniques/mpc/programs/training/logisticRegression.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
 import { recordsOf } from "../../programJobs.ts";
 import { runProgram, SETS_OF_SIXTEEN } from "../clearProgram.ts";
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { scheduleOf } from "../../../../../../src/techniques/mpc/execution/schedule.ts";
-import { CLASSIFIER_L2 } from "../../../../../../src/techniques/mpc/programs/training/logisticKeys.ts";
-import { logisticRegression } from "../../../../../../src/techniques/mpc/programs/training/logisticRegression.ts";
-import { StageCircuit } from "../../../../../../src/techniques/mpc/stageCircuit.ts";
+import { scheduleOf } from "#src/techniques/mpc/execution/schedule.ts";
+import { CLASSIFIER_L2 } from "#src/techniques/mpc/programs/training/logisticKeys.ts";
+import { logisticRegression } from "#src/techniques/mpc/programs/training/logisticRegression.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
 import { computeTogether } from "../../parties.ts";
 import { runProgram } from "../clearProgram.ts";
 import { runOnShares } from "../sharedProgram.ts";

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { catalog } from "../../../../../../src/data/catalog.ts";
-import { perceptron } from "../../../../../../src/techniques/mpc/programs/training/perceptron.ts";
-import { StageCircuit } from "../../../../../../src/techniques/mpc/stageCircuit.ts";
+import { catalog } from "#src/data/catalog.ts";
+import { perceptron } from "#src/techniques/mpc/programs/training/perceptron.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
 import { runProgram } from "../clearProgram.ts";
 import { shippedRecords } from "../shippedRecords.ts";
 

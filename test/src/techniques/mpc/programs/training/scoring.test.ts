@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { warningsIn } from "../../../../../../src/jobs/results/answerWarnings.ts";
-import { scoring } from "../../../../../../src/techniques/mpc/programs/training/scoring.ts";
-import { StageCircuit } from "../../../../../../src/techniques/mpc/stageCircuit.ts";
+import { warningsIn } from "#src/jobs/results/answerWarnings.ts";
+import { scoring } from "#src/techniques/mpc/programs/training/scoring.ts";
+import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
 import { runOnShares } from "../sharedProgram.ts";
 import { shippedRecords } from "../shippedRecords.ts";
 

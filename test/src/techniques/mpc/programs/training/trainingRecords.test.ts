@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { featureReader } from "../../../../../../src/techniques/mpc/programs/training/trainingRecords.ts";
-import { programOf } from "../../../../../../src/techniques/mpc/specification.ts";
+import { featureReader } from "#src/techniques/mpc/programs/training/trainingRecords.ts";
+import { programOf } from "#src/techniques/mpc/specification.ts";
 import { programJob, recordsOf } from "../../programJobs.ts";
 import { runProgram } from "../clearProgram.ts";
 

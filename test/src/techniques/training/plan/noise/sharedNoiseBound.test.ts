@@ -1,14 +1,11 @@
 /** The bound on vectors that are mostly noise: honest ones keep to it, garbage can be told from them, nothing else is told. */
 import { expect, test } from "vitest";
-import { largestProjectedNorm } from "../../../../../../crypto/masking/signProjection.ts";
-import { fromRing } from "../../../../../../src/privacy/fixedPoint.ts";
-import { checkJobSpec } from "../../../../../../src/techniques/training/job/jobSpec.ts";
-import { trainingCharges } from "../../../../../../src/techniques/training/plan/charges.ts";
-import { planTraining } from "../../../../../../src/techniques/training/plan/plan.ts";
-import {
-	inputValidationRules,
-	normBoundAfter,
-} from "../../../../../../src/techniques/training/release/robustUpdate.ts";
+import { largestProjectedNorm } from "#crypto/masking/signProjection.ts";
+import { fromRing } from "#src/privacy/fixedPoint.ts";
+import { checkJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { trainingCharges } from "#src/techniques/training/plan/charges.ts";
+import { planTraining } from "#src/techniques/training/plan/plan.ts";
+import { inputValidationRules, normBoundAfter } from "#src/techniques/training/release/robustUpdate.ts";
 import { digitsJob, digitsSites, type Overrides, TestFederation, WHO } from "../../federation.ts";
 
 const robustness = { mode: "norm_bound", clientMomentum: 0 };

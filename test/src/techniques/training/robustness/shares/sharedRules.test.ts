@@ -1,33 +1,23 @@
 /** Rules on shares against the same rules on vectors that everybody sees. */
 import { describe, expect, it } from "vitest";
-import { FIELDS } from "../../../../../../crypto/mpc/fields/field.ts";
-import { seededRandomForTests } from "../../../../../../src/data/testnetPartition.ts";
-import type { Circuit } from "../../../../../../src/techniques/mpc/circuit.ts";
-import { areSquares } from "../../../../../../src/techniques/mpc/execution/squares.ts";
-import {
-	coordinateMedian,
-	trimmedMean,
-} from "../../../../../../src/techniques/training/robustness/coordinates.ts";
-import { krum } from "../../../../../../src/techniques/training/robustness/krum.ts";
-import { SHARED_RULES } from "../../../../../../src/techniques/training/robustness/shares/allRules.ts";
-import {
-	CENTRE,
-	MAX_VOTERS,
-	REACH,
-} from "../../../../../../src/techniques/training/robustness/shares/coordinateMedian.ts";
+import { FIELDS } from "#crypto/mpc/fields/field.ts";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
+import type { Circuit } from "#src/techniques/mpc/circuit.ts";
+import { areSquares } from "#src/techniques/mpc/execution/squares.ts";
+import { coordinateMedian, trimmedMean } from "#src/techniques/training/robustness/coordinates.ts";
+import { krum } from "#src/techniques/training/robustness/krum.ts";
+import { SHARED_RULES } from "#src/techniques/training/robustness/shares/allRules.ts";
+import { CENTRE, MAX_VOTERS, REACH } from "#src/techniques/training/robustness/shares/coordinateMedian.ts";
 import type {
 	LocalVectors,
 	Opened,
 	SharedRule,
 	SharedShape,
-} from "../../../../../../src/techniques/training/robustness/shares/sharedRule.ts";
-import {
-	decodeSmallFloat,
-	encodeSmallFloat,
-} from "../../../../../../src/techniques/training/robustness/shares/smallFloat.ts";
-import { mean } from "../../../../../../src/techniques/training/robustness/vectors.ts";
-import { runInTheClear } from "../../../mpc/inTheClear.ts";
-import { opened, openedByCommittee } from "../../../mpc/parties.ts";
+} from "#src/techniques/training/robustness/shares/sharedRule.ts";
+import { decodeSmallFloat, encodeSmallFloat } from "#src/techniques/training/robustness/shares/smallFloat.ts";
+import { mean } from "#src/techniques/training/robustness/vectors.ts";
+import { runInTheClear } from "#test/src/techniques/mpc/inTheClear.ts";
+import { opened, openedByCommittee } from "#test/src/techniques/mpc/parties.ts";
 
 type Sharing = (site: number, inputs: LocalVectors) => LocalVectors;
 
