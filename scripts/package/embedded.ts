@@ -80,7 +80,7 @@ const HOSTS: Readonly<Record<string, Host>> = {
 		],
 	},
 	"@jsquash/jpeg": {
-		reviewed: ["2.2.0"],
+		reviewed: ["2.3.0"],
 		libraries: (folder) => [
 			{
 				origin: "github/mozilla",
