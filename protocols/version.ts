@@ -6,7 +6,6 @@
  * raises {@link PROTOCOL_VERSION}, and the earlier version stays in the range for one release. A version with a known
  * attack leaves the range at once. test/released/wire.test.ts fails if a schema changes without either.
  */
-import { JOB_CAPABILITIES, type JobCapability } from "../src/jobs/capabilities.ts";
 
 /** The newest version that this build speaks. It covers all messages, signed and hashed content, and how sums are computed. */
 export const PROTOCOL_VERSION = 4;
@@ -38,9 +37,16 @@ const NODE_CAPABILITIES = [
 	"succession",
 	// The node reads published schemas whose columns have descriptions.
 	"column-descriptions",
+	"edition-5",
+	"disclosure-control",
+	"small-federations",
+	"waiting",
+	"embeddings",
+	"revised-embeddings",
+	"rich-columns",
 ] as const;
 
-export type Capability = JobCapability | (typeof NODE_CAPABILITIES)[number];
+export type Capability = (typeof NODE_CAPABILITIES)[number];
 
 /** The capabilities that an operator can turn off. A node that does not announce one may be up to date. */
 export const OPTIONAL_CAPABILITIES = ["fast-rounds"] as const satisfies Capability[];
@@ -59,7 +65,7 @@ export interface Spoken {
 export const SPOKEN: Spoken = {
 	protocolVersion: OLDEST_PROTOCOL_VERSION,
 	newestProtocolVersion: PROTOCOL_VERSION,
-	capabilities: [...NODE_CAPABILITIES, ...Object.keys(JOB_CAPABILITIES)],
+	capabilities: NODE_CAPABILITIES,
 };
 
 export function newestOf({ protocolVersion, newestProtocolVersion = protocolVersion }: Spoken): number {

@@ -14,7 +14,6 @@ import { serveDialBack } from "../federation/dialBack.ts";
 import { Federation } from "../federation/federation.ts";
 import { serveTime } from "../federation/memberClocks.ts";
 import { countUsuallyNeeded } from "../jobs/admission/sumProtection.ts";
-import { supportAmong } from "../jobs/admission/upgrades.ts";
 import type { Jobs } from "../jobs/jobs.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
 import type { Libp2pNetwork } from "../network/libp2p/index.ts";
@@ -111,8 +110,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 		autoApproveJobs: config.policy.autoApproveJobs,
 		nowMs: () => performance.now(),
 		signatureOf: async (version) => keyUses.signatureOf({ kind: "charter", version }),
-		countNeededForRounds: (charter) =>
-			countUsuallyNeeded(charter, supportAmong(charter, federation.network ?? {})("edition-5")),
+		countNeededForRounds: countUsuallyNeeded,
 	});
 	await local.entries.logEarlierCharter(federation.chain);
 	return {

@@ -166,7 +166,7 @@ export class MembershipDriver {
 		const chain = this.#deps.chain();
 		const body = encodeFederationMessage(message);
 		if (chain === undefined) return await this.#askAsCandidate(to, body);
-		if (chain.hasMember(to)) return await network.send(to, CHANNEL, packetOf(body, network.versions?.of(to)));
+		if (chain.hasMember(to)) return await network.send(to, CHANNEL, packetOf(body));
 
 		const waiting = this.#mailboxes.get(to) ?? [];
 		if (this.#mailboxes.size < 256 && waiting.length < 64) this.#mailboxes.set(to, [...waiting, message]);

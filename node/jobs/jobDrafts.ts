@@ -17,7 +17,7 @@ import { missingCountNotices } from "./admission/minimumRecords.ts";
 import { refuseMarkedMember, withRecipient } from "./admission/recipient.ts";
 import { requireDeltaRoom, requireMessageRoom } from "./admission/resourceLimits.ts";
 import { withSumProtection } from "./admission/sumProtection.ts";
-import { requireEnoughUpgraded, supportAmong } from "./admission/upgrades.ts";
+import { requireEnoughUpgraded } from "./admission/upgrades.ts";
 import { requireWaitable } from "./admission/waiting.ts";
 import { coarseSumNotices, widened } from "./admission/widening.ts";
 import type { JobDecisions } from "./jobDecisions.ts";
@@ -116,7 +116,7 @@ export class JobDrafts {
 		const guarded = withSumProtection(addressed, charter);
 		// A query needs an edition only to continue with two participants, or to wait for as many as it states.
 		const needsEdition = guarded.technique === "query" && guarded.aggregation.minimumSurvivors !== undefined;
-		const asked = needsEdition ? stampEdition(guarded, supportAmong(charter, network)) : guarded;
+		const asked = needsEdition ? stampEdition(guarded) : guarded;
 		const who = this.#parts.decisions.expected(asked, charter);
 		const ownSize = addressed.recipient === undefined ? datasets.forAdmission(spec.data.set) : undefined;
 		const sizes = { own: ownSize, participants: who.participants };

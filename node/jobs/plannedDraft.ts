@@ -1,7 +1,6 @@
 /** Drafts a training job without `model`: gives the planner this node's facts, and takes the first plan that it would accept. */
 import { AlthingError } from "../../crypto/error.ts";
 import { type Charter, isWithoutRecords, listMembersWithRecords } from "../../protocols/federation/index.ts";
-import { JOB_CAPABILITIES, type JobCapability } from "../../src/jobs/capabilities.ts";
 import { described } from "../../src/jobs/keys/describedRecords.ts";
 import { checkSpecification } from "../../src/jobs/specification.ts";
 import type { FilterLimits } from "../../src/privacy/accounting/filter.ts";
@@ -20,7 +19,6 @@ import {
 } from "../../src/techniques/training/job/openTraining.ts";
 import { modelChoices, type TrainingRequest } from "../../src/techniques/training/job/plannedJob.ts";
 import type { JsonObject } from "../api/common.ts";
-import { supportAmong } from "./admission/upgrades.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { Draft } from "./status/jobCheck.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
@@ -35,7 +33,7 @@ const UNKNOWN_SIZE =
 	"The number of records is not known here, so it could not be used to choose the training settings. For a better model, specify it with `althing train --expected-records` (`expected_records` in R and Python).";
 
 interface Drafting {
-	readonly options: Pick<JobsOptions, "self" | "datasets" | "budgets" | "network">;
+	readonly options: Pick<JobsOptions, "self" | "datasets" | "budgets">;
 	readonly work: Pick<LocalWork, "planJob">;
 	readonly charter: Charter;
 	draft(job: JsonObject): Promise<Draft>;
@@ -88,13 +86,12 @@ function allowsAnotherModel(code: string, { schema }: TrainingRequest): boolean 
 }
 
 function requestOf(open: OpenTraining, { options, charter }: Drafting): TrainingRequest {
-	const { datasets, budgets, network } = options;
+	const { datasets, budgets } = options;
 	const { data, technique, training, privacy } = open;
 	const { maximumDelta, minimumSitesPerPerson } = charter.rules.privacyFloor;
 	const registered = datasets.forAdmission(data.set);
 	const own = isWithoutRecords(charter, options.self.peer) ? undefined : registered;
 	const account = own && budgets.ledger.account(data.set);
-	const allSupport = supportAmong(charter, network);
 
 	return {
 		dataset: data.set,
@@ -102,7 +99,6 @@ function requestOf(open: OpenTraining, { options, charter }: Drafting): Training
 		isFederated: technique === "federated_learning",
 		// Members declare their sizes only when they accept the job.
 		trainingRows: own && listMembersWithRecords(charter).length * own.trainingRows,
-		lacked: (Object.keys(JOB_CAPABILITIES) as JobCapability[]).filter((name) => !allSupport(name)),
 		// An account without any budget refuses whatever is planned.
 		ledger: account?.period.filterEpsilon && account.limits.delta ? filterLimitsOf(account) : undefined,
 		epsilon: privacy.epsilon,

@@ -8,20 +8,19 @@ import { asProposed } from "../../src/catalog/techniques.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
 import { withPipelining } from "../../src/techniques/training/job/pipelining.ts";
 import { isMapping } from "../../src/yaml/schemaForms.ts";
-import { olderGuardNotices, supportAmong } from "./admission/upgrades.ts";
 import { withJobDefaults } from "./admission/waiting.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 
 /**
- * Validates a job, and fills in the defaults that depend on the charter and on the members' builds.
+ * Validates a job, and fills in the defaults that depend on the charter.
  * @param named the job, with its trainer and its protocol named
- * @returns the specification, and notices of replaced options and older guards
+ * @returns the specification, and notices of replaced options
  * @throws AlthingError `job.invalid`
  */
 export function proposedJob(
 	named: OpenJob,
 	charter: Charter,
-	{ datasets, network }: Pick<JobsOptions, "datasets" | "network">,
+	{ datasets }: Pick<JobsOptions, "datasets">,
 ): { spec: Specification; notices: string[] } {
 	const notices: string[] = [];
 	const job = dropSamplingOfPair(named, charter, (notice) => notices.push(notice));
@@ -29,10 +28,8 @@ export function proposedJob(
 	const checked = checkAnyJob(job, (notice) => notices.push(notice), descriptionOf);
 	const floor = charter.rules.privacyFloor;
 	const chosen = withChosenPrivacy(checked, job, descriptionOf(checked.data.set), floor);
-	const allSupport = supportAmong(charter, network);
-	const proposed = asProposed(chosen, allSupport, floor.smallestCell);
-	const spec = withPipelining(proposed, descriptionOf(proposed.data.set), allSupport("pipelined-sums"));
-	notices.push(...olderGuardNotices(spec, charter, network));
+	const proposed = asProposed(chosen, floor.smallestCell);
+	const spec = withPipelining(proposed, descriptionOf(proposed.data.set));
 	return { spec: withJobDefaults(spec, charter), notices };
 }
 

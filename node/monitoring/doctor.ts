@@ -23,7 +23,6 @@ import { HOW_TO_CONFIRM, UNCONFIRMED } from "../federation/confirmation.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime } from "../federation/memberClocks.ts";
 import { countUsuallyNeeded } from "../jobs/admission/sumProtection.ts";
-import { supportAmong } from "../jobs/admission/upgrades.ts";
 import { keyChecks } from "../threshold/keyCheck.ts";
 import { type CheckedDatasets, dataChecks } from "./dataChecks.ts";
 import { brokenLinkChecks, candidacyChecks, memberChecks, relayChecks } from "./linkChecks.ts";
@@ -206,7 +205,7 @@ function federation(node: Federation): Check[] {
 	const electorate = electorateOf(chain.head);
 	const q = quorum(electorate);
 	const n = electorate.members.length;
-	const needed = countUsuallyNeeded(chain.head, supportAmong(chain.head, network)("edition-5"));
+	const needed = countUsuallyNeeded(chain.head);
 	const bound = `${n} members, f = ${electorate.corruption}, quorum ${q}: up to ${n - q} may be down for its decisions, and a round with default settings needs ${needed}`;
 	return [
 		decisions(

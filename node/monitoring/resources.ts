@@ -7,7 +7,6 @@ import type { Budgets } from "../budget/budgets.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime, findMedianOffset } from "../federation/memberClocks.ts";
 import { countUsuallyNeeded } from "../jobs/admission/sumProtection.ts";
-import { supportAmong } from "../jobs/admission/upgrades.ts";
 import type { Network } from "../network/port.ts";
 import { measureDisk } from "../store/freeSpace.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
@@ -105,7 +104,7 @@ export class Resources {
 		const reachableWithoutRecords = listMembersWithoutRecords(chain.head).filter(
 			(one) => !away.includes(one),
 		);
-		const contributors = countUsuallyNeeded(chain.head, supportAmong(chain.head, network ?? {})("edition-5"));
+		const contributors = countUsuallyNeeded(chain.head);
 		return {
 			members: chain.head.members.length,
 			reachable: connected.length + 1,

@@ -31,7 +31,6 @@ import {
 	verifyAbort,
 	verifyProposal,
 } from "./messages.ts";
-import { appendFacts, extractFacts } from "./released/acceptanceText.ts";
 import { Resending } from "./resending.ts";
 import { StartDecision, type StartDecisionOptions } from "./startDecision.ts";
 import { StartFetch } from "./startFetch.ts";
@@ -62,7 +61,6 @@ export type AgreementOutput =
 
 type Collector = EffectCollector<AgreementMessage, never, AgreementOutput, Uint8Array>;
 type Step = Effects<AgreementMessage, never, AgreementOutput>;
-type StatedReason = AcceptanceFacts & { readonly reason: string };
 
 export interface JobAgreementOptions extends StartRules {
 	readonly self: SigningKey;
@@ -77,8 +75,6 @@ export interface JobAgreementOptions extends StartRules {
 	readonly gatherMs: number;
 	/** Whether the proposal has expired by this member's clock. The member then neither answers nor votes. */
 	readonly hasExpired?: (() => boolean) | undefined;
-	/** Whether a member's build cannot read the job. Only a job that states `waitFor` awaits such a member. */
-	readonly isOutdated?: ((peer: PeerId) => boolean) | undefined;
 	/** Names a member in the reason for a job's refusal. Defaults to its peer id. */
 	readonly nameOf?: (peer: PeerId) => string;
 	/** Whether a member has since left the federation. It is neither awaited nor proposed as a participant. */
@@ -285,11 +281,14 @@ export class JobAgreement {
 		const { self, proposal, random, characteristics } = this.#options;
 		const nonce = random(32);
 		this.#nonce = nonce;
+		// Members would reject the whole acceptance for limits outside the schema's range.
+		const budgetLimits = budgetLimitsSchema.safeParse(facts.budgetLimits).data;
 		const response = signResponse(proposal, self, {
 			jobId: this.jobId,
 			accept,
 			commitment: commitmentTo(this.jobId, self.peer, nonce),
-			...this.#writeReason(reason, accept ? facts : {}),
+			reason: shortenedReason(reason),
+			...(accept && pickFacts({ ...facts, budgetLimits })),
 			...(accept && characteristics !== undefined ? { characteristics } : {}),
 			...(accept && publicSize !== undefined ? { publicSize } : {}),
 		});
@@ -298,21 +297,6 @@ export class JobAgreement {
 		out.sendAll(this.#audience, { kind: "response", response });
 		this.#advance(out, nowMs);
 		return out.effects();
-	}
-
-	#writeReason(reason: string, facts: AcceptanceFacts): StatedReason {
-		if (!this.#options.hasFactFields) return { reason: shortenedReason(appendFacts(reason, facts)) };
-
-		// Members ignore limits outside this range in a sentence, but would reject the whole acceptance for such a field.
-		const budgetLimits = budgetLimitsSchema.safeParse(facts.budgetLimits).data;
-		return { reason: shortenedReason(reason), ...pickFacts({ ...facts, budgetLimits }) };
-	}
-
-	/** Returns the reason and the facts of a response to this job, whether it states them in fields or in a sentence. */
-	readReason(response: StatedReason & { readonly accept: boolean }): StatedReason {
-		const { accept, reason } = response;
-		if (accept && !this.#options.hasFactFields) return extractFacts(reason);
-		return { reason, ...pickFacts(response) };
 	}
 
 	/** Tells the members what keeps this one from accepting. It is not stored, so repeat it after a restart. */
@@ -341,7 +325,7 @@ export class JobAgreement {
 
 	/** @returns whether the job takes such a notice from this member */
 	#noteMisfit(peer: PeerId, misfit: Misfit | undefined): boolean {
-		if (!this.#options.hasFactFields || this.#responses.has(peer) || !this.isOpen) return false;
+		if (this.#responses.has(peer) || !this.isOpen) return false;
 		if (misfit === undefined) this.#misfits.delete(peer);
 		else this.#misfits.set(peer, misfit);
 		return true;
@@ -526,8 +510,7 @@ export class JobAgreement {
 		const isUrgent = this.isDeciding;
 		const isSettled = this.#isSettled;
 		const isWanted = (peer: PeerId) =>
-			(!isSettled || this.#isUndecided(peer)) &&
-			(isUrgent || (this.#resending.mayLack(peer) && !this.#options.isOutdated?.(peer)));
+			(!isSettled || this.#isUndecided(peer)) && (isUrgent || this.#resending.mayLack(peer));
 		if (this.isOpen)
 			for (const [peer, everybodys] of this.#resending.due(nowMs, isUrgent, isWanted))
 				this.#tell(out, peer, everybodys);
@@ -594,11 +577,10 @@ export class JobAgreement {
 	}
 
 	*#awaited(): Generator<PeerId, undefined> {
-		const { electorate, self, isOutdated, hasLeft } = this.#options;
+		const { electorate, self, hasLeft } = this.#options;
 		const waitFor = this.#waitFor;
 		if (this.#generation > 0) return;
-		const mayAnswer = (peer: PeerId) =>
-			waitFor !== "connected" || peer === self.peer || (this.#seen.has(peer) && !isOutdated?.(peer));
+		const mayAnswer = (peer: PeerId) => waitFor !== "connected" || peer === self.peer || this.#seen.has(peer);
 		for (const peer of waitFor === "connected" ? electorate.members : this.#required) {
 			const response = this.#responses.get(peer);
 			const isDue = response === undefined ? mayAnswer(peer) : response.accept && !this.#reveals.has(peer);

@@ -61,7 +61,7 @@ export const responseSchema = z.strictObject({
 	characteristics: characteristicsSchema.optional(),
 	/** The public size of the member's dataset in records, if it accepts a job whose plan depends on it. */
 	publicSize: z.int().min(0).optional(),
-	/** Only in an acceptance of a job that needs the capability `edition-5`. */
+	/** Only in an acceptance. */
 	...acceptanceFactsSchema.shape,
 	signature: signatureBytes,
 });
@@ -164,9 +164,8 @@ export const agreementMessageSchema = z.discriminatedUnion("kind", [
 	 */
 	z.strictObject({ kind: z.literal("proposal"), proposal: receivedProposalSchema, generation }),
 	z.strictObject({ kind: z.literal("response"), response: responseSchema }),
-	/** Only for a study that needs the capability `true-centres`. */
 	z.strictObject({ kind: z.literal("hold"), hold: holdSchema }),
-	/** Only for a job that needs the capability `edition-5`. Without `misfit`, it withdraws an earlier notice. */
+	/** Without `misfit`, it withdraws an earlier notice. */
 	z.strictObject({ kind: z.literal("misfit"), misfit: misfitSchema.optional() }),
 	z.strictObject({ kind: z.literal("reveal"), reveal: revealSchema }),
 	z.strictObject({

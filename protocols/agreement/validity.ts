@@ -40,8 +40,6 @@ export interface StartRules {
 	 * and does not bind voters, whose connections differ. Defaults to `quorum`.
 	 */
 	readonly waitFor?: WaitFor | "connected" | undefined;
-	/** Whether the job needs the capability `edition-5`, so that acceptances state their facts in fields. Defaults to false. */
-	readonly hasFactFields?: boolean | undefined;
 }
 
 /** Returns the members without which the job cannot start. */
@@ -54,13 +52,10 @@ export function acceptancesNeeded({ electorate, minimumCohort }: Omit<StartRules
 	return Math.max(quorum(electorate), minimumCohort);
 }
 
-/**
- * Whether a response is signed by its author, and has only the fields that its job allows. A member without the capability
- * `edition-5` could not read a start that held an acceptance with facts in fields.
- */
-export function isValidResponse({ proposal, hasFactFields }: StartRules, response: JobResponse): boolean {
+/** Whether a response is signed by its author, and states facts only if it accepts. */
+export function isValidResponse({ proposal }: StartRules, response: JobResponse): boolean {
 	const statesFacts = Object.keys(pickFacts(response)).length > 0;
-	if (statesFacts && !(hasFactFields && response.accept)) return false;
+	if (statesFacts && !response.accept) return false;
 	return verifyResponse(proposal, response);
 }
 

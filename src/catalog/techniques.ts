@@ -1,7 +1,7 @@
 /**
  * Finds the technique of a job in the *catalog*, the list of all techniques in allTechniques.ts.
  *
- * The node asks this file for a job's traits, required capabilities, disclosure statement and presentation at
+ * The node asks this file for a job's traits, disclosure statement and presentation at
  * every stage from submission to the result. The functions take the technique's own answer and add what holds
  * for all techniques, so that no technique can forget it. Other code reaches the catalog only through this
  * file, which `npm run imports` enforces.
@@ -9,12 +9,6 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../data/derivation/derivationText.ts";
-import { registeredSchemaOf } from "../data/derivation/effectiveSchema.ts";
-import { usesWeekday } from "../data/expressions/usesWeekday.ts";
-import { hasRevisedRules } from "../data/features/embeddedColumns.ts";
-import { columnsOf, embeddedColumnsOf, hasRichColumns } from "../data/features/featureColumns.ts";
-import { keepsNa } from "../data/features/valueWords.ts";
-import { capabilitiesWhere, type JobCapability } from "../jobs/capabilities.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import { type Disclosure, withCorruption, withRecipientNamed } from "../jobs/disclosure.ts";
 import { isEdition5, type WithEdition } from "../jobs/edition.ts";
@@ -58,12 +52,8 @@ export function techniqueOf({ technique, model }: { technique: string; model?: u
 }
 
 /** Adds the defaults that only new jobs get. See {@link Technique.proposed} for the parameters. */
-export function asProposed(
-	spec: Specification,
-	allSupport: (capability: JobCapability) => boolean = () => true,
-	smallestCell?: number,
-): Specification {
-	return techniqueOf(spec).proposed?.(spec, allSupport, smallestCell) ?? spec;
+export function asProposed(spec: Specification, smallestCell?: number): Specification {
+	return techniqueOf(spec).proposed?.(spec, smallestCell) ?? spec;
 }
 
 /**
@@ -83,36 +73,6 @@ function deriveTraits(spec: Specification): JobTraits {
 	// A *recipient* is a submitter that has no records for the job, and only receives its result.
 	const { recipient } = spec;
 	return recipient === undefined ? traits : { ...traits, bringsRecords: (peer) => peer !== recipient };
-}
-
-/**
- * Returns the capabilities that a member needs to read and run a resolved job: those of its technique, and
- * those of the shared options and schema features that it uses.
- *
- * A job's *edition* selects all corrections that version 0.5 made to what participants compute together
- * (src/jobs/edition.ts). The capability `edition-5` covers these and several options of that version.
- */
-export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
-	const schema = spec.data.description;
-	const embedded = schema === undefined ? [] : embeddedColumnsOf(registeredSchemaOf(schema).features);
-	const common = capabilitiesWhere({
-		"small-federations": spec.aggregation.assumedCorrupt !== undefined,
-		embeddings: embedded.length > 0,
-		"revised-embeddings": hasRevisedRules(embedded),
-		"rich-columns":
-			(schema !== undefined && hasRichColumns(registeredSchemaOf(schema).features)) || usesWeekday(spec),
-		"hashed-words": schema !== undefined && columnsOf(registeredSchemaOf(schema).features).some(keepsNa),
-		"disclosure-control": schema !== undefined && registeredSchemaOf(schema).identifying !== undefined,
-		"true-centres": schema !== undefined && registeredSchemaOf(schema).clusters !== undefined,
-		"edition-5":
-			isEdition5(spec) ||
-			("training" in spec && "serverStep" in Object(spec.training)) ||
-			schema?.label.kind === "survival" ||
-			(schema?.label.kind === "none" && "heldBy" in schema.features) ||
-			spec.recipient !== undefined,
-		waiting: spec.waitFor !== undefined || spec.expires !== undefined,
-	});
-	return [...new Set([...(techniqueOf(spec).capabilities?.(spec) ?? []), ...common])];
 }
 
 /**

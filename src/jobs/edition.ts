@@ -1,10 +1,9 @@
 /**
  * The edition of a signed job, which selects all corrections that version 0.5 makes to what participants compute together.
- * It is not a setting. The submitter's node writes it if every member has the capability, whatever the job file says. A job
+ * It is not a setting. The submitter's node writes it, whatever the job file says. A job
  * without it is computed exactly as version 0.4.0 computes it. Studies have `revision` instead.
  */
 import { z } from "zod";
-import type { JobCapability } from "./capabilities.ts";
 
 const EDITION = 5;
 
@@ -24,10 +23,7 @@ export function isEdition5({ edition }: WithEdition): boolean {
 	return edition === EDITION;
 }
 
-/** Returns a new job with the newest edition that all members can compute. */
-export function stampEdition<Spec extends WithEdition>(
-	{ edition: _, ...spec }: Spec,
-	allSupport: (capability: JobCapability) => boolean,
-): Spec {
-	return { ...spec, ...(allSupport("edition-5") && { edition: EDITION }) } as Spec;
+/** Returns a new job with the current edition. */
+export function stampEdition<Spec extends WithEdition>(spec: Spec): Spec {
+	return { ...spec, edition: EDITION };
 }

@@ -25,7 +25,6 @@
 
 import type { z } from "zod";
 import type { DatasetSchema } from "../data/schema.ts";
-import type { JobCapability } from "./capabilities.ts";
 import type { Disclosure } from "./disclosure.ts";
 import type { Effort } from "./effort.ts";
 import type { JobCache } from "./jobCache.ts";
@@ -95,24 +94,14 @@ export interface Technique<
 	/**
 	 * Fills in the defaults that only new jobs get. A signed job is resolved again whenever it is loaded, so a
 	 * new default in {@link resolved} would change jobs that are already signed.
-	 * @param allSupport returns true unless some member is known to lack a *capability*, which is a named
-	 *   feature that a node announces to its peers. A default should not exclude members with older software.
-	 *   However, any member can make this false by lying, so no guarantee may depend on it. A guard may depend
-	 *   on it only if {@link olderGuards} reports the loss.
 	 * @param smallestCell the fewest records that the charter allows in a cell of an exact result, if it sets a
 	 *   minimum
 	 */
 	proposed?(
 		spec: Submitted,
-		allSupport: (capability: JobCapability) => boolean,
+
 		smallestCell?: number,
 	): Submitted;
-	/**
-	 * Returns what the job loses if it has weaker guards than this version offers. A *guard* is a rule that
-	 * refuses or hides an exact result (one without differential privacy) about too few records. The submitter
-	 * and everyone who approves the job are notified of the loss.
-	 */
-	olderGuards?(spec: Submitted | Resolved): OlderGuards | undefined;
 	/**
 	 * Fills in what the job file leaves out, above all the dataset schema.
 	 * @param own this organization's schema of the dataset, which is used if the submitter gave none
@@ -126,11 +115,6 @@ export interface Technique<
 	hash(spec: Resolved): Uint8Array;
 	/** Returns the properties of a job that are cheap to compute and do not depend on its participants. */
 	traits(spec: Resolved): JobTraits;
-	/**
-	 * Returns the capabilities that a member needs to run the job. If this method is absent, the technique
-	 * needs none beyond the protocol version.
-	 */
-	capabilities?(spec: Resolved): readonly JobCapability[];
 	/**
 	 * Returns the technique's part of the *disclosure statement*, which lists what the job reveals about
 	 * records, to whom, and under which assumptions. Callers use `disclosureOf` in src/catalog/techniques.ts,
@@ -213,14 +197,4 @@ export interface Replaced<Submitted> {
 	readonly spec: Submitted;
 	/** A notice for the submitter. */
 	readonly note: string;
-}
-
-/** Describes the protection that a job lacks because it uses older guards. */
-export interface OlderGuards {
-	/** The capability that all members need for the newest guards. */
-	readonly capability: JobCapability;
-	/** What the job reveals without those guards, in whole sentences. */
-	readonly loss: string;
-	/** How a job file can require them. */
-	readonly remedy: string;
 }

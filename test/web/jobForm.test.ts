@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { parseAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
-import { capabilitiesOf, traitsOf } from "../../src/catalog/techniques.ts";
+import { traitsOf } from "../../src/catalog/techniques.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import { exactTrainingSchema } from "../../src/techniques/training/job/exactTraining.ts";
@@ -196,12 +196,4 @@ it("waits for all members for 14 days, or as chosen", async () => {
 		{ place: { label: "Members" } },
 		{ place: { label: "Expires" } },
 	]);
-});
-
-it("leaves out what an older member cannot read, and says so", () => {
-	const members = MEMBERS.with(2, { ...MEMBERS[2]!, lacks: ["waiting"] });
-	const { file, groups } = formOf({ ...surroundingsOf(STAYS), members }, {});
-	const needs = capabilitiesOf(resolvedFile(file, STAYS));
-	expect(needs).not.toContain("waiting");
-	expect(groups.at(-1)!.description).toMatch(/^West must upgrade before a job can wait/);
 });

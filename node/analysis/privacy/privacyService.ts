@@ -215,7 +215,7 @@ export class Privacy implements PrivacyService {
 		);
 		// Applies the job's settings to the local dataset, whichever dataset the job names.
 		const data = { ...spec.data, set: dataset.name, description: dataset.description };
-		const proposed = fillFittingDefaults({ ...spec, data }, () => true);
+		const proposed = fillFittingDefaults({ ...spec, data });
 		const resolved = isAlone ? described(proposed) : resolveJobSpec(proposed);
 		// The automatic optimizer's last rounds run other code than its first.
 		const { rounds = isAutomatic(spec) ? spec.training.rounds : MAX_AUDITED_ROUNDS } = params;

@@ -13,11 +13,12 @@ import {
 	listMembersWithoutRecords,
 	memberOf,
 } from "#protocols/federation/index.ts";
-import { capabilitiesOf, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
+import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
 import { NO_RECIPIENT } from "#src/jobs/keys/recipientKey.ts";
 import type { Specification } from "#src/jobs/specification.ts";
 import { PLAIN_ROUNDS } from "#src/jobs/traits.ts";
 import { readProposal } from "#src/techniques/queries/proposal.ts";
+import type { JobSpec } from "#src/techniques/training/job/jobSchema.ts";
 import { formatUnmarkCommand } from "../../federation/rules/marking.ts";
 
 type Named = Pick<Specification, "recipient">;
@@ -135,13 +136,14 @@ export function requireDeliverable(spec: Specification, charter: Charter): void 
 
 function findUndeliverableFeature(spec: Specification): string | undefined {
 	const { run, cohortSize, personalizes } = traitsOf(spec);
-	const { model } = spec as { readonly model?: { readonly kind?: string } };
+	const { model, training } = spec as Partial<Pick<JobSpec, "model" | "training">>;
 	if (run === "gossip") return "gossip (training.schedule)";
 	if (run !== PLAIN_ROUNDS.run) return "rounds under MPC";
 	if (cohortSize !== undefined) return "a cohort tree (aggregation.cohortSize)";
 	if (model?.kind === "trainer") return "a custom trainer";
 	if (personalizes) return "personalization";
-	if (capabilitiesOf(spec).includes("checkpoints")) return "checkpoints (training.keep, training.patience)";
+	if ((training?.keep ?? training?.patience) !== undefined)
+		return "checkpoints (training.keep, training.patience)";
 	if (readProposal(spec) !== undefined) return "a request for files (takesFile, followedBy)";
 	return undefined;
 }

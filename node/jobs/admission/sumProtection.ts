@@ -94,11 +94,8 @@ export function deriveSumTerms(
 	return { electorate, minimumSurvivors, ...limitRoster(members.length, runsWithTwo(spec, charter)) };
 }
 
-/**
- * Returns how many members with records a round needs if all take part in a new job that sets no key of its aggregation.
- * @param areAllUpgraded whether such a job would get the current edition
- */
-export function countUsuallyNeeded(charter: Charter, areAllUpgraded: boolean): number {
+/** Returns how many members with records a round needs if all take part in a new job that sets no key of its aggregation. */
+export function countUsuallyNeeded(charter: Charter): number {
 	const members = listMembersWithRecords(charter).map(({ peer }) => peer);
 	if (members.length <= PAIR && corruptionOf(charter) === 0) return members.length;
 
@@ -108,8 +105,7 @@ export function countUsuallyNeeded(charter: Charter, areAllUpgraded: boolean): n
 	const threshold = thresholdOf(charter);
 	// A job does not use the key if too few of its holders are asked.
 	const key = threshold <= members.length && { key: { holders: members, threshold } };
-	const terms = { electorate: { members, corruption }, minimumSurvivors, ...key };
-	return countNeeded({ ...terms, ...limitRoster(members.length, areAllUpgraded) }).members;
+	return countNeeded({ electorate: { members, corruption }, minimumSurvivors, ...key }).members;
 }
 
 function limitRoster(participants: number, mayHaveTwo: boolean): Pick<SumTerms, "minimumRoster"> {

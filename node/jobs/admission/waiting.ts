@@ -4,11 +4,13 @@ import { AlthingError } from "#crypto/error.ts";
 import type { JobAgreementOptions } from "#protocols/agreement/index.ts";
 import { type Charter, memberOf } from "#protocols/federation/index.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
-import { JOB_CAPABILITIES } from "#src/jobs/capabilities.ts";
 import { expiryMsOf } from "#src/jobs/keys/waitingKeys.ts";
 import type { Specification } from "#src/jobs/specification.ts";
 import type { Network } from "../../network/port.ts";
 import { outdatedMembers } from "./upgrades.ts";
+
+/** How a job file does without a member. */
+export const CHANGE_WAIT_FOR = "name the other members in waitFor";
 
 /** Without the key, a query or a study waits for the members that are still deciding, because none can join it later. */
 export function waitForOf(spec: Specification): JobAgreementOptions["waitFor"] {
@@ -62,7 +64,7 @@ export function requireWaitable(
 	const messages = outdated.map(({ message }) => message).join(" ");
 	throw new AlthingError(
 		"job.upgrade_needed",
-		`The job would wait for a member that cannot read it. ${messages} To run the job before the upgrade, ${JOB_CAPABILITIES.waiting.avoid}.`,
+		`The job would wait for a member on another version. ${messages} To run the job before the upgrade, ${CHANGE_WAIT_FOR}.`,
 		{ key: "waitFor", peers: outdated.map(({ peer }) => peer) },
 	);
 }

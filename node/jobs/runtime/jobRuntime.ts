@@ -35,13 +35,12 @@ import {
 } from "#protocols/agreement/index.ts";
 import type { Fault } from "#protocols/contract.ts";
 import { type Charter, corruptionOf, isLarge } from "#protocols/federation/index.ts";
-import { type Capability, lackedBy } from "#protocols/version.ts";
 import {
 	checkSignedJob,
 	type ResolvedSpecification,
 	resolveSpecification,
 } from "#src/catalog/specification.ts";
-import { capabilitiesOf, traitsOf } from "#src/catalog/techniques.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
 import type { Characteristics } from "#src/jobs/keys/selectionChoice.ts";
 import { expiryMsOf } from "#src/jobs/keys/waitingKeys.ts";
 import type { Participation } from "#src/jobs/participation.ts";
@@ -60,7 +59,6 @@ import {
 	requireOwnRecipient,
 } from "../admission/recipient.ts";
 import { declaredFor, minParticipantsOf, organizationsOf, participationOf } from "../admission/selection.ts";
-import { knownToLack } from "../admission/upgrades.ts";
 import { waitForOf } from "../admission/waiting.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import {
@@ -244,13 +242,11 @@ export class JobRuntime {
 			gatherMs: around.gatherMs,
 			needsAll: traitsOf(this.spec).fixedSet,
 			waitFor: waitForOf(this.spec),
-			hasFactFields: capabilitiesOf(this.spec).includes("edition-5"),
 			boundTo: around.boundTo,
 			declinedAnalyses: around.declinedAnalyses,
 			// A recipient does not rely on its own clock, because the others may have started the job in time while
 			// it was offline.
 			hasExpired: () => this.hasExpired && !this.isRecipient,
-			isOutdated: (peer) => this.#isOutdated(peer),
 			hasLeft: (peer) => this.departed.includes(peer),
 			nameOf: (peer) => organizationOf(around.charter, peer),
 			leaderTimeoutMs: 3000,
@@ -266,7 +262,8 @@ export class JobRuntime {
 			persist: async (record) => {
 				await around.journal.append(agreementKind(this.jobId), record);
 			},
-			send: (to, message) => this.#sendAgreement(to, message),
+			send: (to, message) =>
+				around.network.send(to, agreementKind(this.jobId), packetOf(encodeAgreementMessage(message))),
 			execute: () => Promise.reject(new Error("the agreement protocol has no tasks")),
 			// The guard keeps the agreement's driver running after the job has failed, so that an abort still
 			// arrives.
@@ -576,31 +573,6 @@ export class JobRuntime {
 		await this.pause();
 		await this.#agreementDriver.stop();
 		await this.#failing;
-	}
-
-	/**
-	 * Whether a member announces fewer capabilities than the job needs. A participant never counts as outdated,
-	 * because it has proven by accepting the job that it can run it.
-	 */
-	#isOutdated(peer: PeerId): boolean {
-		const needs = capabilitiesOf(this.spec);
-		if (needs.length === 0 || this.participants?.includes(peer)) return false;
-		return knownToLack(this.#around.network.versions?.of(peer), needs).length > 0;
-	}
-
-	/** An outdated member is sent at most the proposal, so that it can explain why it needs an upgrade. */
-	async #sendAgreement(to: PeerId, message: AgreementMessage): Promise<void> {
-		const { network } = this.#around;
-		if (this.#isOutdated(to)) {
-			const takesNotices =
-				lackedBy<Capability>(network.versions?.of(to) ?? {}, ["upgrade-notices"]).length === 0;
-			if (message.kind !== "proposal" || !takesNotices) return;
-		}
-		await network.send(
-			to,
-			agreementKind(this.jobId),
-			packetOf(encodeAgreementMessage(message), network.versions?.of(to)),
-		);
 	}
 
 	/**

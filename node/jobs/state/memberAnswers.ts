@@ -2,10 +2,12 @@
  * Stores the members' responses to proposed jobs. After a restart, the agreement protocol knows only this
  * node's response and the participants', so the rest is kept here.
  */
+
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import { acceptanceFactsSchema, type JobResponse, pickFacts } from "#protocols/agreement/index.ts";
+import { readStoredReason } from "#src/jobs/stored/acceptanceText.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
@@ -37,14 +39,14 @@ export class MemberAnswers {
 		this.#latest = undefined;
 	}
 
-	/** Returns a job's responses by peer. An acceptance's facts are in fields, even if it stated them in its reason. */
+	/** Returns a job's responses by peer.  */
 	async of({
 		jobId,
 		agreement,
 	}: Pick<JobRuntime, "jobId" | "agreement">): Promise<Map<PeerId, MemberAnswer>> {
 		const answers = new Map<PeerId, MemberAnswer>();
 		const add = (peer: PeerId, answer: MemberAnswer) =>
-			answers.set(peer, { accept: answer.accept, ...agreement.readReason(answer) });
+			answers.set(peer, { accept: answer.accept, ...readStoredReason(answer.reason), ...pickFacts(answer) });
 		for (const [key, answer] of await this.#read(jobId)) add(key.slice(jobId.length + 1), answer);
 		const joined = agreement.started?.start.participants.map(({ response }) => response) ?? [];
 		for (const response of [...joined, ...agreement.responses]) add(response.peer, response);

@@ -271,9 +271,7 @@ export function noticesOf(
 		identifying.length === 0
 			? undefined
 			: `the job reads columns that the schema marks as identifying (${identifying.join(", ")}), and its exact sums can show their values more finely than the schema allows without a review${remedy}`;
-	const notices = [onPersons, onIdentifying, techniqueOf(spec).olderGuards?.(spec)?.loss].filter(
-		(notice) => notice !== undefined,
-	);
+	const notices = [onPersons, onIdentifying].filter((notice) => notice !== undefined);
 	if (own?.safeHarbor !== true || traitsOf(spec).comparesKeys !== true) return notices;
 	return [
 		...notices,

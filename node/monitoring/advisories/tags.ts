@@ -1,6 +1,6 @@
 /** Tags jobs and datasets for the advisories. A tag follows from public settings, and never from a record. */
 import type { ResolvedSpecification } from "#src/catalog/specification.ts";
-import { capabilitiesOf, derivationOf, traitsOf } from "#src/catalog/techniques.ts";
+import { derivationOf, traitsOf } from "#src/catalog/techniques.ts";
 import { rulesOf } from "#src/data/features/embeddedColumns.ts";
 import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
@@ -8,7 +8,7 @@ import { hasSumsOfTwo } from "#src/jobs/smallSums.ts";
 import { findBehaviors, type RevisedJob } from "#src/techniques/study/contract/revisions.ts";
 import { locationOf, type RegisteredDataset } from "../../data/registered.ts";
 import type { Tag } from "./list/advisory.ts";
-import { type Release, releasesWith } from "./list/releases.ts";
+import { RELEASES, type Release } from "./list/releases.ts";
 
 /** A sample is oversized with a chance below 1e-19. A hundredth of this delta has room for ten million of them. */
 const TINY_DELTA = 1e-10;
@@ -30,7 +30,6 @@ export interface JobProfile {
 /** Reads the specification by its keys, which released job files fix. */
 export function profileJob(spec: ResolvedSpecification): JobProfile {
 	const traits = traitsOf(spec);
-	const capabilities = capabilitiesOf(spec);
 	const { promise } = traits;
 	const has = (path: string) => valuesAt(spec, path).some(Boolean);
 	const is = (path: string, ...wanted: unknown[]) =>
@@ -90,7 +89,7 @@ export function profileJob(spec: ResolvedSpecification): JobProfile {
 		unrevised: has("analyses") && !has("revision"),
 		beforeRevision4:
 			has("analyses") && !findBehaviors(spec as ResolvedSpecification & RevisedJob).hidesFewMissing,
-		beforeEdition5: !capabilities.includes("edition-5"),
+		beforeEdition5: !is("edition", 5) && !is("revision", 5),
 		imputed: has("analyses.impute"),
 		offset: has("analyses.offset") || calls(/offset\s*\(/),
 		counts: is("analyses.family", "poisson") || calls(/cbind\s*\(/),
@@ -110,7 +109,7 @@ export function profileJob(spec: ResolvedSpecification): JobProfile {
 	});
 	return {
 		tags: [...tags, ...tagSchema(spec.data.description)],
-		readers: releasesWith(capabilities),
+		readers: [...RELEASES],
 		start: valuesAt(spec, "model.start").find((hash) => typeof hash === "string"),
 		isJoinable: traits.joinable,
 		selects: traits.selection !== undefined,

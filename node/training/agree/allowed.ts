@@ -2,12 +2,12 @@
 import { AlthingError } from "#crypto/error.ts";
 import { normalText } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import { JOB_CAPABILITIES } from "#src/jobs/capabilities.ts";
 import { NO_RECIPIENT } from "#src/jobs/keys/recipientKey.ts";
 import { checkValue } from "#src/yaml/issues.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
+import { CHANGE_WAIT_FOR } from "../../jobs/admission/waiting.ts";
 import type { CommonOptions, TrainOptions } from "../options.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { choicesSchema, type OwnProposal } from "../runs/runs.ts";
@@ -78,10 +78,7 @@ export async function requireAllowed(
 /** @throws AlthingError for the first problem */
 export function requireProposable([problem]: JobCheck["problems"]): void {
 	if (problem === undefined) return;
-	const message = problem.message.replace(
-		JOB_CAPABILITIES.waiting.avoid,
-		"name the other members with --wait-for",
-	);
+	const message = problem.message.replace(CHANGE_WAIT_FOR, "name the other members with --wait-for");
 	throw new AlthingError(problem.code, `The training would be refused: ${message.replace(/\.$/, "")}.`);
 }
 

@@ -125,7 +125,7 @@ function describeMeasuredTraining(
 	);
 	const stated = (agreement.started?.start.participants ?? [])
 		.filter(({ response }) => members.some(({ peer }) => peer === response.peer))
-		.flatMap(({ response }) => agreement.readReason(response).budgetLimits ?? []);
+		.flatMap(({ response }) => response.budgetLimits ?? []);
 	const ledgers = stated.filter(
 		(one, place) =>
 			![filterOf(ledger, dataset), ...stated.slice(0, place)].some((other) => isSameValue(one, other)),

@@ -4,7 +4,6 @@
  */
 import { z } from "zod";
 import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
-import { MAX_NARROW_CAP } from "./recordCap.ts";
 
 export const NARROW_BITS = 32;
 
@@ -17,9 +16,4 @@ export const sumBits = z
 
 export interface SumBitsChoice {
 	readonly sumBits?: typeof WIDE_BITS | undefined;
-}
-
-/** Whether a job has a key or a record cap that builds without `wide-sums` cannot read. */
-export function needsWideSums(aggregation: SumBitsChoice, statedCap: number | string | undefined): boolean {
-	return aggregation.sumBits !== undefined || (typeof statedCap === "number" && statedCap > MAX_NARROW_CAP);
 }

@@ -36,12 +36,10 @@ export const boostedSplines: Technique<SplineJob, ResolvedSplineJob, SplinePlan>
 		if (contradiction === undefined) return spec;
 		throw new AlthingError("job.invalid", `${where}: ${contradiction}`, { where });
 	},
-	// There is no earlier edition to fall back to, so a member that lacks this one is named in a refusal.
-	proposed: (spec, _allSupport, smallestCell) => ({
-		...stampEdition(spec, () => true),
+	proposed: (spec, smallestCell) => ({
+		...stampEdition(spec),
 		...(smallestCell !== undefined && { smallestCell: spec.smallestCell ?? smallestCell }),
 	}),
-	capabilities: () => ["edition-5"],
 	resolved(spec, own) {
 		const resolved = described(spec, own);
 		requireSupported(buildFitSetting(resolved));

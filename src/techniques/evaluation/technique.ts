@@ -10,7 +10,6 @@ import { hashFields } from "#crypto/primitives/hash.ts";
 import { isPeerId } from "#crypto/primitives/identity.ts";
 import { describedColumns } from "../../data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
-import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import {
 	aggregated,
 	DECLARED_SIZE,
@@ -22,7 +21,6 @@ import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { MAX_ROWS_PER_PERSON } from "../../jobs/keys/personLimits.ts";
 import { type PersonBounds, personBoundsOf, unitContradiction } from "../../jobs/keys/privacyUnit.ts";
 import { aboveStatedCap, statedRecordCap } from "../../jobs/keys/recordCap.ts";
-import { needsWideSums } from "../../jobs/keys/sumBits.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { SumPlan } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
@@ -77,7 +75,7 @@ export const evaluationJobSchema = queryJobSchema.omit({ query: true, followedBy
 			.enum(["full", "basic"])
 			.optional()
 			.describe(
-				"With `full`, the second model, the groups and the sites are also compared by AUC or R². With `basic`, they are compared only by accuracy and its rates, or by the mean error. The default is `full`, unless a member runs an older version.",
+				"With `full`, the second model, the groups and the sites are also compared by AUC or R². With `basic`, they are compared only by accuracy and its rates, or by the mean error. The default is `full`.",
 			),
 		testedFit: z.literal(true).optional().meta({
 			readOnly: true,
@@ -97,11 +95,10 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	modelKinds: ["trained"],
 	schema: evaluationJobSchema,
 	validated: (spec, where) => unlessContradicted(spec, unitContradiction(spec.evaluation.privacy), where),
-	proposed: ({ evaluation: { comparisons, ...evaluation }, edition: _, ...spec }, allSupport) => {
+	proposed: ({ evaluation: { comparisons, ...evaluation }, edition: _, ...spec }) => {
 		const compares = (evaluation.against ?? evaluation.by ?? evaluation.sites[0]) !== undefined;
-		const isFull =
-			compares && (comparisons === undefined ? allSupport("full-comparisons") : comparisons === "full");
-		// Older builds refuse the key, so `basic` is signed as its absence.
+		const isFull = compares && comparisons !== "basic";
+		// `basic` is signed as the absence of the key, as stored jobs have it.
 		return { ...spec, evaluation: { ...evaluation, ...(isFull && { comparisons: "full" }) } };
 	},
 	resolved: (spec, own) => {
@@ -115,12 +112,6 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 		);
 	},
 	hash: (spec) => hashFields("althing/evaluation-job/1", encodeCanonical(spec as never)),
-	capabilities: ({ evaluation, aggregation }) =>
-		capabilitiesWhere({
-			"edition-5": evaluation.testedFit !== undefined,
-			"full-comparisons": evaluation.comparisons !== undefined,
-			"wide-sums": needsWideSums(aggregation, evaluation.maximumRecordsPerSite),
-		}),
 	traits: (spec) => ({
 		...PLAIN_ROUNDS,
 		isQuery: true,

@@ -20,7 +20,6 @@ import { AlthingError } from "#crypto/error.ts";
 import { packedSize } from "#crypto/masking/ringPacking.ts";
 import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
-import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import {
 	aggregated,
 	DECLARED_SIZE,
@@ -33,7 +32,6 @@ import { type ContributionChoice, contributionBoundsOf } from "../../jobs/keys/c
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { PersonBounds } from "../../jobs/keys/privacyUnit.ts";
 import { aboveStatedCap, publicSizeOf } from "../../jobs/keys/recordCap.ts";
-import { needsWideSums } from "../../jobs/keys/sumBits.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
@@ -84,10 +82,8 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 	name: "query",
 	schema: queryJobSchema,
 	validated: (spec, where) => unlessContradicted(spec, queryContradiction(spec.query), where),
-	// Only a measurement gets an edition, which makes members state their budget limits in structured fields
-	// when they accept it.
-	proposed: (spec, allSupport) =>
-		dropUnreadRanges(stampEdition(spec, (capability) => isMeasuring(spec) && allSupport(capability))),
+	proposed: ({ edition: _, ...spec }) =>
+		dropUnreadRanges(isMeasuring(spec) ? stampEdition<QueryJob>(spec) : spec),
 	resolved: (spec, own) => {
 		const resolved = described(spec, own, "statistics");
 		requireAnswerable(resolved.query, resolved.data.description);
@@ -96,12 +92,6 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 			: resolved;
 	},
 	hash: queryJobHash,
-	capabilities: ({ query, aggregation, followedBy }) =>
-		capabilitiesWhere({
-			"edition-5": (followedBy?.event ?? followedBy?.ranges) !== undefined,
-			"wide-sums": needsWideSums(aggregation, query.maximumRecordsPerSite),
-			"measured-columns": query.kind === "columns",
-		}),
 	traits: ({ query, followedBy }) => ({
 		...PLAIN_ROUNDS,
 		isQuery: true,

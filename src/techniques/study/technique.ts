@@ -5,27 +5,22 @@ import { AlthingError } from "#crypto/error.ts";
 import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import { registeredSchemaOf } from "../../data/derivation/effectiveSchema.ts";
-import { capabilitiesWhere, type JobCapability } from "../../jobs/capabilities.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
-import type { OlderGuards, Technique } from "../../jobs/technique.ts";
+import type { Technique } from "../../jobs/technique.ts";
 import { guaranteeOf, type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { exp } from "../../statistics/elementary.ts";
 import type { StudyAnswer } from "./contract/answer.ts";
 import { hasModelColumns, OUTCOME_COLUMN } from "./contract/predictions.ts";
-import { chooseRevision, findBehaviors, listCapabilities } from "./contract/revisions.ts";
 import { studyDisclosure } from "./disclosure.ts";
 import { describeOutdated } from "./imputation/outdated.ts";
 import { kindOf, requireConsistentStudy, studyOf } from "./job/analyses.ts";
 import { analysisTitle } from "./job/analysisText.ts";
 import { translateMarked } from "./job/markedExpressions.ts";
-import { hasNewerExpression } from "./job/newerExpressions.ts";
-import { clustersErrors, hasNewerKind, isReleased } from "./job/released.ts";
 import {
 	boundsOf,
 	hasFixedSweeps,
-	imputingAnalyses,
 	type ResolvedStudyJob,
 	type StudyJob,
 	studyJobSchema,
@@ -37,12 +32,6 @@ import { showStudyAnswer } from "./results/shownAnswer.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";
 import { maxRounds, planStudy, roundCharges, type StudyPlan, totalCharges } from "./rounds/studyPlan.ts";
 import { answerIn, runningState } from "./rounds/studyState.ts";
-
-const OLDER_GUARDS: OlderGuards = {
-	capability: "true-centres",
-	loss: "This study has the guards of a revision before 4. Its answer can reveal counts below the smallest cell, such as those of missing values or of a small organization.",
-	remedy: "set revision to 4",
-};
 
 export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	name: "study",
@@ -62,9 +51,6 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	hash: studyHash,
 	traits: traitsOf,
 	proposed,
-	olderGuards: (spec) =>
-		spec.privacy.mechanism === "none" && !findBehaviors(spec).hidesFewMissing ? OLDER_GUARDS : undefined,
-	capabilities: listNeededCapabilities,
 	disclosure: studyDisclosure,
 	showAnswer: (spec, answer) => showStudyAnswer(spec, answer as StudyAnswer),
 	present: presentStudy,
@@ -85,34 +71,12 @@ function requireFreeNames({ predictions, data: { description } }: ResolvedStudyJ
 		);
 }
 
-function listNeededCapabilities(spec: StudyJob): JobCapability[] {
-	const { sumBits, contributionTimeoutMs } = spec.aggregation;
-	const ofKeys = capabilitiesWhere({
-		studies: true,
-		"large-studies": (sumBits ?? contributionTimeoutMs) !== undefined,
-		// A modified submitter can sign a newer kind with any revision.
-		"edition-5": hasNewerKind(spec) || hasNewerExpression(spec),
-	});
-	return [...new Set([...ofKeys, ...listCapabilities(spec.revision)])];
-}
-
-function proposed(
-	written: StudyJob,
-	allSupport: (capability: JobCapability) => boolean,
-	smallestCell?: number,
-): StudyJob {
+function proposed(written: StudyJob, smallestCell?: number): StudyJob {
 	const takesCell = smallestCell !== undefined && written.privacy.mechanism === "none";
 	const spec = takesCell ? { ...written, smallestCell: written.smallestCell ?? smallestCell } : written;
-	const uses = {
-		clusteredErrors: clustersErrors(spec),
-		imputation: imputingAnalyses(spec) > 0,
-		newerKeys: !isReleased(spec),
-		newerKind: hasNewerKind(spec) || hasNewerExpression(spec),
-	};
-	const revision = chooseRevision(spec, uses, allSupport);
 	return {
 		...spec,
-		...(revision && { revision }),
+		revision: 5,
 		// An exact study declares no sizes to plan by, and in 32 bits its precise sums reveal a second total.
 		...(spec.privacy.mechanism === "none" && { aggregation: { ...spec.aggregation, sumBits: WIDE_BITS } }),
 	};

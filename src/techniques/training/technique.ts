@@ -5,7 +5,6 @@
 
 import { AlthingError } from "#crypto/error.ts";
 import { packedSize } from "#crypto/masking/ringPacking.ts";
-import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import { stampEdition } from "../../jobs/edition.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
 import { schemaMismatch } from "../../jobs/keys/describedRecords.ts";
@@ -21,23 +20,16 @@ import { parameterCount } from "../../learning/model.ts";
 import type { ChargeView } from "../../privacy/budget/charges.ts";
 import { calibrationRounds } from "./automatic/calibratedNetwork.ts";
 import { trainingDisclosure } from "./disclosure.ts";
-import {
-	isFinalEvaluation,
-	MAXIMUM_ROOM,
-	protocolRounds,
-	withFinalEvaluation,
-} from "./evaluation/evaluationBudget.ts";
+import { isFinalEvaluation, protocolRounds, withFinalEvaluation } from "./evaluation/evaluationBudget.ts";
 import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
-import { dropUnsupportedAdapter } from "./job/adapterChoice.ts";
-import { cellsOf, isAdditive, isCompact, scheduleOf } from "./job/additiveChoice.ts";
+import { isAdditive, isCompact, scheduleOf } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
-import { bufferCount } from "./job/bufferChoice.ts";
 import { unfitForCycles, withFilledVoidRounds } from "./job/correlationChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
 import { fillFittingDefaults } from "./job/fittingDefaults.ts";
 import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
 import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
-import { flowerOf, isForApp, loopGuarantee, loopOf } from "./job/loopChoice.ts";
+import { isForApp, loopGuarantee, loopOf } from "./job/loopChoice.ts";
 import { requireTokens, withErrorReports } from "./job/modelChoice.ts";
 import { monitoredMetric } from "./job/monitoredMetric.ts";
 import { dropUnsupportedNarrowRing } from "./job/narrowChoice.ts";
@@ -71,8 +63,6 @@ import { findRoundLength } from "./release/shortRounds.ts";
 import { sharedChoiceOf, validatesInputs } from "./robustness/robustnessChoice.ts";
 import { contributorsOf } from "./selection/cohort.ts";
 
-const SHAPED_KINDS = ["convolutional", "compact_convolutional", "recurrent"];
-
 export type TrainingTechnique = Technique<JobSpec, ResolvedJobSpec, TrainingPlan>;
 
 export const training: TrainingTechnique = {
@@ -82,43 +72,13 @@ export const training: TrainingTechnique = {
 	schema: jobFileSchema,
 	validated,
 	replaced: withoutRetiredOptions,
-	proposed: (spec, allSupport) => {
-		const stamped = stampEdition(dropUnsupportedAdapter(spec, allSupport("edition-5")), allSupport);
-		const evaluated = withSingleMomentum(
-			withFinalEvaluation(dropUnsupportedNarrowRing(stamped), allSupport("full-metrics")),
-		);
-		const filled = withFilledVoidRounds(evaluated, allSupport("filled-void-rounds"));
-		return withErrorReports(fillFittingDefaults(filled, allSupport), allSupport("error-reports"));
+	proposed: (spec) => {
+		const evaluated = withSingleMomentum(withFinalEvaluation(dropUnsupportedNarrowRing(stampEdition(spec))));
+		return withErrorReports(fillFittingDefaults(withFilledVoidRounds(evaluated)));
 	},
 	resolved: resolveJobSpec,
 	hash: jobSpecHash,
 	traits,
-	capabilities: (spec) =>
-		capabilitiesWhere({
-			"additive-cells": cellsOf(spec) !== undefined,
-			"additive-model": isAdditive(spec),
-			"automatic-optimizer": isAutomatic(spec),
-			bundles: "bundle" in spec.model,
-			calibration: spec.training.calibration !== undefined,
-			checkpoints: (spec.training.keep ?? spec.training.patience) !== undefined,
-			"declared-batch": followsDeclaredSizes(spec),
-			"edition-5": "adapter" in spec.model,
-			"error-reports": "errorReports" in spec.model,
-			"filled-void-rounds": "fillVoidRounds" in spec.privacy,
-			"flower-apps": flowerOf(spec) !== undefined,
-			"full-metrics": spec.training.finalMetrics !== undefined,
-			"implied-input-shape": SHAPED_KINDS.includes(spec.model.kind) && !("inputShape" in spec.model),
-			"large-test-sets": spec.training.testRecordsPerSite !== undefined,
-			"learning-rate-factors": spec.training.learningRateFactors !== undefined,
-			"named-metrics": spec.training.metrics !== undefined,
-			"neutral-gaps": "neutralGaps" in spec.model,
-			"own-loops": "loop" in spec.model,
-			"pipelined-sums": spec.aggregation.pipelined !== undefined,
-			"script-arguments": "arguments" in spec.model,
-			"trainer-buffers": bufferCount(spec) > 0,
-			"wide-sums": spec.training.testRecordsPerSite === MAXIMUM_ROOM,
-			"tight-noise": "tightNoise" in spec.privacy,
-		}),
 	disclosure: trainingDisclosure,
 	present: (spec) => ({
 		subject: inWords(spec.model.kind),

@@ -8,11 +8,9 @@ import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { packedSize } from "#crypto/masking/ringPacking.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
-import { capabilitiesWhere } from "../../jobs/capabilities.ts";
 import { stampEdition } from "../../jobs/edition.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { MAX_RECORD_CAP } from "../../jobs/keys/recordCap.ts";
-import { needsWideSums } from "../../jobs/keys/sumBits.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { inWords, modelSetting } from "../../jobs/results/presentation.ts";
@@ -22,7 +20,6 @@ import { guaranteeOf, type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts"
 import { centralForm } from "../training/central/technique.ts";
 import {
 	isFinalEvaluation,
-	MAXIMUM_ROOM,
 	protocolRounds,
 	withFinalEvaluation,
 } from "../training/evaluation/evaluationBudget.ts";
@@ -37,7 +34,6 @@ import { treesDisclosure } from "./disclosure.ts";
 import { histogramPasses, treeJobModel } from "./job/opaque.ts";
 import { tableOf, unusedParts } from "./job/table.ts";
 import {
-	DECLARED_CAP,
 	type ResolvedTreeJob,
 	TREE_KINDS,
 	type TreeJob,
@@ -71,17 +67,7 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	tracked: true,
 	schema: withUntunedTrees(treeJobSchema),
 	validated: validatedTreeJob,
-	proposed: (spec, allSupport) =>
-		withFinalEvaluation(stampEdition(spec, allSupport), allSupport("full-metrics")),
-	capabilities: ({ model, data, training, aggregation }) =>
-		capabilitiesWhere({
-			"untuned-trees": "growth" in model || data.maximumRecordsPerSite === DECLARED_CAP,
-			"full-metrics": training.finalMetrics !== undefined,
-			"large-test-sets": training.testRecordsPerSite !== undefined,
-			"wide-sums":
-				needsWideSums(aggregation, data.maximumRecordsPerSite) ||
-				training.testRecordsPerSite === MAXIMUM_ROOM,
-		}),
+	proposed: (spec) => withFinalEvaluation(stampEdition(spec)),
 	resolved(spec, own) {
 		const resolved = described(spec, own);
 		const { length } = largestStep(tableOf(resolved));

@@ -62,7 +62,7 @@ function start(script: Script, cheaters: readonly number[], isLarge = false): Ru
 		seed: SEED,
 		answers: Array.from({ length: MEMBERS }, (_, index) => answerOf(index)),
 		joinable: script !== "closed",
-		...(script === "awaited-member" && { waitFor: "all", hasFactFields: true, facts: FACTS }),
+		...(script === "awaited-member" && { waitFor: "all", facts: FACTS }),
 		isLarge,
 		beaconKey: () => KEY,
 	});

@@ -6,7 +6,6 @@ import { parse } from "yaml";
 import { columnsNeeded, namedColumnsOf } from "#node/approvals/terms.ts";
 import type { Output } from "#node/cli/common/output.ts";
 import { describeFile } from "#node/cli/data/describeFile.ts";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import { unlabelled } from "#src/data/columnOrder.ts";
 import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
 import { MAX_CLUSTERS, withClusterColumns } from "#src/data/features/clusterColumns.ts";
@@ -117,16 +116,13 @@ describe("a cluster column", () => {
 		expect(() => schemaWith(keys)).toThrow(message);
 	});
 
-	it.each([{}, { where: "age > 1" }])("needs its approval and the capability: %j", (keys) => {
+	it.each([{}, { where: "age > 1" }])("needs its approval : %j", (keys) => {
 		const dataset = { description: SCHEMA, path: "stays.csv" };
 		const study = (formula: string) => jobOf(SCHEMA, { ...keys, analyses: [{ kind: "glm", formula }] });
 		const needed = (formula: string) =>
 			columnsNeeded({ spec: study(formula), submitter: "a" as never }, dataset, "a" as never);
 		expect(needed("died ~ age + (1 | hospital)")).toEqual(namedColumnsOf(dataset));
 		expect(needed("died ~ .")).toEqual(["died", "age"]);
-
-		const unrevised = { ...study("died ~ age"), revision: undefined };
-		expect(capabilitiesOf(unrevised)).toContain("true-centres");
 	});
 
 	it("is drafted without its labels", async () => {

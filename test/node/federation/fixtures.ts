@@ -43,7 +43,7 @@ export async function openFederation(
 	const commands = new FederationCommands(federation, {
 		...options,
 		signatureOf: async () => undefined,
-		countNeededForRounds: (charter) => countUsuallyNeeded(charter, true),
+		countNeededForRounds: countUsuallyNeeded,
 	});
 	return Object.assign(federation, { commands });
 }

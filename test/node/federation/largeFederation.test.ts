@@ -68,11 +68,11 @@ it("refuses the jobs that need the key or fewer members", () => {
 	expect(check({ run: "training" }, 1024)).not.toThrow();
 });
 
-it("sends a message as a payload only if it is too long and the peer expects that", () => {
+it("sends a message as a payload only if it is too long", () => {
 	const [short, long] = [new Uint8Array(MAX_MESSAGE_BYTES), new Uint8Array(MAX_MESSAGE_BYTES + 1)];
-	const packets = [packetOf(short, SPOKEN), packetOf(long, SPOKEN), packetOf(long, {})];
-	expect(packets.map(({ body }) => body.length)).toEqual([short.length, 0, long.length]);
-	expect(packets.map((packet) => messageIn(packet).length)).toEqual([short.length, long.length, long.length]);
+	const packets = [packetOf(short), packetOf(long)];
+	expect(packets.map(({ body }) => body.length)).toEqual([short.length, 0]);
+	expect(packets.map((packet) => messageIn(packet).length)).toEqual([short.length, long.length]);
 });
 
 it("decodes no more items from a long message than fit in a control message", () => {

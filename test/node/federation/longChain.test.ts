@@ -35,7 +35,7 @@ it("a member catches up piece by piece, and reads a message above 1 MiB", { time
 	);
 	await reached.get(24)?.promise;
 
-	const packet = packetOf(encodeFederationMessage({ kind: "chain", links: links.slice(24) }), undefined);
+	const packet = packetOf(encodeFederationMessage({ kind: "chain", links: links.slice(24) }));
 	expect(packet.blob).toBeDefined();
 	// Verifying the versions may take longer than the sender waits for an acknowledgment.
 	a.network?.send(peerOf("b"), "federation", packet).catch(() => undefined);

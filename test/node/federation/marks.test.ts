@@ -2,7 +2,6 @@
 import { expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
 import { pendingText } from "#node/cli/federation/federationText.ts";
-import { requireUpgradedMembers } from "#node/federation/rules/enlargement.ts";
 import { reviewAmendment } from "#node/federation/rules/review.ts";
 import { amendedRules, foundingRules } from "#node/federation/rules/rulesFile.ts";
 import { charterRequests } from "#node/inbox/memberRequests.ts";
@@ -10,11 +9,9 @@ import { requireAmendedRules } from "#node/jobs/admission/amendedRules.ts";
 import { requireCharter } from "#node/jobs/admission/charterFloor.ts";
 import { deriveStartElectorate } from "#node/jobs/admission/recipient.ts";
 import { countUsuallyNeeded } from "#node/jobs/admission/sumProtection.ts";
-import { supportAmong } from "#node/jobs/admission/upgrades.ts";
 import { withPublishedSchema } from "#node/jobs/publishedSchema.ts";
 import { quorum } from "#protocols/decision/index.ts";
 import { approvalsNeededFor, electorateOf } from "#protocols/federation/index.ts";
-import { SPOKEN } from "#protocols/version.ts";
 import { catalog } from "#src/data/catalog.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 import { charterOf } from "../jobs/oneNode.ts";
@@ -101,22 +98,13 @@ it("warns those who admit a newcomer under a name that is still marked", () => {
 	for (const text of showJoin("M2")) expect(text).not.toContain("marks");
 });
 
-it("names a member of version 0.4.0, which could not read the rule", () => {
-	const head = makeCharter(4, 0);
-	const old = { capabilities: SPOKEN.capabilities!.filter((name) => name !== "edition-5") };
-	const versions = { of: (peer: string) => (peer === keys[2]!.peer ? old : SPOKEN) };
-	expect(() => requireUpgradedMembers(head, makeCharter(4, 1).rules, keys[0]!.peer, versions)).toThrow(
-		/First, M2 must connect/,
-	);
-});
-
 // Spec: AGR-14
 it("admits only jobs in which two quorums share an honest member and a sum hides two honest inputs", () => {
 	for (let members = 3; members <= keys.length; members++)
 		for (let marked = 1; marked <= members; marked++) {
 			const charter = makeCharter(members, marked);
 			const [asked, corrupt] = [members - marked, Math.floor(members / 5)];
-			const needed = countUsuallyNeeded(charter, true);
+			const needed = countUsuallyNeeded(charter);
 			if (asked < Math.max(3, corrupt + 2, 2 * corrupt)) {
 				expect(() => requireCharter(job, charter)).toThrow(
 					expect.objectContaining({ code: "job.too_few_parties" }),
@@ -145,17 +133,6 @@ it("refuses a job that names the earlier version in order to leave a member out,
 
 	const received = { ...job, recipient: keys[0]!.peer };
 	expect(() => requireAmendedRules({ spec: received, charter: unmarked }, marked)).not.toThrow();
-});
-
-it("does not weaken the hospitals' jobs for what a marked member announces", () => {
-	const announceNothing = (place: number) => ({
-		versions: {
-			of: (peer: string) => (peer === keys[place]!.peer ? { ...SPOKEN, capabilities: [] } : SPOKEN),
-			excuses: () => false,
-		},
-	});
-	expect(supportAmong(makeCharter(4, 1), announceNothing(0))("true-centres")).toBe(true);
-	expect(supportAmong(makeCharter(4, 1), announceNothing(1))("true-centres")).toBe(false);
 });
 
 it("ignores the schema that another marked member publishes", () => {

@@ -110,7 +110,8 @@ it.for([
 });
 
 it.for(TREE_KINDS)("%s", { tags: "slow" }, async (kind) => {
-	const spec = withFinalEvaluation(treeJob(description, { kind }), false);
+	const job = treeJob(description, { kind });
+	const spec = withFinalEvaluation({ ...job, training: { ...job.training, finalMetrics: "basic" as const } });
 	const { model, metrics } = trainTrees(spec, sites);
 	expect(metrics).toMatchObject(await measureFile(exportTreesOnnx(model, description), pooled.heldOut));
 });
@@ -136,7 +137,7 @@ it("hashes the exported files, and frees the state that it has read", async () =
 });
 
 it("a Flower app evaluates the exported arrays last", async () => {
-	const spec = withFinalEvaluation(flowerJob(), false);
+	const spec = withFinalEvaluation(flowerJob());
 	const plan = planTraining(spec, WHO);
 	const state = initialState(spec, plan, "job", new Uint8Array(32), Float32Array.of(1, 2, 3));
 	const asked: unknown[] = [];

@@ -12,7 +12,6 @@ import { decodeOffers } from "#protocols/offers/offerList.ts";
 import { commonVersion, SPOKEN } from "#protocols/version.ts";
 import { UnreadMessage } from "#protocols/wire.ts";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import { decided } from "../../protocols/federation/links.ts";
 import { declarationOf, keyFor } from "../../protocols/federation/simulation.ts";
 import { charterOf } from "../jobs/oneNode.ts";
@@ -147,59 +146,37 @@ describe("jobs", () => {
 	const among = (...hellos: SpokenVersion[]) => ({
 		versions: hearing(Object.fromEntries(hellos.map((hello, index) => [others[index], hello]))).versions,
 	});
-	const privacy = { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6, samplingRate: 0.1 };
-	const tuned = {
-		data: { set: "digits-8x8" },
-		model: { kind: "softmax_regression" },
-		training: { rounds: 50, expectedBatch: 100 },
-		privacy,
-	};
-	const jobWith = (changes: object) => resolveSpecification(checkAnyJob({ ...tuned, ...changes }));
-	const automatic = jobWith({ training: { expectedBatch: 100 } });
-	const trees = { model: { kind: "boosted_trees" }, training: { rounds: 10 } };
-
-	it.each([
-		[{}, []],
-		[{ training: { expectedBatch: 100 } }, ["automatic-optimizer"]],
-		[{ training: { rounds: 50, optimizer: "sgd" } }, ["declared-batch"]],
-		[{ model: { kind: "recurrent" } }, ["implied-input-shape"]],
-		[{ model: { kind: "recurrent", inputShape: [8, 8] } }, []],
-		[trees, []],
-		[{ ...trees, privacy: { epsilon: 1 } }, ["untuned-trees"]],
-	])("a job with %j needs %j", (changes, needs) => {
-		expect(capabilitiesOf(jobWith(changes))).toEqual(needs);
-	});
+	const job = resolveSpecification(
+		checkAnyJob({
+			data: { set: "digits-8x8" },
+			model: { kind: "softmax_regression" },
+			privacy: { epsilon: 1 },
+		}),
+	);
+	const ANCIENT = { protocolVersion: 2, softwareVersion: "althing 0.9.0" };
 
 	it("a job starts without an outdated member only if enough remain", () => {
-		expect(requireEnoughUpgraded(jobWith({}), charter, among(OLDER, OLDER, OLDER))).toEqual([]);
-		expect(requireEnoughUpgraded(automatic, charter, among(OLDER, NEWER))).toEqual([
-			`${organizationOf(charter, others[0]!)} must upgrade to take part: its althing 0.9.0 does not support the automatic optimizer. The job can start without that member.`,
+		expect(requireEnoughUpgraded(job, charter, among(ANCIENT, SAME))).toEqual([
+			`${organizationOf(charter, others[0]!)} must upgrade to althing 1.0.0 to take part: it runs althing 0.9.0. The job can start without that member.`,
 		]);
-		expect(() => requireEnoughUpgraded(automatic, charter, among(OLDER, OLDER, SAME))).toThrow(
-			/needs 3 members, and only 2 can.*set another training.optimizer/,
+		expect(() => requireEnoughUpgraded(job, charter, among(ANCIENT, ANCIENT, SAME))).toThrow(
+			"needs 3 members, and only 2 can",
 		);
 	});
 
-	it("names the older side if a member shares no protocol version, and suggests no setting that cannot help", () => {
-		const ancient = { ...OLDER, protocolVersion: 2 };
-		const future = { ...OLDER, protocolVersion: 99 };
-		for (const job of [jobWith({}), automatic]) {
-			expect(outdatedMembers(job, charter, among(ancient, future))).toHaveLength(2);
-			expect(requireEnoughUpgraded(job, charter, among(ancient))[0]).toContain("must upgrade to take part");
-			expect(requireEnoughUpgraded(job, charter, among(future))[0]).toMatch(/until this node upgrades/);
-		}
-		expect(() => requireEnoughUpgraded(automatic, charter, among(ancient, ancient, OLDER))).toThrow(
-			/^(?!.*To run it).*only 1 can/,
-		);
-		expect(() => requireEnoughUpgraded(automatic, charter, among(ancient, OLDER))).toThrow("To run it");
+	it("a job names this node as the one to upgrade if a member is newer", () => {
+		const future = { protocolVersion: 99, softwareVersion: "althing 9.0.0" };
+		expect(outdatedMembers(job, charter, among(future))).toMatchObject([
+			{ message: expect.stringContaining("until this node upgrades to althing 9.0.0") },
+		]);
 	});
 
 	it("a job is refused if too few holders of the federation's key could draw its beacon", () => {
 		const withThreshold = (threshold: number) => () =>
 			requireEnoughUpgraded(
-				automatic,
+				job,
 				charterOf(keys, { assumedCorruptFraction: 0, thresholdKey: { threshold } }),
-				among(OLDER),
+				among(ANCIENT),
 			);
 		expect(withThreshold(3)).not.toThrow();
 		expect(withThreshold(4)).toThrow("needs 4 members, and only 3 can");

@@ -1,4 +1,4 @@
-/** An acceptance's budget limits and omitted deliveries: signed fields under `edition-5`, and sentences in other jobs. */
+/** An acceptance's budget limits and omitted deliveries, which are signed fields. */
 import { describe, expect, it } from "vitest";
 import { MemberAnswers } from "#node/jobs/state/memberAnswers.ts";
 import {
@@ -8,19 +8,15 @@ import {
 	type JobResponse,
 } from "#protocols/agreement/index.ts";
 import { signResponse, verifyResponse } from "#protocols/agreement/messages.ts";
-import { isValidStart } from "#protocols/agreement/validity.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 
 const LIMITS = { epsilonLimit: 2.5, deltaLimit: 1e-7, weights: "broad" } as const;
 const FACTS = { budgetLimits: LIMITS, omitsDeliveries: true } as const;
-/** The reason that version 0.4.0 signs for these facts. */
-const SENTENCE =
-	"approved, under a broad budget of epsilon 2.5 at delta 1e-7, without our oldest deliveries, whose budget is spent";
 
 /** Runs an agreement until it starts, with the given facts in the acceptance of member 4. */
-function agree(hasFactFields: boolean, facts: AcceptanceFacts = FACTS, accept = true) {
+function agree(facts: AcceptanceFacts = FACTS, accept = true) {
 	const answers = ["accept", "accept", "accept", "accept", "silent"] as const;
-	const job = new AgreementSimulation({ waitFor: "all", answers, hasFactFields });
+	const job = new AgreementSimulation({ waitFor: "all", answers });
 	job.run(1000);
 	job.simulation.perform(job.peer(4), job.agreement(4).respond(accept, "approved", 1000, undefined, facts));
 	job.run();
@@ -29,29 +25,25 @@ function agree(hasFactFields: boolean, facts: AcceptanceFacts = FACTS, accept = 
 }
 
 describe("an acceptance with facts", () => {
-	it.each([
-		["in fields under edition-5", true, { reason: "approved", ...FACTS }],
-		["in the sentence of 0.4.0 otherwise", false, { reason: SENTENCE }],
-	])("states them %s, and every member reads them after a restart", (_, hasFactFields, stated) => {
-		const { job } = agree(hasFactFields);
+	it("states them in fields, which every member reads after a restart", () => {
+		const { job } = agree();
 		job.simulation.crash(job.peer(0));
 		job.restart(0);
-
 		const { response } = job.agreed.start.participants.find((one) => one.response.peer === job.peer(4))!;
-		const { reason, budgetLimits, omitsDeliveries } = response;
-		expect({ reason, budgetLimits, omitsDeliveries }).toEqual(stated);
-		expect(job.agreement(0).readReason(response)).toEqual({ reason: "approved", ...FACTS });
+		expect(response).toMatchObject({ reason: "approved", ...FACTS });
 	});
 
-	it.each([true, false])("still counts if its limits are unusable (fields: %s)", (hasFactFields) => {
-		const { job, response } = agree(hasFactFields, { budgetLimits: { ...LIMITS, epsilonLimit: 1e6 + 1 } });
+	it("still counts if its limits are unusable", () => {
+		const { job, response } = agree({ budgetLimits: { ...LIMITS, epsilonLimit: 1e6 + 1 } });
 		expect(job.participants(0)).toHaveLength(5);
-		expect(job.agreement(0).readReason(response).budgetLimits).toBeUndefined();
+		expect(response.budgetLimits).toBeUndefined();
 	});
 
-	it("is stored with them, and a stored sentence yields the same facts", async () => {
-		for (const hasFactFields of [true, false]) {
-			const { job, response } = agree(hasFactFields);
+	it("is stored with them, and the sentence of an earlier version yields the same fact", async () => {
+		const { job, response } = agree({ omitsDeliveries: true });
+		const { omitsDeliveries: _, ...plain } = response;
+		const earlier = { ...plain, reason: "approved, without our oldest deliveries, whose budget is spent" };
+		for (const noted of [response, earlier]) {
 			const stored = new Map();
 			const collection = {
 				get: (key: string) => stored.get(key),
@@ -59,19 +51,21 @@ describe("an acceptance with facts", () => {
 				entries: () => stored,
 			};
 			const answers = new MemberAnswers({ collection: () => collection } as never);
-			await answers.note(response);
+			await answers.note(noted);
 
 			// This member has received no response, as after a restart.
-			const agreement = new AgreementSimulation({ hasFactFields }).agreement(0);
-			const read = await answers.of({ jobId: response.jobId, agreement });
-			expect(read.get(job.peer(4))).toEqual({ accept: true, reason: "approved", ...FACTS });
+			const read = await answers.of({
+				jobId: response.jobId,
+				agreement: new AgreementSimulation({}).agreement(0),
+			});
+			expect(read.get(job.peer(4))).toEqual({ accept: true, reason: "approved", omitsDeliveries: true });
 		}
 	});
 });
 
 describe("the fields", () => {
 	it("are covered by the signature", () => {
-		const { job, response } = agree(true);
+		const { job, response } = agree();
 		expect(verifyResponse(job.proposal, response)).toBe(true);
 		for (const change of [
 			{ omitsDeliveries: undefined },
@@ -82,43 +76,18 @@ describe("the fields", () => {
 			expect(verifyResponse(job.proposal, { ...response, ...change })).toBe(false);
 	});
 
-	it("are not read from a sentence under edition-5, nor from a refusal", () => {
-		for (const [hasFactFields, accept] of [
-			[true, true],
-			[false, false],
-		] as const) {
-			const agreement = new AgreementSimulation({ hasFactFields }).agreement(0);
-			expect(agreement.readReason({ accept, reason: SENTENCE })).toEqual({ reason: SENTENCE });
-		}
-	});
-
-	it.each([
-		["a job without edition-5", false, true],
-		["a refusal", true, false],
-	])("are a fault in %s", (_, hasFactFields, accept) => {
-		const job = new AgreementSimulation({ hasFactFields });
+	it("are a fault in a refusal", () => {
+		const job = new AgreementSimulation({});
 		const { jobId } = job.agreement(0);
-		const unsigned = { jobId, accept, commitment: new Uint8Array(32), reason: "", ...FACTS };
+		const unsigned = { jobId, accept: false, commitment: new Uint8Array(32), reason: "", ...FACTS };
 		const response = signResponse(job.proposal, job.keys[4]!, unsigned);
 		const { faults } = job.agreement(0).receive(job.peer(4), { kind: "response", response }, 0);
 		expect(faults).toMatchObject([{ peer: job.peer(4), code: "agreement.forged" }]);
 		expect(job.agreement(0).responses).toEqual([]);
 	});
 
-	it("make the start of a job without edition-5 invalid", () => {
-		const { job } = agree(true);
-		const rules = {
-			proposal: job.proposal,
-			electorate: { members: job.peers, corruption: 1 },
-			minimumCohort: 3,
-		};
-		const isValid = (hasFactFields: boolean) =>
-			isValidStart({ ...rules, hasFactFields }, job.agreed.start, 0, undefined);
-		expect([isValid(true), isValid(false)]).toEqual([true, false]);
-	});
-
 	it("are refused outside their ranges", () => {
-		const { response } = agree(true);
+		const { response } = agree();
 		const decode = (change: object) => () =>
 			decodeAgreementMessage(
 				encodeAgreementMessage({

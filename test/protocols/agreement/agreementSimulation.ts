@@ -57,11 +57,8 @@ export class AgreementSimulation {
 			readonly boundTo?: readonly number[];
 			readonly isLarge?: boolean;
 			readonly needsAll?: boolean;
-			readonly hasFactFields?: boolean;
 			/** What the members state when they accept by policy. */
 			readonly facts?: AcceptanceFacts;
-			/** The member whose build cannot read the job. */
-			readonly outdated?: number;
 			/** The federation's key, as each member knows it. */
 			readonly beaconKey?: (index: number) => Uint8Array | undefined;
 		} = {},
@@ -93,8 +90,6 @@ export class AgreementSimulation {
 			boundTo: () => settings.boundTo?.map((index) => this.peer(index)),
 			isLarge: settings.isLarge,
 			needsAll: settings.needsAll,
-			hasFactFields: settings.hasFactFields,
-			isOutdated: (peer) => this.peers.indexOf(peer) === settings.outdated,
 			random: this.#random,
 		};
 		this.simulation = new MachineSimulation({

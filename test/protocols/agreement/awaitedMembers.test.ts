@@ -20,17 +20,6 @@ test.each([
 });
 
 // Spec: AGR-5
-test("it does not wait for a connected member that cannot read the job", () => {
-	const job = new AgreementSimulation({
-		...SETTINGS,
-		outdated: 3,
-		answers: ["accept", "accept", "accept", "silent"],
-	});
-	job.run(60_000);
-	expect(job.participants(0)).toEqual([0, 1, 2]);
-});
-
-// Spec: AGR-5
 test("it does not wait for a member that is offline", () => {
 	const job = new AgreementSimulation({ ...SETTINGS, absent: () => [3] });
 	job.run();

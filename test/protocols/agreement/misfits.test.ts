@@ -4,8 +4,8 @@ import { AgreementSimulation } from "./agreementSimulation.ts";
 
 const answers = ["accept", "accept", "accept", "accept", "silent"] as const;
 
-function reportMisfit(hasFactFields: boolean) {
-	const job = new AgreementSimulation({ waitFor: "all", answers, hasFactFields });
+function reportMisfit() {
+	const job = new AgreementSimulation({ waitFor: "all", answers });
 	job.run(1000);
 	job.simulation.perform(job.peer(4), job.agreement(4).reportMisfit("label"));
 	job.run(30_000);
@@ -14,7 +14,7 @@ function reportMisfit(hasFactFields: boolean) {
 
 // Spec: AGR-11
 test("a misfit reaches only the submitter, also after its restart, and ends with the acceptance", () => {
-	const job = reportMisfit(true);
+	const job = reportMisfit();
 	job.simulation.crash(job.peer(0));
 	job.restart(0);
 	job.run(60_000);
@@ -27,15 +27,9 @@ test("a misfit reaches only the submitter, also after its restart, and ends with
 });
 
 test("a misfit can be withdrawn, and outlasts a refusal", () => {
-	const [withdrawn, refused] = [reportMisfit(true), reportMisfit(true)];
+	const [withdrawn, refused] = [reportMisfit(), reportMisfit()];
 	withdrawn.simulation.perform(withdrawn.peer(4), withdrawn.agreement(4).reportMisfit(undefined));
 	refused.respond(4, false);
 	for (const job of [withdrawn, refused]) job.run(60_000);
 	expect([withdrawn.agreement(0).misfits.size, refused.agreement(0).misfits.size]).toEqual([0, 1]);
-});
-
-test("a job that an earlier release can read has no such notice", () => {
-	const job = reportMisfit(false);
-	expect(job.agreement(4).reportMisfit("columns")).toEqual({});
-	expect(job.agreement(0).misfits.size).toBe(0);
 });

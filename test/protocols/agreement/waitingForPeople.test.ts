@@ -62,7 +62,7 @@ describe("waiting for all", () => {
 
 	test.each([
 		["is offline", { absent: () => [4] }],
-		["cannot read the job", { outdated: 4, answers: LAST_IS_SILENT }],
+		["does not answer", { answers: LAST_IS_SILENT }],
 	])("includes a member that %s", (_, settings) => {
 		const job = new AgreementSimulation({ waitFor: "all", ...settings });
 		pass(job, WEEK_MS);

@@ -55,6 +55,15 @@ const ALL = [
 	evaluation,
 ];
 
+function proposeBasic(stored: Specification): Specification {
+	const proposed = techniqueOf(stored).proposed?.(stored as never) ?? stored;
+	if (!("training" in proposed) || JSON.stringify(stored).includes("boosted_splines")) return proposed;
+	return {
+		...proposed,
+		training: { ...(proposed.training as object), finalMetrics: undefined },
+	} as Specification;
+}
+
 describe("every disclosure statement", () => {
 	it("is checked here for every technique", () => {
 		expect(new Set(ALL.map(techniqueOf))).toEqual(new Set(ALL_TECHNIQUES));
@@ -311,8 +320,7 @@ it("names the coarse totals of exact 32-bit studies and exact final evaluations,
 		disclosureOf(spec).items.some(({ what }) => what.includes("coarsely rounded"));
 	const named = new Set<unknown>();
 	for (const stored of ALL) {
-		const isSupported = (name: string) => name !== "full-metrics" && name !== "edition-5";
-		const proposed = techniqueOf(stored).proposed?.(stored as never, isSupported) ?? stored;
+		const { edition: _, ...proposed } = proposeBasic(stored) as Specification & { edition?: 5 };
 		if (stored.technique === "study") expect(names(proposed)).toBe(false);
 		const spec = stored.technique === "study" ? stored : proposed;
 		const hasTotals = spec.technique === "study" || hasBasicMetrics(spec);
@@ -325,10 +333,7 @@ it("names the coarse totals of exact 32-bit studies and exact final evaluations,
 
 it("says that the exact final evaluation of edition 5 depends on how its sums are split", () => {
 	const exact = ALL.filter((stored) => stored.technique !== "study")
-		.map(
-			(stored) =>
-				techniqueOf(stored).proposed?.(stored as never, (name) => name !== "full-metrics") ?? stored,
-		)
+		.map(proposeBasic)
 		.filter((spec) => hasBasicMetrics(spec) && !traitsOf(spec).promise);
 	expect(exact.length).toBeGreaterThan(1);
 	for (const spec of exact)

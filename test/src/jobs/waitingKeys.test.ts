@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { checkAnyJob } from "#src/catalog/specification.ts";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import { withPeerIds } from "#src/jobs/keys/memberKeys.ts";
 import { expiryMsOf } from "#src/jobs/keys/waitingKeys.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
@@ -13,16 +12,8 @@ const COUNT = {
 	query: { kind: "count", privacy: { epsilon: 1, delta: 1e-6 } },
 };
 
-test.each([{ waitFor: "all" }, { waitFor: "quorum" }, { waitFor: [peer] }, { expires: "14d" }])(
-	"a job with %o needs the capability",
-	(keys) => {
-		expect(capabilitiesOf(checkAnyJob({ ...COUNT, ...keys }))).toEqual(["waiting"]);
-	},
-);
-
 test("a job without the keys gets neither", () => {
 	expect(Object.keys(checkAnyJob(COUNT))).not.toContain("waitFor");
-	expect(capabilitiesOf(checkAnyJob(COUNT))).toEqual([]);
 });
 
 test.each([

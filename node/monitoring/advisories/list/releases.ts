@@ -1,5 +1,4 @@
 /** The released versions, and what tells them apart. Two call themselves 0.3.0, and are named after their store formats. */
-import type { JobCapability } from "#src/jobs/capabilities.ts";
 
 /** Oldest first. The last is this build, which may be a development version of it. */
 export const RELEASES = ["0.1.0", "0.2.0", "0.3.0+store8", "0.3.0+store9", "0.4.0", "0.5.0"] as const;
@@ -8,58 +7,8 @@ export type Release = (typeof RELEASES)[number];
 /** The releases that can link with each other: those of protocol version 4. */
 export const LINKING = releasesFrom("0.3.0+store8");
 
-/** The capabilities of jobs that each release added. Earlier releases refuse a job that needs one. */
-const ADDED: readonly (readonly [Release, readonly JobCapability[]])[] = [
-	[
-		"0.3.0+store9",
-		[
-			"revised-studies",
-			"disclosure-control",
-			"small-federations",
-			"embeddings",
-			"full-metrics",
-			"additive-model",
-			"calibration",
-			"tight-noise",
-			"learning-rate-factors",
-			"named-metrics",
-			"flower-apps",
-			"bundles",
-			"waiting",
-		],
-	],
-	[
-		"0.4.0",
-		[
-			"revised-embeddings",
-			"rich-columns",
-			"hashed-words",
-			"full-comparisons",
-			"additive-cells",
-			"trainer-buffers",
-			"own-loops",
-			"checkpoints",
-			"script-arguments",
-			"error-reports",
-			"settled-imputation",
-			"measured-columns",
-			"pipelined-sums",
-			"true-centres",
-			"filled-void-rounds",
-			"neutral-gaps",
-		],
-	],
-	["0.5.0", ["edition-5"]],
-];
-
 export function releasesFrom(first: Release): Release[] {
 	return RELEASES.slice(RELEASES.indexOf(first));
-}
-
-/** Returns the releases that can read a job with these capabilities. */
-export function releasesWith(needed: readonly JobCapability[]): Release[] {
-	const [first] = ADDED.findLast(([, added]) => added.some((name) => needed.includes(name))) ?? RELEASES;
-	return releasesFrom(first);
 }
 
 /**

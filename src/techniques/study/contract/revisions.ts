@@ -1,9 +1,3 @@
-/**
- * What each revision of a study does. All participants must compute the same sums and the same answer, bit for bit, so a
- * released revision never changes. Other code asks for a behavior by name, and never compares revision numbers.
- */
-import type { JobCapability } from "#src/jobs/capabilities.ts";
-
 /** The values of a job's key `revision`. A job without the key has revision 1, which is that of release 0.3. */
 export const REVISIONS = [2, 3, 4, 5] as const;
 export type Revision = (typeof REVISIONS)[number];
@@ -75,22 +69,19 @@ interface Row {
 	readonly also?: readonly (keyof Behaviors)[];
 	/** Present if the final state holds sentences, in either mode. */
 	readonly sentences?: ReleasedRevision;
-	/** What a member needs to take part. */
-	readonly capabilities: readonly JobCapability[];
 }
 
 /** No node proposes a private study of revision 4, but release 0.4.0 would run one as an exact study of that revision. */
 const TABLE: Readonly<Record<1 | Revision, Row>> = {
-	1: { exact: 1, private: 1, sentences: 1, capabilities: [] },
-	2: { exact: 2, private: 2, sentences: 2, capabilities: ["revised-studies"] },
-	3: { exact: 3, private: 3, sentences: 3, capabilities: ["revised-studies", "settled-imputation"] },
-	4: { exact: 4, private: 4, sentences: 4, capabilities: ["revised-studies", "true-centres"] },
+	1: { exact: 1, private: 1, sentences: 1 },
+	2: { exact: 2, private: 2, sentences: 2 },
+	3: { exact: 3, private: 3, sentences: 3 },
+	4: { exact: 4, private: 4, sentences: 4 },
 	// A private study scales its sums by the bounds, so it keeps clamping. It budgets no sum for the dispersion.
 	5: {
 		exact: 5,
 		private: 3,
 		also: ["groupsPrivateTimes", "estimatesBaselineHazard"],
-		capabilities: ["revised-studies", "true-centres", "edition-5"],
 	},
 };
 
@@ -117,36 +108,4 @@ export function findReleasedRevision({
 	revision,
 }: Pick<RevisedJob, "revision">): ReleasedRevision | undefined {
 	return TABLE[revision ?? 1].sentences;
-}
-
-export function listCapabilities(revision: Revision | undefined): readonly JobCapability[] {
-	return TABLE[revision ?? 1].capabilities;
-}
-
-/** What a study uses that not every revision can run. */
-interface Uses {
-	readonly clusteredErrors: boolean;
-	readonly imputation: boolean;
-	/** Keys or terms that release 0.3 does not read. */
-	readonly newerKeys: boolean;
-	/** A kind of analysis that release 0.4.0 lacks. */
-	readonly newerKind?: boolean;
-}
-
-/**
- * Returns the newest revision that all members run, or else the oldest that has what the study uses.
- * Earlier revisions hide fewer small counts, and any member can claim to be old. So a job file's 4 or 5 is a minimum.
- */
-export function chooseRevision(
-	{ revision: written, privacy }: RevisedJob,
-	uses: Uses,
-	allSupport: (capability: JobCapability) => boolean,
-): Revision | undefined {
-	if (written === 5 || uses.newerKind) return 5;
-	if (listCapabilities(5).every((capability) => allSupport(capability))) return 5;
-
-	const isExact = privacy.mechanism === "none";
-	if (isExact && (written === 4 || uses.clusteredErrors || allSupport("true-centres"))) return 4;
-	if (uses.imputation) return 3;
-	return uses.newerKeys || allSupport("revised-studies") ? 2 : undefined;
 }

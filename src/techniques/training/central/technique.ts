@@ -78,8 +78,8 @@ export function centralForm<Submitted extends Federated, Resolved extends Submit
 			together.replaced?.(federated(spec), where, own);
 			return undefined;
 		},
-		proposed: (spec, allSupport) => ({
-			...(together.proposed?.(federated(spec), allSupport) ?? spec),
+		proposed: (spec) => ({
+			...(together.proposed?.(federated(spec)) ?? spec),
 			technique: name,
 		}),
 		resolved: (spec, own) => ({ ...together.resolved(federated(spec), own), technique: name }),

@@ -67,10 +67,9 @@ export function releasesEvaluations({ schedule, records }: EvaluationKeys): bool
 
 /**
  * A new job with its share and its final metrics filled in.
- * @param allSupportFull whether every member can measure the full metrics
  * @throws AlthingError `job.invalid` if the job asks for full metrics and cannot have them
  */
-export function withFinalEvaluation<Spec extends EvaluatedJob>(spec: Spec, allSupportFull = true): Spec {
+export function withFinalEvaluation<Spec extends EvaluatedJob>(spec: Spec): Spec {
 	const { finalMetrics: asked, ...training } = spec.training;
 	const obstacle = obstacleToFullMetrics(spec);
 	if (asked === "full" && obstacle !== undefined)
@@ -81,7 +80,7 @@ export function withFinalEvaluation<Spec extends EvaluatedJob>(spec: Spec, allSu
 	if (!releasesEvaluations(training)) return { ...spec, training };
 
 	const { finalEvaluationShare = DEFAULT_SHARE } = training;
-	const isFull = asked === undefined ? allSupportFull && obstacle === undefined : asked === "full";
+	const isFull = asked === undefined ? obstacle === undefined : asked === "full";
 	return {
 		...spec,
 		training: { ...training, finalEvaluationShare, ...(isFull && { finalMetrics: "full" }) },

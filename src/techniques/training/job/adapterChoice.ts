@@ -27,10 +27,3 @@ export function findAdapterContradiction({ model }: WithModel): string | undefin
 	const unknown = model.adapter.tensors.find(([, source]) => !trained.has(source));
 	return unknown && `model.adapter names ${unknown[1]}, which model.layout does not have.`;
 }
-
-/** Returns a new job without `model.adapter` if a member's release would refuse the key. The job trains the same. */
-export function dropUnsupportedAdapter<Spec extends WithModel>(spec: Spec, isSupported: boolean): Spec {
-	if (isSupported || spec.model.adapter === undefined) return spec;
-	const { adapter: _, ...model } = spec.model;
-	return { ...spec, model };
-}

@@ -90,13 +90,10 @@ export function cellsOf({ model }: Pick<AdditiveKeys, "model">): number | undefi
 	return isAdditive({ model }) ? model.cells : undefined;
 }
 
-/** Fills in `model.neutralGaps` for a new job. A signed job without the key keeps its states, and earlier builds refuse any value. */
-export function withNeutralGaps<Spec extends Pick<AdditiveKeys, "model">>(
-	spec: Spec,
-	isSupported: boolean,
-): Spec {
+/** Fills in `model.neutralGaps` for a new job. A signed job without the key keeps its states. */
+export function withNeutralGaps<Spec extends Pick<AdditiveKeys, "model">>(spec: Spec): Spec {
 	if (!isAdditive(spec)) return spec;
-	const { neutralGaps = isSupported, ...model } = spec.model;
+	const { neutralGaps = true, ...model } = spec.model;
 	return { ...spec, model: neutralGaps ? { ...model, neutralGaps } : model };
 }
 

@@ -97,9 +97,9 @@ function canCalibrate(job: JobKeys): boolean {
 	return isAutomatic(job) && !isAdditive(job) && job.privacy.mechanism === "distributed_gaussian";
 }
 
-/** Returns a new job that calibrates by default, if it may be a classifier. A job that opts out keeps no key for older builds to refuse. */
-export function withDefaultCalibration<Spec extends JobKeys>(spec: Spec, isSupported: boolean): Spec {
-	const isDefault = isSupported && canCalibrate(spec) && spec.model.kind !== "linear_regression";
+/** Returns a new job that calibrates by default, if it may be a classifier. A job that opts out is signed without the key. */
+export function withDefaultCalibration<Spec extends JobKeys>(spec: Spec): Spec {
+	const isDefault = canCalibrate(spec) && spec.model.kind !== "linear_regression";
 	const { calibration = isDefault, ...training } = spec.training;
 	return { ...spec, training: calibration ? { ...training, calibration } : training };
 }

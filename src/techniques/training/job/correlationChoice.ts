@@ -1,11 +1,11 @@
-/** What a job with correlated noise needs from the members' builds and datasets. */
+/** What a job with correlated noise needs from the members' datasets. */
 import type { OwnRecords, Unfit } from "#src/jobs/ownRecords.ts";
 import type { JobSpec } from "./jobSchema.ts";
 
-/** Fills in `fillVoidRounds` for a new job. A signed job without the key keeps its states, and earlier builds refuse any value. */
-export function withFilledVoidRounds<Spec extends JobSpec>(spec: Spec, isSupported: boolean): Spec {
+/** Fills in `fillVoidRounds` for a new job. A signed job without the key keeps its states. */
+export function withFilledVoidRounds<Spec extends JobSpec>(spec: Spec): Spec {
 	if (spec.privacy.mechanism !== "distributed_gaussian") return spec;
-	const { fillVoidRounds = isSupported && spec.privacy.correlation === "tree", ...privacy } = spec.privacy;
+	const { fillVoidRounds = spec.privacy.correlation === "tree", ...privacy } = spec.privacy;
 	return { ...spec, privacy: fillVoidRounds ? { ...privacy, fillVoidRounds } : privacy };
 }
 

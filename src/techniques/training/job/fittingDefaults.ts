@@ -1,4 +1,3 @@
-import type { JobCapability } from "#src/jobs/capabilities.ts";
 import { withNeutralGaps } from "./additiveChoice.ts";
 import { withDefaultCalibration } from "./automaticChoice.ts";
 import type { JobSpec } from "./jobSchema.ts";
@@ -8,11 +7,6 @@ import { withTightNoise } from "./privacyChoice.ts";
  * Fills in the defaults of a new job that determine how its model is fitted and noised. The canary audit applies them
  * too, so that it tests what a new job would run.
  */
-export function fillFittingDefaults<Spec extends JobSpec>(
-	spec: Spec,
-	allSupport: (capability: JobCapability) => boolean,
-): Spec {
-	const calibrated = withDefaultCalibration(spec, allSupport("calibration"));
-	const neutral = withNeutralGaps(calibrated, allSupport("neutral-gaps"));
-	return withTightNoise(neutral, allSupport("tight-noise"));
+export function fillFittingDefaults<Spec extends JobSpec>(spec: Spec): Spec {
+	return withTightNoise(withNeutralGaps(withDefaultCalibration(spec)));
 }

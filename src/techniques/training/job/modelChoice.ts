@@ -237,13 +237,10 @@ export function sentCodeContradiction({ model, privacy }: ModelAndPrivacy): stri
 	return undefined;
 }
 
-/**
- * Fills in `model.errorReports` for a new job. Earlier builds refuse the key, so a job has it only if it is true.
- * @param isSupported whether every member has the capability `error-reports`
- */
-export function withErrorReports<Spec extends ModelAndPrivacy>(spec: Spec, isSupported: boolean): Spec {
+/** Fills in `model.errorReports` for a new job. A signed job has the key only if it is true. */
+export function withErrorReports<Spec extends ModelAndPrivacy>(spec: Spec): Spec {
 	if (spec.model.kind !== "trainer") return spec;
-	const isUsual = isSupported && spec.model.bundle === true && spec.privacy.mechanism === "none";
+	const isUsual = spec.model.bundle === true && spec.privacy.mechanism === "none";
 	const { errorReports: reports = isUsual, ...model } = spec.model;
 	return { ...spec, model: reports ? { ...model, errorReports: true } : model };
 }

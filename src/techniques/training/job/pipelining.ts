@@ -10,17 +10,12 @@ import { resolveJobSpec } from "./jobSpec.ts";
 import { modelFor } from "./modelChoice.ts";
 
 /**
- * Earlier builds refuse the key, so a job has it only if it is true. A signed job without it keeps its sessions.
+ * A signed job has the key only if it is true.
  * @param own the schema of the submitter's dataset
- * @param isSupported whether every member has the capability `pipelined-sums`
  */
-export function withPipelining(
-	spec: Specification,
-	own: DatasetSchema | undefined,
-	isSupported: boolean,
-): Specification {
+export function withPipelining(spec: Specification, own: DatasetSchema | undefined): Specification {
 	if (!isNetworkJob(spec)) return spec;
-	const { pipelined = isSupported && isLarge(spec, own), ...aggregation } = spec.aggregation;
+	const { pipelined = isLarge(spec, own), ...aggregation } = spec.aggregation;
 	return { ...spec, aggregation: pipelined ? { ...aggregation, pipelined } : aggregation };
 }
 

@@ -5,7 +5,6 @@
 import { AlthingError } from "#crypto/error.ts";
 import { derivationKeysOf } from "#src/data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import type { JobCapability } from "#src/jobs/capabilities.ts";
 import { DEFAULT_SAMPLED_ROWS } from "#src/jobs/keys/personLimits.ts";
 import { TREE_KINDS } from "#src/learning/treeKinds.ts";
 import { cellsFor, curveCount, MAX_CURVES } from "./additiveChoice.ts";
@@ -26,8 +25,6 @@ export interface TrainingRequest extends Allowance {
 	readonly trainingRows?: number | undefined;
 	/** The noisy number of those that the job will really use, if they were counted. */
 	readonly countedRows?: number | undefined;
-	/** The capabilities that some participant lacks. */
-	readonly lacked?: readonly JobCapability[] | undefined;
 	/** The model that the user asked for. */
 	readonly model?: PlannedModel | undefined;
 	/** Whether the model will be exported in a format that holds only trees. */
@@ -37,10 +34,7 @@ export interface TrainingRequest extends Allowance {
 	readonly sitesPerPerson?: number | undefined;
 }
 
-type ModelRequest = Pick<
-	TrainingRequest,
-	"schema" | "model" | "needsTrees" | "lacked" | "trainingRows" | "countedRows"
->;
+type ModelRequest = Pick<TrainingRequest, "schema" | "model" | "needsTrees" | "trainingRows" | "countedRows">;
 
 export interface ModelChoice {
 	readonly model: PlannedModel;
@@ -106,7 +100,7 @@ export function planAhead(request: Pick<TrainingRequest, "epsilon" | "delta" | "
 
 /** Returns the models to try, best first. A later one is for a node that refuses those before it. */
 export function modelChoices(request: ModelRequest): ModelChoice[] {
-	const { schema, model, needsTrees, lacked = [] } = request;
+	const { schema, model, needsTrees } = request;
 	if (model?.kind === "additive") return additiveChoices(request, "you asked for it");
 	if (schema.label.kind === "survival") return listSurvivalChoices(request);
 	if (model !== undefined) return [{ model, reason: "you asked for it" }];
@@ -119,8 +113,6 @@ export function modelChoices(request: ModelRequest): ModelChoice[] {
 	const { features } = schema;
 	if (("count" in features ? features.count : curveCount(schema)) > MAX_CURVES)
 		return [linearChoice(schema, `the dataset has more than ${MAX_CURVES} numeric and date columns`)];
-	if (lacked.includes("additive-model"))
-		return [linearChoice(schema, "a member must upgrade to train an additive model")];
 	return [
 		...additiveChoices(request, "it is the default"),
 		linearChoice(schema, "an additive model would be refused"),
@@ -140,23 +132,19 @@ function listSurvivalChoices(request: ModelRequest): ModelChoice[] {
 }
 
 /** Cells, the weights of codes and of interaction tables, make the model much larger. */
-function additiveChoices(
-	{ schema, trainingRows, countedRows, lacked = [] }: ModelRequest,
-	reason: string,
-): ModelChoice[] {
+function additiveChoices({ schema, trainingRows, countedRows }: ModelRequest, reason: string): ModelChoice[] {
 	const kind = "additive";
 	const cells = cellsFor(schema, countedRows ?? trainingRows ?? 0);
 
-	const plain = (why: string) => ({
-		model: { kind },
-		reason,
-		caveat: `The model has no weights for codes or interaction tables, because ${why}.`,
-	});
-	if (lacked.includes("additive-cells")) return [plain("a member must upgrade first")];
 	const tooLarge = "a larger model would be refused";
 	const caveat = `The model has ${FEW_CELLS} weights for codes and interaction tables instead of ${cells}, because ${tooLarge}.`;
 	const fewer = cells > FEW_CELLS ? [{ model: { kind, cells: FEW_CELLS }, reason, caveat }] : [];
-	return [{ model: { kind, cells }, reason }, ...fewer, plain(tooLarge)];
+	const plain = {
+		model: { kind },
+		reason,
+		caveat: `The model has no weights for codes or interaction tables, because ${tooLarge}.`,
+	};
+	return [{ model: { kind, cells }, reason }, ...fewer, plain];
 }
 
 function linearChoice({ label }: DatasetSchema, reason: string): ModelChoice {

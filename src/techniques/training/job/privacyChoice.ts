@@ -192,13 +192,10 @@ export function personBounds(
 	return personBoundsOf(privacy, DEFAULT_SAMPLED_ROWS);
 }
 
-/** Fills in `tightNoise` for a new job. A signed job without the key keeps its plan, and earlier builds refuse any value. */
-export function withTightNoise<Spec extends { readonly privacy: PrivacyChoice }>(
-	spec: Spec,
-	isSupported = true,
-): Spec {
+/** Fills in `tightNoise` for a new job. A signed job without the key keeps its plan. */
+export function withTightNoise<Spec extends { readonly privacy: PrivacyChoice }>(spec: Spec): Spec {
 	if (spec.privacy.mechanism !== "distributed_gaussian") return spec;
-	const { tightNoise = isSupported && spec.privacy.correlation === "none", ...privacy } = spec.privacy;
+	const { tightNoise = spec.privacy.correlation === "none", ...privacy } = spec.privacy;
 	return { ...spec, privacy: tightNoise ? { ...privacy, tightNoise } : privacy };
 }
 

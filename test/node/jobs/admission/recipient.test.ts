@@ -5,7 +5,6 @@ import { requireOwnRecipient } from "#node/jobs/admission/recipient.ts";
 import { countNeededToStart } from "#node/jobs/admission/selection.ts";
 import { requireSumProtection, withSumProtection } from "#node/jobs/admission/sumProtection.ts";
 import { requireEnoughUpgraded } from "#node/jobs/admission/upgrades.ts";
-import { SPOKEN } from "#protocols/version.ts";
 import { plainDisclosure } from "#src/catalog/plainDisclosure.ts";
 import { digitsJob } from "#test/src/techniques/training/federation.ts";
 import { charterOf } from "../oneNode.ts";
@@ -46,14 +45,13 @@ it("lets a submitter name only itself", () => {
 		expect(() => requireOwnRecipient({ recipient }, centre)).toThrow("must be its submitter");
 });
 
-it("names a member of version 0.4.0 that the job cannot do without", () => {
-	const old = { capabilities: SPOKEN.capabilities!.filter((name) => name !== "edition-5") };
+it("names a member on another version that the job cannot do without", () => {
+	const old = { upgrade: { who: "peer", to: "althing 9.0.0" } };
 	const network = { versions: { of: (peer: string) => (peer === hospital ? old : {}) } } as never;
 
 	expect(() => requireEnoughUpgraded(job, charterOf(keys.slice(0, 4)), network)).toThrow(
 		expect.objectContaining({ code: "job.upgrade_needed", facts: { peers: [hospital] } }),
 	);
-	expect(() => requireEnoughUpgraded(job, charterOf(keys.slice(0, 4)), network)).toThrow("`recipient: none`");
 	expect(requireEnoughUpgraded(job, charterOf(keys), network)).toEqual([
 		expect.stringContaining("must upgrade"),
 	]);

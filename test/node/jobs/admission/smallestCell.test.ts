@@ -5,10 +5,8 @@ import { amendedRules } from "#node/federation/rules/rulesFile.ts";
 import { refusalByAmendment } from "#node/jobs/admission/amendedRules.ts";
 import { floorViolation } from "#node/jobs/admission/charterFloor.ts";
 import { proposedJob } from "#node/jobs/proposedJob.ts";
-import { readableWithout } from "#protocols/offers/offerList.ts";
 import { SPOKEN } from "#protocols/version.ts";
 import { resolveSpecification } from "#src/catalog/specification.ts";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import { datasetSchemaShape } from "#src/data/schema.ts";
 import { charter } from "../judging.ts";
 
@@ -105,14 +103,4 @@ it.each([
 	[{ smoker: 1 }, "only numbers and dates have bins"],
 ])("refuses identifying: %j", (identifying, message) => {
 	expect(() => schemaWith(identifying)).toThrow(message);
-});
-
-it("keeps a schema with marks from builds that cannot read it", () => {
-	const marked = schemaWith({ age: 5 });
-	expect(capabilitiesOf(propose(undefined, {}, marked))).toContain("disclosure-control");
-	expect(capabilitiesOf(propose(undefined))).not.toContain("disclosure-control");
-
-	const offers = new Map(Object.entries({ marked, plain: schemaWith() }));
-	expect([...readableWithout(offers, ["disclosure-control"]).keys()]).toEqual(["plain"]);
-	expect(readableWithout(offers, ["embeddings"])).toEqual(offers);
 });

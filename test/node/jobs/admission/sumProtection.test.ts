@@ -5,7 +5,7 @@ import { requireCharter } from "#node/jobs/admission/charterFloor.ts";
 import { minParticipantsOf } from "#node/jobs/admission/selection.ts";
 import { countUsuallyNeeded, deriveSumTerms, withSumProtection } from "#node/jobs/admission/sumProtection.ts";
 import { countNeeded } from "#protocols/aggregation/index.ts";
-import { capabilitiesOf, disclosureOf } from "#src/catalog/techniques.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
 import { ASSUMPTIONS } from "#src/jobs/disclosure.ts";
 import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import { planJob } from "#test/src/catalog/jobPlan.ts";
@@ -28,7 +28,6 @@ describe("a new job", () => {
 	test.each([3, 4])("withstands one cheater among %i, with the same survivors", async (members) => {
 		const { stated, who } = proposed(members);
 		expect(who).toEqual({ participants: members, corruption: 1, minimumSurvivors: members });
-		expect(capabilitiesOf(stated)).toContain("small-federations");
 		expect(await judge({ spec: stated, members: [members] })).toEqual({ decision: "accept" });
 	});
 
@@ -60,23 +59,19 @@ describe("the members that a job needs", () => {
 
 	// Spec: RND-13
 	test.each([
-		[2, PAIR, true, 2],
-		[3, {}, true, 3],
-		[3, TWO_OF_THREE, true, 2],
-		[3, TWO_OF_THREE, false, 3],
-		[4, {}, true, 4],
-		[4, TWO_OF_THREE, true, 3],
-		[5, TWO_OF_THREE, true, 4],
-	])(
-		"are the same for its rounds and for doctor: %i with %o, upgraded %s",
-		(members, rules, isCurrent, needed) => {
-			const own = charter(rules, keys.slice(0, members));
-			const { stated, who } = proposed(members, rules, isCurrent ? current() : spec());
-			const peers = own.members.map(({ peer }) => peer);
-			expect(countNeeded(deriveSumTerms(stated, own, peers, who.minimumSurvivors)).members).toBe(needed);
-			expect(countUsuallyNeeded(own, isCurrent)).toBe(needed);
-		},
-	);
+		[2, PAIR, 2],
+		[3, {}, 3],
+		[3, TWO_OF_THREE, 2],
+		[4, {}, 4],
+		[4, TWO_OF_THREE, 3],
+		[5, TWO_OF_THREE, 4],
+	])("are the same for its rounds and for doctor: %i with %o", (members, rules, needed) => {
+		const own = charter(rules, keys.slice(0, members));
+		const { stated, who } = proposed(members, rules, current());
+		const peers = own.members.map(({ peer }) => peer);
+		expect(countNeeded(deriveSumTerms(stated, own, peers, who.minimumSurvivors)).members).toBe(needed);
+		expect(countUsuallyNeeded(own)).toBe(needed);
+	});
 
 	// Spec: RND-13
 	test("to start are as many as its sums need, unless it is for version 0.4.0", () => {

@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import { requireCurrentFit } from "#node/jobs/admission/currentFit.ts";
 import { oversizedTestSet } from "#node/jobs/admission/testSetRoom.ts";
-import { techniqueOf } from "#src/catalog/techniques.ts";
 import { planJob } from "#test/src/catalog/jobPlan.ts";
 import { judge, spec } from "../judging.ts";
 
@@ -29,7 +28,6 @@ it("refuses a test set that could wrap the final evaluation, and accepts it with
 	expect(await answer(ROOM + 1, roomy)).toEqual({ decision: "accept" });
 	expect(await answer(ROOM + 2, roomy)).toMatchObject({ code: CODE });
 	expect(planJob(roomy, WHO).planned).toMatchObject({ final: { scale: 512 } });
-	expect(techniqueOf(roomy).capabilities?.(roomy)).toEqual(["large-test-sets"]);
 });
 
 it("checks a dataset again during the job, by its rounded size", () => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { oversizedTestSet } from "#node/jobs/admission/testSetRoom.ts";
 import { coarseSumNotices, widened } from "#node/jobs/admission/widening.ts";
 import { checkAnyJob, checkSignedJob, resolveSpecification } from "#src/catalog/specification.ts";
-import { asProposed, capabilitiesOf } from "#src/catalog/techniques.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
 import type { SumPlan } from "#src/jobs/sumRounds.ts";
 import { planJob } from "#test/src/catalog/jobPlan.ts";
 import { sitesOf } from "#test/src/techniques/wideSumsForTests.ts";
@@ -41,12 +41,12 @@ describe.each(Object.entries(JOBS))("%s", (_, keys) => {
 		planJob(asked, { ...sitesOf(sites), largestSize }) as SumPlan;
 
 	it.each([3, 5, 10])(
-		"is planned at every size among %i sites, and names the capability with 64 bits only",
+		"is planned at every size among %i sites, and is signed with sumBits at 64 bits only",
 		(sites) => {
 			const widths = [1e7, 2e7, 5e7, 1e8, 2e8, 5e8, 1e9, 3.8e9, 1e10].map((size) => {
 				const plan = planAt(size, sites);
 				const signed = checkSignedJob(widened(spec, plan, undefined) ?? spec);
-				expect(capabilitiesOf(signed).includes("wide-sums")).toBe(plan.modulusBits === 64);
+				expect("sumBits" in signed.aggregation).toBe(plan.modulusBits === 64);
 				return plan.modulusBits;
 			});
 			expect(widths.join()).toMatch(/^(32,)+(64,)+64$/);
@@ -88,7 +88,6 @@ it.each([
 		const narrow = planJob(spec, sitesOf(10));
 		expect(widened(spec, narrow, { heldOutRows: narrow.testRecordRoom! })).toBeUndefined();
 		const wide = checkSignedJob(widened(spec, narrow, { heldOutRows: narrow.testRecordRoom! + 1 }));
-		expect(capabilitiesOf(wide)).toContain("wide-sums");
 		const plan = planJob(wide, sitesOf(10));
 		expect(plan).toMatchObject({ evaluationRing: ring });
 		expect(oversizedTestSet(wide, plan, { heldOutRows: 2 ** 35 })).toBeUndefined();

@@ -9,7 +9,6 @@ import { buildCover } from "#node/training/agree/cover.ts";
 import { FileApprovals } from "#node/training/agree/fileApprovals.ts";
 import { type JointRun, JointRuns } from "#node/training/runs/runs.ts";
 import { buildJobDescription } from "#node/training/train/cardText.ts";
-import { SPOKEN } from "#protocols/version.ts";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
 import { asProposed, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
 import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
@@ -231,19 +230,19 @@ describe("an approval with a file", () => {
 });
 
 describe("a measurement that a training follows", () => {
-	it("is refused, by the member's name, if one has an earlier build", () => {
+	it("is refused, by the member's name, if one is on another version", () => {
 		const members = ["a", "b", "c"].map((peer) => ({ peer, organization: `Clinic ${peer}` }));
-		const check = (lacked: string) => () => {
-			const capabilities = SPOKEN.capabilities!.filter((name) => name !== lacked);
-			const versions = { of: (peer: string) => (peer === "c" ? { capabilities } : SPOKEN) };
+		const check = (outdated: string) => () => {
+			const upgrade = { who: "peer", to: "althing 9.0.0" };
+			const versions = { of: (peer: string) => (peer === outdated ? { upgrade } : {}) };
 			requireWaitable(
 				{ ...measurement.spec, waitFor: "all" },
 				{ members, rules: {} } as never,
 				{ versions } as never,
 			);
 		};
-		expect(check("measured-columns")).toThrow("Clinic c must upgrade");
-		expect(check("flower-apps")).not.toThrow();
+		expect(check("c")).toThrow("Clinic c must upgrade");
+		expect(check("stranger")).not.toThrow();
 	});
 
 	const strict = { ...columns, age: { kind: "number", bounds: [0, 1] } };

@@ -54,7 +54,7 @@ async function prepare(setting: Setting): Promise<TrainingRun> {
 		training: { optimizer: "automatic", rounds: ROUNDS, expectedBatch: 500, finalEvaluationShare: 1 },
 		privacy: { epsilon: 2, samplingRate: 1, ...privacy },
 	});
-	const spec = resolveJobSpec(withDefaultCalibration(job, true));
+	const spec = resolveJobSpec(withDefaultCalibration(job));
 	const who = { participants, corruption: 0, minimumSurvivors: participants };
 	const sound = planTraining(spec, who);
 	const plan = {

@@ -1,7 +1,6 @@
 /** How a job's `time` and `event` become a label. */
 import { describe, expect, it } from "vitest";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import { RecordShaper } from "#src/data/columns.ts";
 import { sourceColumnsOf } from "#src/data/derivation/derivationText.ts";
 import { ChunkDeriver } from "#src/data/derivation/deriveChunk.ts";
@@ -136,9 +135,8 @@ describe("a job with a time and an event", () => {
 	const resolve = (keys: object) =>
 		resolveSpecification(checkAnyJob({ name: "job", data, privacy: { epsilon: 1 }, ...keys }));
 
-	it("needs upgraded members, and has no learning curve", () => {
+	it("has no learning curve", () => {
 		const spec = resolve({ model: { kind: "additive" } });
-		expect(capabilitiesOf(spec)).toContain("edition-5");
 		expect(spec).toMatchObject({ training: { finalEvaluationShare: 1, finalMetrics: "full" } });
 		expect(() => resolve({ model: { kind: "additive" }, training: { finalEvaluationShare: 0.8 } })).toThrow(
 			"Remove training.finalEvaluationShare",

@@ -6,10 +6,7 @@ import {
 	writeAdapterModel,
 } from "#src/learning/formats/peftAdapter.ts";
 import { parseModel } from "#src/learning/model.ts";
-import {
-	dropUnsupportedAdapter,
-	findAdapterContradiction,
-} from "#src/techniques/training/job/adapterChoice.ts";
+import { findAdapterContradiction } from "#src/techniques/training/job/adapterChoice.ts";
 
 const layout: [string, number[]][] = [
 	["q.lora_A.wards.weight", [1, 2]],
@@ -71,11 +68,5 @@ describe("a PEFT adapter", () => {
 		expect(findAdapterContradiction({ model: { ...model, layout: layout.slice(1) } })).toContain(
 			"q.lora_A.wards",
 		);
-	});
-
-	it("is left out of a job with a member of an earlier release", () => {
-		const spec = { model: { kind: "trainer", layout, adapter } };
-		expect(dropUnsupportedAdapter(spec, true)).toBe(spec);
-		expect(dropUnsupportedAdapter(spec, false)).toStrictEqual({ model: { kind: "trainer", layout } });
 	});
 });

@@ -4,7 +4,7 @@ import { heldOutMetrics } from "#node/api/jobs/metrics.ts";
 import { floorViolation } from "#node/jobs/admission/charterFloor.ts";
 import { evaluationView } from "#node/models/evaluationView.ts";
 import { checkAnyJob } from "#src/catalog/specification.ts";
-import { capabilitiesOf, traitsOf } from "#src/catalog/techniques.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
 import type { CodedRecords } from "#src/data/dataset.ts";
 import { describeProgress, ProgressEstimator } from "#src/jobs/progress.ts";
 import type { GuardedPerformance } from "#src/learning/performance/pooled/result.ts";
@@ -165,9 +165,8 @@ describe("the job", () => {
 
 	it("has rounds to spare after the longest fit", () => expect(MAX_ROUNDS).toBeGreaterThan(2 * MAX_FIT_SUMS));
 
-	it("needs the newest release, and a charter that allows exact results", () => {
+	it("needs a charter that allows exact results", () => {
 		const spec = resolveJob({});
-		expect(capabilitiesOf(spec)).toContain("edition-5");
 		const floor = { maximumEpsilon: 8, maximumDelta: 1e-5, techniques: [], requireDifferentialPrivacy: true };
 		expect(floorViolation(spec, floor)?.message).toContain(
 			"privacyFloor.allowExactResults with `althing federation amend",

@@ -236,18 +236,11 @@ describe("across sites", () => {
 		},
 	);
 
-	it("compares fully only if every member can, and signs nothing new otherwise", () => {
-		const proposed = (keys: object, allSupport: boolean) =>
-			evaluations.proposed!(planned(2, keys).spec, () => allSupport).evaluation;
-		expect(proposed({}, true).comparisons).toBe("full");
-		expect(proposed({ comparisons: "full" }, false).comparisons).toBe("full");
-		for (const basic of [
-			proposed({}, false),
-			proposed({ comparisons: "basic" }, true),
-			proposed({ by: undefined, sites: [] }, true),
-		])
-			expect(basic).not.toHaveProperty("comparisons");
-		expect(evaluations.capabilities!(planned(2, { comparisons: "full" }).spec)).toEqual(["full-comparisons"]);
+	it("compares fully unless the job declines, or has nothing to compare", () => {
+		const proposed = (keys: object) => evaluations.proposed!(planned(2, keys).spec).evaluation;
+		expect(proposed({}).comparisons).toBe("full");
+		expect(proposed({ comparisons: "basic" })).not.toHaveProperty("comparisons");
+		expect(proposed({ by: undefined, sites: [] })).not.toHaveProperty("comparisons");
 	});
 
 	it("finds the site that a model fails, under the noise that is charged to held-out records", async () => {

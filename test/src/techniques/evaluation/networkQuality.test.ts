@@ -61,10 +61,10 @@ it.each([
 			privacy,
 		};
 		const spec = resolveSpecification(
-			asProposed(
-				checkAnyJob({ ...job, technique: "federated_learning" }),
-				(name) => hasEdition || name !== "edition-5",
-			),
+			{
+				...asProposed(checkAnyJob({ ...job, technique: "federated_learning" })),
+				...(!hasEdition && { edition: undefined }),
+			},
 			description,
 		) as ResolvedJobSpec;
 		const plan = planTraining(spec, WHO);

@@ -1,6 +1,5 @@
 /** The query `columns`: its cells, its sensitivity and its errors. */
 import { describe, expect, it } from "vitest";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import { BUCKETS, bucketOfText, unlistedCode } from "#src/data/features/buckets.ts";
 import { dayOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
 import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
@@ -75,10 +74,5 @@ describe("the query columns", () => {
 	it("refuses a grid that does not suit a column", () => {
 		expect(() => countsOf([], [{ column: "dose", grid: "buckets" }])).toThrow("no buckets");
 		expect(() => countsOf([], [{ column: "ward", grid: "years" }])).toThrow("not numbers");
-	});
-
-	it("needs a capability that earlier builds lack", () => {
-		const job = { technique: "query", data: { set: "any" }, aggregation: {}, query: { kind: "columns" } };
-		expect(capabilitiesOf(job as never)).toContain("measured-columns");
 	});
 });

@@ -4,8 +4,7 @@ import { describe, expect, it } from "vitest";
 import { codesOf } from "#node/models/rows.ts";
 import { trainTrees } from "#src/analysis/simulation/trees.ts";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
-import { asProposed, capabilitiesOf } from "#src/catalog/techniques.ts";
-import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
 import { bucketName } from "#src/data/features/bucketName.ts";
 import { bucketOfBits, bucketOfText } from "#src/data/features/buckets.ts";
 import { dayOf } from "#src/data/features/featureColumns.ts";
@@ -85,16 +84,6 @@ describe("trees", () => {
 			'unlisted codes of "code"',
 		]);
 		expect(() => treeJob(schemaOf(ONLY_CODES), { kind })).toThrow('cannot use column "code"');
-	});
-
-	it("need the capability only with such a column or a weekday", () => {
-		expect(capabilitiesOf(treeJob(SCHEMA, { kind }))).toContain("rich-columns");
-		const plain = schemaOf({ at: { ...COLUMNS.at, kind: "date" } });
-		expect(capabilitiesOf(treeJob(plain, { kind }))).not.toContain("rich-columns");
-		const onSundays = {
-			data: { set: "visits", description: effectiveSchema(plain, { where: "weekday(at) = 0" }, "model") },
-		};
-		expect(capabilitiesOf({ ...treeJob(plain, { kind }), ...onSundays } as never)).toContain("rich-columns");
 	});
 });
 

@@ -7,7 +7,6 @@ import type {
 	Propensity,
 	TableOne,
 } from "#src/techniques/study/contract/answer.ts";
-import { studies } from "#src/techniques/study/technique.ts";
 import { copied } from "./copies.ts";
 import { CURVES, GLMS, jobOf, POOLED, planOf, recordsOfSites, vector } from "./pooledTable.ts";
 import { codesOf, expectAgreement } from "./regression/fitting.ts";
@@ -79,10 +78,6 @@ describe("an exact study of 40 billion records", { tags: "slow" }, () => {
 	test("is refused if it was signed with 32-bit sums", async () => {
 		const spec = jobOf([TABLE]);
 		const narrow = { ...spec, aggregation: { phaseTimeoutMs: 5000 } };
-		expect([spec, narrow].map(studies.capabilities!)).toEqual([
-			["studies", "large-studies", "revised-studies", "true-centres", "edition-5"],
-			["studies", "revised-studies", "true-centres", "edition-5"],
-		]);
 		expect(await answersTo(narrow)).toMatchObject([{ refused: { code: "study.overflow" } }]);
 	});
 });

@@ -1,8 +1,6 @@
 /** A study without `revision` may have a participant that runs release 0.3. */
 import { createHash } from "node:crypto";
 import { expect, it } from "vitest";
-import { checkAnyJob } from "#src/catalog/specification.ts";
-import { asProposed } from "#src/catalog/techniques.ts";
 import { findBehaviors } from "#src/techniques/study/contract/revisions.ts";
 import { CURVES, GLMS, jobOf, planOf, recordsOfSites, TERMS } from "./pooledTable.ts";
 import { runStudy } from "./wholeStudy.ts";
@@ -15,18 +13,6 @@ const ANALYSES = [
 	{ kind: "cox", formula: `Surv(days, status) ${TERMS}`, weights: "ipw" },
 	{ kind: "cox", formula: "Surv(days, status) ~ age", baseline: "common", step: 2500 },
 ];
-
-function revisionOf(keys: object, allSupport: boolean) {
-	const job = { name: "s", technique: "study", data: { set: "trial" }, privacy: { mechanism: "none" } };
-	const proposed = asProposed(checkAnyJob({ ...job, analyses: ANALYSES, ...keys }), () => allSupport);
-	return (proposed as { revision?: number }).revision;
-}
-
-it("revises a study unless that would shut out a member", () => {
-	expect(revisionOf({}, true)).toBe(5);
-	expect(revisionOf({}, false)).toBeUndefined();
-	expect(revisionOf({ smallestCell: 20 }, false)).toBe(2);
-});
 
 it("gives an exact study of revision 5 every behavior, and a private one only its own", () => {
 	const [exact, noised] = [{ mechanism: "none" }, { mechanism: "distributed_gaussian" }];

@@ -1,16 +1,12 @@
 /** Adds the sample analysis to the registry, as CONTRIBUTING.md describes, and follows it from the job file to the report. */
 import { expect, it, vi } from "vitest";
 import { parse } from "yaml";
-import { requireEnoughUpgraded } from "#node/jobs/admission/upgrades.ts";
 import { jobDocument } from "#node/jobs/reporting/jobDocument.ts";
 import { plainDisclosure } from "#src/catalog/plainDisclosure.ts";
-import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
-import { asProposed, capabilitiesOf } from "#src/catalog/techniques.ts";
+import { checkAnyJob } from "#src/catalog/specification.ts";
 import { htmlOf } from "#src/documents/html.ts";
-import { JOB_CAPABILITIES } from "#src/jobs/capabilities.ts";
 import { plainAnalyses } from "#src/techniques/study/job/plainAnalyses.ts";
 import { studies } from "#src/techniques/study/technique.ts";
-import { charter } from "#test/node/jobs/judging.ts";
 import { detailOfStudy } from "./presentation/jobDetail.ts";
 import { publish } from "./presentation/publishing.ts";
 import { studyFigures, tidyRows } from "./presentation/reporting.ts";
@@ -108,26 +104,4 @@ it("is refused in a differentially private study, for which it has no form", () 
 	expect(() => checkAnyJob({ ...FILE, privacy: { mechanism: "distributed_gaussian", epsilon: 1 } })).toThrow(
 		"kind prevalence has no differentially private form",
 	);
-});
-
-it("names a member that runs 0.4.0 as the one that must upgrade", () => {
-	const older = Object.keys(JOB_CAPABILITIES).filter((name) => name !== "edition-5");
-	const founded = charter(
-		{},
-		["Aarhus", "Bergen", "Cork"].map((peer) => ({ peer })),
-	);
-	const members = founded.members.map((member) => ({ ...member, organization: member.peer }));
-	const versions = { of: (peer: string) => (peer === "Cork" ? { capabilities: older } : {}) };
-	const propose = (file: object) =>
-		resolveSpecification(
-			asProposed(checkAnyJob(file), (name) => older.includes(name)),
-			schemaOf(TABLES.gbsg2!),
-		);
-	const admit = (file: object) =>
-		requireEnoughUpgraded(propose(file), { ...founded, members }, { versions } as never);
-
-	expect(propose(FILE)).toMatchObject({ revision: 5 });
-	expect(() => admit(FILE)).toThrow("Cork must upgrade to take part");
-	expect(admit({ ...FILE, analyses: [{ kind: "meta_analysis", formula: "cens ~ age" }] })).toEqual([]);
-	expect(capabilitiesOf({ ...study.job, revision: 4 } as typeof study.job)).toContain("edition-5");
 });

@@ -26,13 +26,11 @@ const PRIVACY = { epsilon: 8, samplingRate: 0.5 };
 const CORRELATED = { epsilon: 8, correlation: "tree", minimumSeparation: 2 };
 const AUTOMATIC = { optimizer: "automatic", rounds: 40, serverLearningRate: 1 };
 
-const proposed = (overrides?: Overrides) =>
-	training.proposed!(digitsJob(overrides), () => true) as ResolvedJobSpec;
+const proposed = (overrides?: Overrides) => training.proposed!(digitsJob(overrides)) as ResolvedJobSpec;
 
 describe("the key", () => {
-	it("is set in a new job, which then needs the capability", () => {
-		expect(training.capabilities!(digitsJob())).toEqual([]);
-		expect(training.capabilities!(proposed())).toContain("tight-noise");
+	it("is set in a new job", () => {
+		expect(proposed().privacy).toMatchObject({ tightNoise: true });
 	});
 
 	it.each([{ ...PRIVACY, tightNoise: false }, CORRELATED, { mechanism: "none" }])(

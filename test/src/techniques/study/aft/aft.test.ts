@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import { checkAnyJob } from "#src/catalog/specification.ts";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import type { AftFit } from "#src/techniques/study/aft/aft.ts";
 import { studies } from "#src/techniques/study/technique.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
@@ -147,10 +146,9 @@ describe("the guards", () => {
 	});
 });
 
-it("needs edition 5, states its sums, and has no private form", () => {
+it("states its sums, and has no private form", () => {
 	const analyses = [{ kind: "aft", formula: "Surv(t, died) ~ 1" }];
 	const job = jobOf(schemaOf({ t: [1, 9], died: [0, 1] }), { analyses });
-	expect(capabilitiesOf(job)).toContain("edition-5");
 	expect(JSON.stringify(studies.disclosure(job))).toContain("the number of events in each level");
 
 	const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };

@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import { checkAnyJob } from "#src/catalog/specification.ts";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import { isExposedByFit } from "#src/techniques/study/ordinal/exposure.ts";
 import type { OrdinalFit } from "#src/techniques/study/ordinal/ordinal.ts";
 import { studies } from "#src/techniques/study/technique.ts";
@@ -157,9 +156,8 @@ describe.each(["ordinal", "multinomial"])("the %s model", (kind) => {
 		});
 	});
 
-	it("needs edition 5, and has no private form", () => {
+	it("states its sums, and has no private form", () => {
 		const job = jobOf(schemaOf({ y: ORDER, x: [1, 2, 3] }), { analyses: [spec("x")] });
-		expect(capabilitiesOf(job)).toContain("edition-5");
 		expect(JSON.stringify(studies.disclosure(job))).toContain("within each level of the outcome");
 
 		const file = { name: "s", technique: "study", data: { set: "t" }, analyses: [spec("x")] };

@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import type { ComparedFit } from "#src/techniques/study/comparisons/result.ts";
 import type { Coefficient, GlmFit } from "#src/techniques/study/contract/answer.ts";
 import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
@@ -289,7 +288,6 @@ describe("the job", () => {
 		const file = { name: "s", technique: "study", data: { set: "t" }, analyses: [COUNTED] };
 		const job = checkAnyJob({ ...file, privacy: { mechanism: "distributed_gaussian", epsilon: 1 } });
 		expect(() => resolveSpecification(job, schemaOf(table))).toThrow("no differentially private form");
-		expect(capabilitiesOf(job)).toContain("edition-5");
 	});
 
 	it("states the further sums", () => {

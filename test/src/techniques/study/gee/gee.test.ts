@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import type { GlmFit } from "#src/techniques/study/contract/answer.ts";
 import { studies } from "#src/techniques/study/technique.ts";
 import { fitOn, jobOn, makeHospitals } from "../mixed/hospitals.ts";
@@ -127,9 +126,8 @@ describe("the guards", () => {
 	});
 });
 
-it("needs edition 5, states its sums, and has no private form", () => {
+it("states its sums, and has no private form", () => {
 	const job = jobOn(makeHospitals([20, 20]), gee("y ~ x + cluster(h)"));
-	expect(capabilitiesOf(job)).toContain("edition-5");
 	expect(JSON.stringify(studies.disclosure(job))).toMatch(
 		/with a working correlation.*they are its own totals/,
 	);

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { presentation } from "#node/api/jobs/presentation.ts";
 import { resultText } from "#node/cli/jobs/resultText.ts";
-import { asProposed, presentJob } from "#src/catalog/techniques.ts";
+import { presentJob } from "#src/catalog/techniques.ts";
 import type { GlmFit, StudyAnswer } from "#src/techniques/study/contract/answer.ts";
 import { studyOf } from "#src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
@@ -35,14 +35,6 @@ function shown(job: ResolvedStudyJob, answer: StudyAnswer) {
 }
 
 describe("a study that imputes", () => {
-	it("needs the capability, even if a member lacks it or the job file names revision 2", () => {
-		const written = { ...imputing(true), revision: 2 };
-		const job = asProposed(written, () => false) as ResolvedStudyJob;
-		expect(job.revision).toBe(3);
-		expect(studies.capabilities!(job)).toContain("settled-imputation");
-		expect(studies.capabilities!(imputing(false))).not.toContain("settled-imputation");
-	});
-
 	it("plans and discloses every sweep", () => {
 		const [short, long] = [imputing({ maxSweeps: 5 }), imputing({ maxSweeps: 1000 })];
 		expect(planOf(long).rounds - planOf(short).rounds).toBe(3 * 995);

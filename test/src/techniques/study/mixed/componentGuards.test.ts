@@ -3,7 +3,6 @@ import { presentJob } from "#src/catalog/techniques.ts";
 import type { Cause } from "#src/techniques/study/contract/finding.ts";
 import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
 import { addRemedy } from "#src/techniques/study/remedies/remedies.ts";
-import { studies } from "#src/techniques/study/technique.ts";
 import { tidyRows } from "../presentation/reporting.ts";
 import { refusalOf } from "../regression/fitting.ts";
 import { type Table, tryOn } from "../trial/trying.ts";
@@ -187,15 +186,6 @@ describe("a job with random slopes or two levels", () => {
 	])("is refused before approval: %s %j", (formula, keys, advice) => {
 		expect(() => jobWithClusters(clinics, { formula, ...keys })).toThrow(advice);
 	});
-
-	it.each([{ formula: "y ~ (x || clinic)" }, { formula: "y ~ (1 | site)", clusterEffects: false }])(
-		"needs this release at any revision: %j",
-		(spec) => {
-			expect(studies.capabilities!({ ...jobWithClusters(clinics, spec), revision: 4 })).toContain(
-				"edition-5",
-			);
-		},
-	);
 
 	it("states what each level reveals", () => {
 		const statement = (table: Table, formula: string, keys = {}) =>

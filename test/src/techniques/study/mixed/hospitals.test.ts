@@ -3,7 +3,6 @@ import { describe, expect, it } from "vitest";
 import { MAX_CLUSTERS } from "#src/data/features/clusterColumns.ts";
 import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
 import { studyOf } from "#src/techniques/study/job/analyses.ts";
-import { studies } from "#src/techniques/study/technique.ts";
 import { jobOf, schemaOf } from "../trial/trying.ts";
 import { dealTable, fitOn, jobOn, makeHospitals, model } from "./hospitals.ts";
 
@@ -102,11 +101,6 @@ describe("a model with hospitals", () => {
 		expect(statement).toContain(`with ${term},`);
 		expect(statement).toContain(`because of ${term},`);
 		expect(statement).not.toContain("because of site()");
-	});
-
-	it("needs revision 4 for cluster(), even if a member lacks it", () => {
-		const job = { ...jobOn(TWELVE, model("y ~ x + cluster(site())")), revision: undefined };
-		expect(studies.proposed!(job, () => false).revision).toBe(4);
 	});
 });
 

@@ -102,23 +102,6 @@ describe("an expression", { tags: "slow" }, () => {
 	])("is refused in %j", (keys, advice) => {
 		expect(() => resolveStudy([{ kind: "table_one", ...keys }])).toThrow(advice);
 	});
-
-	it.each([
-		[{ kind: "table_one", columns: [BANDS] }, true],
-		[{ kind: "table_one", columns: ["age"], smallLevels: "merge" }, true],
-		[{ kind: "glm", formula: `died ~ ${BANDS}` }, true],
-		[{ kind: "glm", formula: "died ~ factor(route, levels = c('b', 'a'))" }, true],
-		[{ kind: "glm", formula: "died ~ I(factor(route) == 'a')" }, true],
-		[{ kind: "glm", formula: "died ~ age", offset: "pmin(age, 50)" }, true],
-		[
-			{ kind: "glm", formula: "died ~ relevel(route, 'b') + I(age > 50)", where: `I(${BANDS} != '(0,50]')` },
-			false,
-		],
-		[{ kind: "table_one", by: "site()", columns: ["age"] }, false],
-	])("in %j needs the newest members: %s", (analysis, isNeeded) => {
-		const job = { ...resolveStudy([analysis]), revision: 4 as const };
-		expect(studies.capabilities!(job).includes("edition-5")).toBe(isNeeded);
-	});
 });
 
 describe("smallLevels: merge", { tags: "slow" }, () => {

@@ -1,6 +1,6 @@
 /** The families with a dispersion or theta, against R (test/vectors/study/families.R). */
 import { describe, expect, it } from "vitest";
-import { capabilitiesOf, disclosureOf } from "#src/catalog/techniques.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
 import { digammaMinusLog, trigammaMinusInverse } from "#src/statistics/gamma.ts";
 import type { GlmFit } from "#src/techniques/study/contract/answer.ts";
 import { measureGap } from "../../boostedSplines/exports/runOnnx.ts";
@@ -202,9 +202,8 @@ describe("such a family", () => {
 		[nb("days ~ arm"), "how many records have each count"],
 		[glm("quasipoisson", "days ~ arm"), "squared Pearson residuals"],
 		[glm("gamma", "cost ~ arm"), "mean is not positive"],
-	])("needs this edition, and says what it reveals: %o", (spec, phrase) => {
+	])("says what it reveals: %o", (spec, phrase) => {
 		const job = jobOn(simulated, spec);
-		expect(capabilitiesOf({ ...job, revision: 4 } as never)).toContain("edition-5");
 		expect(JSON.stringify(disclosureOf(job))).toContain(phrase);
 	});
 });

@@ -1,7 +1,7 @@
 /** Table 1's rank tests and Fisher's test, against R (test/vectors/study/ranks.R), and what their sums reveal. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { capabilitiesOf, disclosureOf } from "#src/catalog/techniques.ts";
+import { disclosureOf } from "#src/catalog/techniques.ts";
 import { chiSquaredTail } from "#src/statistics/distributions.ts";
 import { computeFisherTest } from "#src/statistics/fisher.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
@@ -176,10 +176,9 @@ describe("the sums of a rank test", () => {
 		expect(sums.join()).not.toMatch(/rank|more/);
 	});
 
-	it("are in the disclosure statement, and need this edition", () => {
+	it("are in the disclosure statement", () => {
 		const job = jobOf(schemaOf({ x: BULK, g: alternate(BULK) }), { analyses: [SKEWED] });
 		expect(JSON.stringify(disclosureOf(job))).toMatch(/fine histogram.*may then hold a single record/);
-		expect(capabilitiesOf({ ...job, revision: 4 } as never)).toContain("edition-5");
 	});
 });
 

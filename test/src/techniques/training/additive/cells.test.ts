@@ -10,7 +10,6 @@ import { networkOf } from "#src/techniques/training/additive/network.ts";
 import { scorerOf } from "#src/techniques/training/additive/scorer.ts";
 import { shapesOf } from "#src/techniques/training/additive/terms.ts";
 import { cellsFor, PHASES } from "#src/techniques/training/job/additiveChoice.ts";
-import { training } from "#src/techniques/training/technique.ts";
 import { additiveSum, rowAt } from "../exactSums.ts";
 import {
 	batchOf,
@@ -247,11 +246,6 @@ describe.each([
 
 describe("model.cells", () => {
 	const withCells = (cells?: number) => specOf([TEXT, FLAG], NUMBER, { model: { kind: "additive", cells } });
-
-	it("needs a capability", () => {
-		expect(training.capabilities!(withCells(64))).toContain("additive-cells");
-		expect(training.capabilities!(specOf([FLAG], NUMBER))).not.toContain("additive-cells");
-	});
 
 	it("is from 64 to 4,096", () => {
 		for (const cells of [64, 4096]) expect(withCells(cells).model).toMatchObject({ cells });

@@ -79,17 +79,7 @@ describe("gaps", () => {
 	);
 });
 
-it("gives model.neutralGaps only to a new job whose members all support it", () => {
-	const needsIt = (keys: object, isSupported: boolean) => {
-		const spec = specOf(COLUMNS, LABEL, { model: { kind: "additive", ...keys } });
-		return training.capabilities!(training.proposed!(spec, () => isSupported) as typeof spec).includes(
-			"neutral-gaps",
-		);
-	};
-
-	expect(needsIt({}, true)).toBe(true);
-	expect(needsIt({}, false)).toBe(false);
-	expect(needsIt({ neutralGaps: false }, true)).toBe(false);
-	expect(needsIt({ neutralGaps: true }, false)).toBe(true);
+it("gives model.neutralGaps to a new job", () => {
+	expect(training.proposed!(specOf(COLUMNS, LABEL)).model).toMatchObject({ neutralGaps: true });
 	expect(jobOf(COLUMNS, LABEL).terms.gaps).toEqual([]);
 });

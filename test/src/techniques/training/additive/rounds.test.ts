@@ -4,7 +4,6 @@ import { scorerOf } from "#src/techniques/training/additive/scorer.ts";
 import { MAX_CURVES, PHASES } from "#src/techniques/training/job/additiveChoice.ts";
 import { modelOf } from "#src/techniques/training/plan/plan.ts";
 import { decodeGlobalState, encodeGlobalState } from "#src/techniques/training/release/globalState.ts";
-import { training } from "#src/techniques/training/technique.ts";
 import { additiveSum, rowAt } from "../exactSums.ts";
 import { TestFederation, WHO } from "../federation.ts";
 import {
@@ -144,10 +143,6 @@ it("learns through dropouts and restarts, with real noise", { tags: "slow", time
 });
 
 describe("the job of an additive model", () => {
-	it("needs a capability", () => {
-		expect(training.capabilities!(specOf(COLUMNS, NUMBER))).toContain("additive-model");
-	});
-
 	it.each([
 		[{ privacy: { mechanism: "none" } }, /needs privacy.mechanism distributed_gaussian/],
 		[{ training: { optimizer: "adam" } }, /needs training.optimizer automatic/],

@@ -66,16 +66,13 @@ describe("calibration", { tags: "slow", timeout: 60_000 }, () => {
 		expect(await riskRatio({ kind: "softmax_regression" }, false)).toBeLessThan(0.6);
 	});
 
-	it("is the default only if all members support it", () => {
-		const proposed = (keys: object, isSupported: boolean) =>
-			training.proposed!(
-				specOf(COLUMNS, TWO_CLASSES, { model: { kind: "softmax_regression" }, ...keys }),
-				() => isSupported,
-			).training;
-		expect(proposed({}, true).calibration).toBe(true);
-		expect(proposed({}, false)).not.toHaveProperty("calibration");
-		expect(proposed({ training: { calibration: false } }, true)).not.toHaveProperty("calibration");
-		expect(proposed({ training: { optimizer: "adam" } }, true)).not.toHaveProperty("calibration");
+	it("is the default", () => {
+		const proposed = (keys: object) =>
+			training.proposed!(specOf(COLUMNS, TWO_CLASSES, { model: { kind: "softmax_regression" }, ...keys }))
+				.training;
+		expect(proposed({}).calibration).toBe(true);
+		expect(proposed({ training: { calibration: false } })).not.toHaveProperty("calibration");
+		expect(proposed({ training: { optimizer: "adam" } })).not.toHaveProperty("calibration");
 	});
 
 	it("is refused with another optimizer", () => {

@@ -74,7 +74,6 @@ it("adds noise for the metrics, keeps the cost, and names them", () => {
 	expect(after.final!.sigmaLocal / before.final!.sigmaLocal).toBeCloseTo(Math.sqrt(2.25 / 2), 2);
 	expect(totalCharges(job, after)).toEqual(totalCharges(without, before));
 	expect(JSON.stringify(training.disclosure(job))).toContain("own metrics days (-10 to 30)");
-	expect(training.capabilities!(job)).toContain("named-metrics");
 });
 
 it("asks a trainer only for the final model's metrics, and refuses a sum past the bounds", async () => {

@@ -3,7 +3,7 @@ import { evaluationView } from "#node/models/evaluationView.ts";
 import { measure } from "#src/analysis/measures.ts";
 import { trainTrees } from "#src/analysis/simulation/trees.ts";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
-import { asProposed, capabilitiesOf, techniqueOf } from "#src/catalog/techniques.ts";
+import { asProposed, techniqueOf } from "#src/catalog/techniques.ts";
 import type { Specification } from "#src/jobs/specification.ts";
 import { qualityRows, verdictsOn } from "#src/techniques/training/evaluation/qualityText.ts";
 import { Smoother, smoothed } from "#src/techniques/training/evaluation/smoothing.ts";
@@ -20,13 +20,12 @@ const jobOf = (training: object = {}, privacy: object = PRIVATE) =>
 		training: { rounds: 3, algorithm: "fedavg", ...training },
 		privacy: { ...privacy, mechanism: "site_gaussian", samplingRate: 0.1 },
 	});
-const isFull = (job: Specification) => capabilitiesOf(resolveSpecification(job)).includes("full-metrics");
+const isFull = (job: Specification) => "training" in job && "finalMetrics" in Object(job.training);
 
-it("gives a new job full metrics, unless it declines or a member lacks them", () => {
+it("gives a new job full metrics, unless it declines", () => {
 	expect(isFull(asProposed(jobOf()))).toBe(true);
 	expect(isFull(jobOf())).toBe(false);
 	expect(isFull(asProposed(jobOf({ finalMetrics: "basic" })))).toBe(false);
-	expect(isFull(asProposed(jobOf(), (name) => name !== "full-metrics"))).toBe(false);
 });
 
 it("refuses full metrics for a job that protects organizations", () => {

@@ -1,5 +1,4 @@
 import { expect, it } from "vitest";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import { keepOnlyAccuracy, measuresQuality } from "#src/techniques/training/evaluation/scoreKind.ts";
 import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import { modelFor } from "#src/techniques/training/job/modelChoice.ts";
@@ -15,7 +14,7 @@ it.each(["errors", undefined])("does not report a score of the kind %s as an acc
 	expect(measuresQuality("errors", true)).toBe(true);
 });
 
-it("needs no label for a trainer, but members that know this", () => {
+it("needs no label for a trainer", () => {
 	const hash = "0".repeat(64);
 	const spec = resolveJobSpec(
 		checkJobSpec({
@@ -28,5 +27,4 @@ it("needs no label for a trainer, but members that know this", () => {
 		}),
 	);
 	expect(modelFor(spec.model, spec.data.description, "notes").task).toBe("multiclass");
-	expect(capabilitiesOf(spec)).toContain("edition-5");
 });

@@ -45,16 +45,13 @@ describe("a void round of a tree", () => {
 		expect(listSteps(planTree(), [8], true)[8]).toBe(-6);
 	});
 
-	it("is filled in a new job if every member can", () => {
-		const needsFilling = (privacy: object, isSupported: boolean) =>
-			training.capabilities!(
-				training.proposed!(planTree(privacy).spec, () => isSupported) as PlannedJob["spec"],
-			).includes("filled-void-rounds");
+	it("is filled in a new job", () => {
+		const needsFilling = (privacy: object) =>
+			"fillVoidRounds" in training.proposed!(planTree(privacy).spec).privacy;
 
-		expect(needsFilling({}, true)).toBe(true);
-		expect(needsFilling({}, false)).toBe(false);
-		expect(needsFilling({ fillVoidRounds: false }, true)).toBe(false);
-		expect(needsFilling({ correlation: "banded" }, true)).toBe(false);
+		expect(needsFilling({})).toBe(true);
+		expect(needsFilling({ fillVoidRounds: false })).toBe(false);
+		expect(needsFilling({ correlation: "banded" })).toBe(false);
 		expect(() => planTree({ correlation: "banded", fillVoidRounds: true })).toThrow(
 			"requires privacy.correlation tree",
 		);

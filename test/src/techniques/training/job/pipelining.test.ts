@@ -1,6 +1,5 @@
 import { expect, it } from "vitest";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
-import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { checkJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import { withPipelining } from "#src/techniques/training/job/pipelining.ts";
 
 /** A perceptron of about `width` squared parameters. */
@@ -11,18 +10,15 @@ const jobOf = (width: number, aggregation = {}, set = "breast-cancer") =>
 		privacy: { mechanism: "none" },
 		aggregation,
 	});
-const proposed = (job: ReturnType<typeof jobOf>, isSupported = true) =>
-	withPipelining(job, undefined, isSupported) as typeof job;
+const proposed = (job: ReturnType<typeof jobOf>) => withPipelining(job, undefined) as typeof job;
 
-it("is set for a large model, whose job then needs the capability", () => {
+it("is set for a large model", () => {
 	const spec = proposed(jobOf(1024));
 	expect(spec.aggregation.pipelined).toBe(true);
-	expect(capabilitiesOf(resolveJobSpec(spec))).toContain("pipelined-sums");
 });
 
 it.each([
 	["a small model", proposed(jobOf(64))],
-	["an older member", proposed(jobOf(1024), false)],
 	["a job that turns it off", proposed(jobOf(1024, { pipelined: false }))],
 	["a job that planning will refuse", proposed(jobOf(1024, {}, "unknown"))],
 ])("leaves no key for %s", (_, spec) => {

@@ -49,10 +49,6 @@ describe("the model", () => {
 		[["additive", "softmax_regression"], {}],
 		[["additive", "softmax_regression"], { schema: withNumbers(128) }],
 		[["softmax_regression"], { schema: withNumbers(129) }],
-		[
-			["linear_regression"],
-			{ schema: schemaWith({ label: { column: "y", ...number } }), lacked: ["additive-model"] },
-		],
 		[["explainable_boosting"], { needsTrees: true }],
 		[["boosted_trees"], { model: { kind: "boosted_trees" } }],
 	])("is one of %j", (kinds, asked) => {
@@ -67,10 +63,6 @@ describe("the model", () => {
 		expect(cellsOf({}).slice(-2)).toEqual([undefined, undefined]);
 		expect(plannedJob(request).job.model).toEqual({ kind: "additive", cells });
 		expect(cellsOf({ model: { kind: "additive" } })[0]).toBe(cells);
-		expect(cellsOf({ lacked: ["additive-cells"] })).toEqual([undefined, undefined]);
-		expect(plannedJob({ ...request, lacked: ["additive-cells"] }).reasons).toContainEqual(
-			expect.stringContaining("a member must upgrade"),
-		);
 	});
 });
 

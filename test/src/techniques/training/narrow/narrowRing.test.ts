@@ -79,7 +79,7 @@ describe("the choice of a ring", () => {
 			digitsJob({ model, ...EXACT }),
 		])
 			expect(planTraining(spec, WHO).narrow).toBeUndefined();
-		const proposed = training.proposed!(largeJob({ aggregation: { narrowRing: false } }), () => false, 5);
+		const proposed = training.proposed!(largeJob({ aggregation: { narrowRing: false } }));
 		expect(proposed.aggregation).not.toHaveProperty("narrowRing");
 	});
 

@@ -56,16 +56,13 @@ it.each([
 	expect(() => epochJob(sections, model)).toThrow(message);
 });
 
-it("needs a capability for each new key, and reports errors only for sent code without noise", () => {
+it("reports errors only for sent code without noise", () => {
 	const spec = epochJob({ training: { ...FEDAVG, patience: 1 } }, { bundle: true, arguments: { lr: 1 } });
-	expect(training.capabilities!(training.proposed!(spec, () => true) as typeof spec)).toEqual(
-		expect.arrayContaining(["checkpoints", "error-reports", "own-loops", "script-arguments"]),
-	);
-	expect(training.proposed!(spec, () => false).model).not.toHaveProperty("errorReports");
-	expect(training.proposed!(epochJob(), () => true).model).not.toHaveProperty("errorReports");
+	expect(training.proposed!(spec).model).toMatchObject({ errorReports: true });
+	expect(training.proposed!(epochJob()).model).not.toHaveProperty("errorReports");
 
 	const noised = { privacy: { epsilon: 1 }, training: {}, robustness: undefined };
 	const job = (more: object) => flowerJob({ ...noised, model: { ...TRAINER, bundle: true, ...more } });
-	expect(training.proposed!(job({}), () => true).model).not.toHaveProperty("errorReports");
+	expect(training.proposed!(job({})).model).not.toHaveProperty("errorReports");
 	expect(() => job({ errorReports: true })).toThrow("needs privacy.mechanism none");
 });

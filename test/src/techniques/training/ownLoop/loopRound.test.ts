@@ -69,5 +69,4 @@ it("states its guarantee and its metrics", () => {
 	expect(JSON.stringify(training.disclosure(job))).toMatch(
 		/no record-level privacy.*acc \(0 to 1\).*num-examples.*only one of them reports a metric, that organization's exact value/,
 	);
-	expect(training.capabilities!(job)).toEqual(["flower-apps", "named-metrics"]);
 });

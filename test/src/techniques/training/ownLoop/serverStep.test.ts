@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { AlthingError } from "#crypto/error.ts";
 import { withStrategy } from "#node/trainers/apps.ts";
-import { capabilitiesOf } from "#src/catalog/techniques.ts";
 import type { AppRequest } from "#src/techniques/training/local/appMessages.ts";
 import { loopRing } from "#src/techniques/training/ownLoop/loopRound.ts";
 import { flowerJob, runFlowerJob } from "./flowerSites.ts";
@@ -94,8 +93,7 @@ describe("a job whose app takes the server's step", () => {
 		expect(() => stepJob(keys)).toThrow(Object.keys(keys)[0]);
 	});
 
-	it("needs upgraded members, and counts the job file's rounds twice", () => {
-		expect(capabilitiesOf(flowerJob({ training: TRAINING }))).toContain("edition-5");
+	it("counts the job file's rounds twice", () => {
 		const written = { training: { rounds: 7, keep: { every: 3 } } };
 		const { training } = withStrategy(written as never, { job: { training: TRAINING } });
 		expect(training).toMatchObject({ rounds: 14, keep: { every: 6 } });

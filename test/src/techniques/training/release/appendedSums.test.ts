@@ -44,7 +44,7 @@ function jobOf({ training: keys, ...rest }: { readonly training?: object; readon
 		aggregation: { updateNormBound: 4 },
 		...rest,
 	});
-	return resolveJobSpec(training.proposed!(spec, () => true));
+	return resolveJobSpec(training.proposed!(spec));
 }
 
 function numbers(from: number, rows: number) {

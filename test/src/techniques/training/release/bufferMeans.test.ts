@@ -10,7 +10,6 @@ import type { Ask } from "#src/techniques/training/local/trainerMessage.ts";
 import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import { initialState } from "#src/techniques/training/release/globalState.ts";
 import { applyRelease } from "#src/techniques/training/release/release.ts";
-import { training } from "#src/techniques/training/technique.ts";
 import { numbered, questioning } from "../local/digitsProcess.ts";
 
 const HASH = "ab".repeat(32);
@@ -151,12 +150,11 @@ it("a buffer beyond the sum's range is refused", async () => {
 });
 
 describe("a job with buffers", () => {
-	it("has them in its model, its disclosure statement and its capabilities", () => {
+	it("has them in its model and its disclosure statement", () => {
 		const spec = jobOf();
 		const views = parameterViews(planTraining(spec, WHO).model, new Float32Array(5));
 		expect([...views.keys()]).toEqual(["a.weight", "b.weight", "norm.statistics"]);
 		expect(JSON.stringify(trainingDisclosure(spec))).toContain("the model's buffers in each round");
-		expect(training.capabilities?.(spec)).toContain("trainer-buffers");
 	});
 
 	it.each([
