@@ -1,7 +1,8 @@
 /**
  * Checks that imports point one way, type imports included: down the layers of imports/layers.ts, and without cycles in
  * any folder. Also keeps network and disk access out of the layers below node/, untrusted code outside the privacy
- * kernel, extensions out of the core, src/ out of secure aggregation, and the list of trusted files complete.
+ * kernel, extensions out of the core, src/ out of secure aggregation, earlier releases out of computing code, and the
+ * list of trusted files complete.
  * Usage: `node scripts/check-imports.ts [ROOT] [--trusted]`. Prints each violation, and exits with 1 if there is one.
  * `--trusted` first lists the trusted files with their lines.
  */
@@ -20,6 +21,7 @@ import {
 	SHARED_WITH_WEB,
 	WEB_PACKAGES,
 } from "./imports/layers.ts";
+import { findStoredProblem } from "./imports/storedJobs.ts";
 
 const NODE_FOLDERS = ["crypto", "src", "protocols", "node"];
 /** These have no layers, but must have no cycles. */
@@ -53,9 +55,14 @@ function layerProblem(one: Import): string | undefined {
 
 function problemOf(one: Import): string | undefined {
 	if (one.file.startsWith("web/")) return webProblem(one) ?? extensionProblem(one);
-	return one.isPackage
-		? packageProblem(one)
-		: (layerProblem(one) ?? importProblem(one) ?? extensionProblem(one) ?? findAggregationProblem(one));
+	if (one.isPackage) return packageProblem(one);
+	return (
+		layerProblem(one) ??
+		importProblem(one) ??
+		extensionProblem(one) ??
+		findAggregationProblem(one) ??
+		findStoredProblem(one)
+	);
 }
 
 /** The benchmarks use the scripts, so an import in the other direction would make the two folders a cycle. */

@@ -305,3 +305,9 @@ describe("the dependencies of secure aggregation", () => {
 		expect(violations(root)).toEqual([expect.stringContaining(`${from}:1: secure aggregation`)]);
 	});
 });
+
+it("only migration and display code may know about earlier releases", () => {
+	for (const from of ["node/store/a.ts", "node/jobs/status/a.ts", "node/jobs/runs/a.ts"])
+		file(from, `import type { B } from "#src/jobs/stored/b.ts";\n`);
+	expect(violations(root)).toEqual([expect.stringContaining("node/jobs/runs/a.ts:1: only the migration")]);
+});

@@ -1,0 +1,21 @@
+/** Keeps knowledge of earlier releases out of the code that computes, so that every job computes in one way. */
+import type { Import } from "./graph.ts";
+import { contains, under } from "./paths.ts";
+
+const STORED = "src/jobs/stored/";
+
+/** The code that opens an earlier release's store. */
+const MIGRATION = under("node/", "store/ backup/");
+
+/** The code that shows or exports a finished result. */
+const DISPLAY = [
+	...under("node/", "jobs/status/ jobs/reporting/ jobs/state/memberAnswers monitoring/advisories"),
+	...under("node/models/", "card fits/fitCard"),
+];
+
+/** Returns why a file must not import from `src/jobs/stored/`, if it does. Type imports count too. */
+export function findStoredProblem({ file, target }: Import): string | undefined {
+	if (!contains(STORED, target)) return undefined;
+	if ([STORED, ...MIGRATION, ...DISPLAY].some((path) => contains(path, file))) return undefined;
+	return `only the migration and display code of scripts/imports/storedJobs.ts may import ${target}`;
+}
