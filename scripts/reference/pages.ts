@@ -8,7 +8,6 @@ import { rulesFileSchema } from "../../node/federation/rules/rulesFile.ts";
 import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import { CONTROLS } from "../../src/compliance/catalogs/catalog.ts";
 import { CHECKS, type CheckId } from "../../src/compliance/checks/allChecks.ts";
-import { textIn, WORDING } from "../../src/compliance/wordings.ts";
 import { columnMappingShape } from "../../src/data/mapping/keys.ts";
 import { registeredSchemaShape } from "../../src/data/schema.ts";
 import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
@@ -42,12 +41,7 @@ function configurationSections(): string {
 function checkTable(): string {
 	const rows = (Object.keys(CHECKS) as CheckId[]).sort().map((check) => {
 		const controls = CONTROLS.filter(({ checks }) => checks.includes(check)).map(({ id }) => id);
-		return [
-			code(check),
-			code(CHECKS[check].evidence),
-			textIn(WORDING, CHECKS[check].text),
-			controls.join(", "),
-		];
+		return [code(check), code(CHECKS[check].evidence), CHECKS[check].text, controls.join(", ")];
 	});
 	return table(["Check", "Evidence", "Passes when", "Controls"], rows);
 }

@@ -5,10 +5,7 @@
 import type { z } from "zod";
 import type { statedDisclosureSchema } from "./statedDisclosureSchema.ts";
 
-/**
- * The description of every exact result, which must never read as an epsilon of 0. Compliance reports print
- * this text, so changing it requires a new wording version (src/compliance/reporting/firstWording.ts).
- */
+/** The description of every exact result, which must never read as an epsilon of 0. */
 export const EXACT_TEXT = "exact, no differential privacy";
 
 export type StatedItem = StatedDisclosure["items"][number];

@@ -1,11 +1,9 @@
 /** Words the actor of an audit entry, and says no more about who it was than the node checked. */
 import { MLFLOW_ACTOR, parseActor } from "../audit/actor.ts";
 import { quoted } from "./sentences.ts";
-import { PLAIN_WORDING, WORDING, type Wording } from "./wordings.ts";
 
 /** @param actor null or empty if the node itself acted */
-export function actorText(actor: string | null, wording: Wording = WORDING): string {
-	if (wording < PLAIN_WORDING) return actor === null ? "the node" : `access token "${actor}"`;
+export function actorText(actor: string | null): string {
 	if (!actor) return "the node";
 	const { kind, name } = parseActor(actor);
 	if (kind === "owner") return "an unnamed administrator";

@@ -17,13 +17,12 @@ import { exclusionOf, standingOf } from "./attestations.ts";
 import { CATALOGS } from "./catalogs/catalog.ts";
 import { CHECKS, type CheckId } from "./checks/allChecks.ts";
 import type { Examined } from "./checks/check.ts";
-import { EARLIER_CHECKS, exactJobsOf } from "./checks/exposure.ts";
+import { exactJobsOf } from "./checks/exposure.ts";
 import { GUIDANCE, remedyOf } from "./checks/guidance.ts";
 import { verdictOf } from "./checks/verdict.ts";
 import { Evidence } from "./evidence/evidence.ts";
 import { subjectsOf } from "./evidence/subjects.ts";
 import { resultText } from "./result.ts";
-import { PLAIN_WORDING, textIn, WORDING, type Wording } from "./wordings.ts";
 
 /**
  * @param entries in order, from index 0, because earlier declarations and configuration still apply within a
@@ -39,11 +38,7 @@ export function assess(entries: Iterable<Entry>, request: AssessmentRequest): As
  * Assesses evidence gathered from a stream of entries.
  * @param log evidence for the period in the request's scope
  */
-export function assessEvidence(
-	log: Evidence,
-	request: AssessmentRequest,
-	wording: Wording = WORDING,
-): Assessment {
+export function assessEvidence(log: Evidence, request: AssessmentRequest): Assessment {
 	const { laws, scope } = request;
 	const integrity: LogIntegrity =
 		log.flaw === undefined ? request.integrity : { verified: false, problem: log.flaw };
@@ -56,9 +51,9 @@ export function assessEvidence(
 		logSize: log.logSize,
 		integrity,
 		...(organization === undefined ? {} : { organization }),
-		...(wording >= PLAIN_WORDING && { exactJobs: exactJobsOf(subjects.activities, wording) }),
+		exactJobs: exactJobsOf(subjects.activities),
 		laws: LAWS.filter((law) => laws.includes(law)).map((law) =>
-			assessLaw({ ...subjects, log, law, wording }, integrity, results),
+			assessLaw({ ...subjects, log, law }, integrity, results),
 		),
 	};
 }
@@ -69,10 +64,9 @@ function assessLaw(
 	integrity: LogIntegrity,
 	results: Record<string, CheckResult>,
 ): LawResult {
-	const { log, law, wording } = examined;
+	const { log, law } = examined;
 	const { title, version, lawStatus, controls: catalog } = CATALOGS[law];
-	const resultOf = (listed: CheckId) => {
-		const id = wording >= PLAIN_WORDING ? listed : (EARLIER_CHECKS[listed] ?? listed);
+	const resultOf = (id: CheckId) => {
 		const key = "byLaw" in CHECKS[id] ? `${law}/${id}` : id;
 		results[key] ??= runCheck(id, examined, integrity);
 		return results[key];
@@ -95,27 +89,24 @@ function assessLaw(
 	const counts = Object.fromEntries(
 		CONTROL_STATES.map((state) => [state, controls.filter((control) => control.state === state).length]),
 	) as LawResult["counts"];
-	const result = wording >= PLAIN_WORDING && { result: resultText(controls) };
-	return { law, title, catalogVersion: version, lawStatus, counts, ...result, controls };
+	return { law, title, catalogVersion: version, lawStatus, counts, result: resultText(controls), controls };
 }
 
 function runCheck(id: CheckId, examined: Examined, integrity: LogIntegrity): CheckResult {
-	const { wording, log } = examined;
-	const { evidence } = CHECKS[id];
-	const text = textIn(wording, CHECKS[id].text);
+	const { log } = examined;
+	const { evidence, text } = CHECKS[id];
 	const check = { id, evidence, method: evidence.startsWith("meas.") ? "TEST" : "EXAMINE", text } as const;
-	const guided = (remedy: string | undefined) =>
-		wording >= PLAIN_WORDING && { label: GUIDANCE[id].label, ...(remedy && { remedy }) };
+	const guided = (remedy: string | undefined) => ({ label: GUIDANCE[id].label, ...(remedy && { remedy }) });
 	if (integrity.verified) {
 		const { ground, ...verdict } = verdictOf(CHECKS[id], examined);
-		return { ...check, ...verdict, ...guided(remedyOf(id, ground, wording)) };
+		return { ...check, ...verdict, ...guided(remedyOf(id, ground)) };
 	}
 	return {
 		...check,
 		outcome: "failed",
-		finding: `The ${wording >= PLAIN_WORDING ? "audit log" : "log that it rests on"} fails verification: ${integrity.problem}`,
+		finding: `The audit log fails verification: ${integrity.problem}`,
 		entries: log.logSize === 0 ? [] : [[0, log.logSize - 1]],
-		...guided(remedyOf("log.verified", "failed", wording)),
+		...guided(remedyOf("log.verified", "failed")),
 	};
 }
 

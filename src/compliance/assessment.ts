@@ -54,9 +54,9 @@ export interface CheckResult {
 	readonly outcome: "passed" | "failed" | "no_evidence";
 	/** The finding, in whole sentences. May contain user-chosen names. */
 	readonly finding: string;
-	/** The check's name in words. Absent in earlier wordings. */
-	readonly label?: string | undefined;
-	/** What to do next, if the check did not pass and a person can act on it. Absent in earlier wordings. */
+	/** The check's name in words. */
+	readonly label: string;
+	/** What to do next, if the check did not pass and a person can act on it. */
 	readonly remedy?: string | undefined;
 	/** The supporting entries, as a few ascending ranges. If there are many, the ranges also contain others. */
 	readonly entries: readonly EntryRange[];
@@ -113,8 +113,8 @@ export interface LawResult {
 	/** The version of the law that the catalog follows, and the parts that were not checked. */
 	readonly lawStatus: string;
 	readonly counts: Readonly<Record<ControlState, number>>;
-	/** The result in a few sentences. Absent in earlier wordings. */
-	readonly result?: string | undefined;
+	/** The result in a few sentences. */
+	readonly result: string;
 	readonly controls: readonly ControlResult[];
 }
 
@@ -149,7 +149,6 @@ export interface Assessment {
 	readonly logSize: number;
 	readonly integrity: LogIntegrity;
 	readonly organization?: OrganizationProfile | undefined;
-	/** Absent in earlier wordings. */
-	readonly exactJobs?: readonly ExactJob[] | undefined;
+	readonly exactJobs: readonly ExactJob[];
 	readonly laws: readonly LawResult[];
 }

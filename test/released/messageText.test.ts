@@ -27,7 +27,7 @@ const ALLOWED: Readonly<Record<string, number>> = {
 	"web/pages/compliance/Remedy.tsx": 1,
 	"web/pages/registers/refusals.ts": 1,
 
-	// A compliance report shortens the statements that an audit log holds, and its text must not change.
+	// A compliance report shortens the statements that an audit log holds.
 	"src/compliance/reporting/sections/statements.ts": 2,
 };
 

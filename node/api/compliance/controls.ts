@@ -69,7 +69,7 @@ const checkView = z.object({
 	text,
 	outcome: z.enum(["passed", "failed", "no_evidence"]),
 	finding: text,
-	label: text.optional(),
+	label: text,
 	remedy: text.optional(),
 	entries: listOf(entryRange),
 });
@@ -97,7 +97,7 @@ export const assessmentView = z.object({
 		z.object({ verified: z.literal(false), problem: text }),
 	]),
 	organization: z.object({ name: text, country: text, roles: listOf(text), contact: text }).optional(),
-	exactJobs: listOf(z.object({ job: text, approvedBy: text.nullable(), text })).optional(),
+	exactJobs: listOf(z.object({ job: text, approvedBy: text.nullable(), text })),
 	laws: listOf(
 		z.object({
 			law,
@@ -105,7 +105,7 @@ export const assessmentView = z.object({
 			catalogVersion: text,
 			lawStatus: text,
 			counts: z.record(state, index),
-			result: text.optional(),
+			result: text,
 			controls: listOf(controlView),
 		}),
 	),

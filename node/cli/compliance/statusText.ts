@@ -16,7 +16,7 @@ import { fields, printable, table, timeText } from "../common/text.ts";
 type Heading = (text: string) => string;
 
 export function assessmentText(assessment: Assessment, heading: Heading): string {
-	const { laws, logSize, asOf, integrity, exactJobs = [] } = assessment;
+	const { laws, logSize, asOf, integrity, exactJobs } = assessment;
 	return [
 		...laws.map((law) => lawText(law, heading)),
 		...(exactJobs.length === 0 ? [] : [exactJobs.map(({ text }) => printable(text)).join("\n")]),
@@ -57,7 +57,7 @@ export function controlText(control: ControlResult): string {
 	return [head, ...control.checks.map(checkText), ...control.attestations.map(attestationText)].join("\n\n");
 }
 
-function checkText({ id, label = id, outcome, text, finding, remedy, entries }: CheckResult): string {
+function checkText({ label, outcome, text, finding, remedy, entries }: CheckResult): string {
 	return givenFields({
 		check: `${label}, ${outcome.replace("_", " ")}`,
 		tests: text,

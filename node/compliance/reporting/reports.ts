@@ -7,9 +7,7 @@ import { AlthingError, hasCode } from "#crypto/error.ts";
 import { sha256 } from "#crypto/primitives/hash.ts";
 import type { AssessmentRequest, LogIntegrity } from "#src/compliance/assessment.ts";
 import { FILE_TYPES } from "#src/compliance/reporting/formats.ts";
-import { recipeSchema } from "#src/compliance/reporting/recipe.ts";
 import type { ReportOrder } from "#src/compliance/reporting/reportReader.ts";
-import { WORDING } from "#src/compliance/wordings.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { fileChoice, ReportService, reportFile } from "../../api/compliance/reports.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
@@ -57,8 +55,7 @@ export class Reports implements ReportService {
 				`The log has ${audit.size} entries, not ${logSize}.`,
 			);
 		const laws = [...new Set(request.laws)];
-		const wording = await this.#wordingAt(logSize);
-		const order: ReportOrder = { software: SOFTWARE, wording, laws, scope, format, table };
+		const order: ReportOrder = { software: SOFTWARE, laws, scope, format, table };
 		const { bytes, resultsSha256 } = await this.#inTurn(() =>
 			this.#inThread(order, logSize, request.integrity, signal),
 		);
@@ -67,18 +64,11 @@ export class Reports implements ReportService {
 		await audit.append({
 			type: "report.made",
 			actor: actorOf(caller),
-			facts: { laws, format, logSize, sha256: hash, resultsSha256, wording },
+			facts: { laws, format, logSize, sha256: hash, resultsSha256 },
 		});
 		const { ending, mediaType } = FILE_TYPES[format];
 		const name = `${[...laws, table ?? "report", logSize].join("-")}.${ending}`;
 		return { name, mediaType, logSize, sha256: hash, base64: Buffer.from(bytes).toString("base64") };
-	}
-
-	/** Returns the wording of the first report on these entries, so that requesting it again gives the same bytes. */
-	async #wordingAt(logSize: number): Promise<ReportOrder["wording"]> {
-		for await (const { facts } of this.#store.audit.entries({ types: ["report.made"], from: logSize }))
-			if (facts.logSize === logSize) return recipeSchema.shape.wording.parse(facts.wording);
-		return WORDING;
 	}
 
 	async #inThread(

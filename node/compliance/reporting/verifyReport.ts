@@ -5,7 +5,7 @@
  */
 import type { FileHandle } from "node:fs/promises";
 import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import { sha256 } from "#crypto/primitives/hash.ts";
 import { parseBundleHeader } from "#src/audit/bundle/bundleHeader.ts";
 import type { Trust } from "#src/audit/bundle/trust.ts";
@@ -15,14 +15,14 @@ import { type Recipe, recipeIn } from "#src/compliance/reporting/recipe.ts";
 import { render } from "#src/compliance/reporting/render.ts";
 import { ReportReader } from "#src/compliance/reporting/reportReader.ts";
 import { resultsDigest } from "#src/compliance/reporting/results.ts";
-import { REPRODUCED_RELEASES } from "#src/compliance/wordings.ts";
 import { SOFTWARE } from "../../version.ts";
 import { readFonts } from "../../workers/pdfFonts.ts";
 
 /** Large enough for any header that passes verification. */
 const HEADER_BYTES = 2 ** 21;
+/** A report prints the name of its software. A name of another form could be any text, so it is never reproduced. */
+const RELEASE = /^althing \d+\.\d+\.\d+$/;
 const NEWLINE = 0x0a;
-const OR_REGENERATE = "or pass --output FILE and read the report that is regenerated there.";
 
 export interface VerifiedReport {
 	readonly recipe: Recipe;
@@ -49,11 +49,6 @@ export async function verifyReport(
 ): Promise<VerifiedReport> {
 	const recipe = recipeIn(file);
 	const { software, logSize, root } = recipe;
-	if (![SOFTWARE, ...REPRODUCED_RELEASES].includes(software) && !allowsOtherText)
-		throw new AlthingError(
-			"compliance.other_release",
-			`The report was made by ${software}, and this is ${SOFTWARE}. Verify it with the release that made it, ${OR_REGENERATE}`,
-		);
 
 	const log = await verifyExport(bundle.createReadStream({ start: 0, autoClose: false }), {
 		...trust,
@@ -66,8 +61,12 @@ export async function verifyReport(
 		);
 
 	const fileSha256 = toHex(sha256(file));
-	if (REPRODUCED_RELEASES.includes(software)) {
-		const { report } = await readReport(bundle, recipe, fileSha256);
+	if (software !== SOFTWARE && RELEASE.test(software)) {
+		const { report } = await readReport(bundle, recipe, fileSha256).catch((cause: unknown) => {
+			if (!hasCode(cause, "audit.bad_entry")) throw cause;
+			const message = `The report was made by ${software}, whose log has entries that ${SOFTWARE} cannot read. Verify it with the release that made it.`;
+			throw new AlthingError("compliance.other_release", message, {}, { cause });
+		});
 		const regenerated = await render(report, readFonts);
 		if (equalBytes(regenerated, file)) return { recipe, log, recomputed: "file", regenerated };
 	}
@@ -96,7 +95,7 @@ export async function verifyReport(
 	if (!allowsOtherText)
 		throw new AlthingError(
 			"compliance.other_release",
-			`The node logged this file, but this build writes another text. Either its build has other words, or it altered the text. Verify it with the build that made it, ${OR_REGENERATE}`,
+			`The node logged this file, but this build writes another text. Either its build has other words, or it altered the text. Verify it with the build that made it, or pass --output FILE and read the report that is regenerated there.`,
 		);
 	return { recipe, log, recomputed: resultsSha256 === undefined ? "root" : "results", regenerated };
 }

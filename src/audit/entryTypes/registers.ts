@@ -46,7 +46,7 @@ export const registerEntries = {
 			sha256: digest,
 			/** The digest of its results without prose (src/compliance/reporting/results.ts). Absent in earlier entries. */
 			resultsSha256: digest.optional(),
-			/** The wording version. Absent for the first wording. */
+			/** Only releases up to 0.5.0 logged it. */
 			wording: count.optional(),
 		})
 		.describe("A compliance report on the first entries of this log was generated for a caller."),

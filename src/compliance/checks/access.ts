@@ -3,7 +3,6 @@
 import type { FactsOf } from "../../audit/entry.ts";
 import { DAY_MS, type Evidence } from "../evidence/evidence.ts";
 import { counted, minuteText } from "../sentences.ts";
-import { reworded } from "../wordings.ts";
 import {
 	type Case,
 	type Check,
@@ -15,10 +14,7 @@ import {
 	unknown,
 } from "./check.ts";
 
-const NO_TOKEN = reworded(
-	"The node has no recent record of an access token other than the data directory's own.",
-	"No token but the data directory's own was observed lately: see `althing token create`.",
-);
+const NO_TOKEN = "The node has no recent record of an access token other than the data directory's own.";
 const DORMANT_DAYS = 90;
 const LONGEST_LIFETIME_DAYS = 90;
 const LONGEST_IDLE_MINUTES = 30;
@@ -59,7 +55,7 @@ export const accessChecks = {
 						"observed.tokens",
 						({ facts }) =>
 							facts.live.every(({ role }) => role === "admin") &&
-							reworded("has only access tokens with the admin role", "every token may do everything"),
+							"has only access tokens with the admin role",
 					)
 				: [],
 	},
@@ -70,7 +66,7 @@ export const accessChecks = {
 		holds: (tokens) => `The lifetime of ${tokens} is at most ${LONGEST_LIFETIME_DAYS} days.`,
 		cases: eachToken(({ name, createdAt, expiresAt }) => {
 			const days = Math.ceil((Date.parse(expiresAt) - Date.parse(createdAt)) / DAY_MS);
-			const problem = reworded(`is valid for ${days} days`, `it lasts ${days} days`);
+			const problem = `is valid for ${days} days`;
 			return judged(named("token", name), days > LONGEST_LIFETIME_DAYS && problem);
 		}),
 	},
@@ -88,10 +84,7 @@ export const accessChecks = {
 				"session.opened",
 				({ facts: { idleMinutes, sessionHours } }) =>
 					(idleMinutes > LONGEST_IDLE_MINUTES || sessionHours > LONGEST_SESSION_HOURS) &&
-					reworded(
-						`ends a dashboard session only after ${counted(idleMinutes, "idle minute")} or ${counted(sessionHours, "hour")}`,
-						`a session ends after ${idleMinutes} idle minutes or ${sessionHours} hours`,
-					),
+					`ends a dashboard session only after ${counted(idleMinutes, "idle minute")} or ${counted(sessionHours, "hour")}`,
 			);
 		},
 	},
@@ -109,16 +102,8 @@ export const accessChecks = {
 				began.facts.earlierRecords > 0 &&
 				createdAt < began.time
 			)
-				return unknown(
-					named("token", name),
-					reworded("is older than the log", "it is older than the log"),
-					began,
-				);
-			const problem = reworded(
-				`has the role ${role.replaceAll("_", " ")}, which no log entry grants it`,
-				`no entry grants it the role ${role}`,
-				`nobody granted it the role ${role}`,
-			);
+				return unknown(named("token", name), "is older than the log", began);
+			const problem = `has the role ${role.replaceAll("_", " ")}, which no log entry grants it`;
 			return judged(named("token", name), created?.facts.role !== role && problem, created);
 		}),
 	},
@@ -130,7 +115,7 @@ export const accessChecks = {
 		cases: eachToken(({ id, name, createdAt }, log) => {
 			const call = log.lastCalls.get(id);
 			const since = call?.time ?? createdAt;
-			const problem = reworded(`has not been used since ${minuteText(since)}`, `unused since ${since}`);
+			const problem = `has not been used since ${minuteText(since)}`;
 			return judged(named("token", name), log.daysSince(since) > DORMANT_DAYS && problem, call);
 		}),
 	},
@@ -146,10 +131,7 @@ export const accessChecks = {
 			return bursts.map(([hour, { calls, range }]) => {
 				const review = log.all("compliance.reviewed").find(({ facts }) => facts.through >= range[1]);
 				return judged(
-					reworded(
-						`the burst of ${calls} refused requests in the hour from ${minuteText(hour)}`,
-						`${calls} requests from ${hour}`,
-					),
+					`the burst of ${calls} refused requests in the hour from ${minuteText(hour)}`,
 					review === undefined && NOT_REVIEWED,
 					range,
 					review,

@@ -3,7 +3,6 @@
 import type { Entry } from "../../audit/entry.ts";
 import type { Evidence } from "../evidence/evidence.ts";
 import { counted, minuteText, quoted } from "../sentences.ts";
-import { reworded } from "../wordings.ts";
 import { type Case, type Check, judged, NOT_REVIEWED, unknown } from "./check.ts";
 
 const NO_ENTRIES = "The period has no entries.";
@@ -25,10 +24,7 @@ function reviewed(log: Evidence, entries: readonly Entry<keyof typeof INCIDENTS>
 	return entries.map((entry) => {
 		const review = log.all("compliance.reviewed").find(({ facts }) => facts.through >= entry.index);
 		return judged(
-			reworded(
-				`${INCIDENTS[entry.type]} on ${minuteText(entry.time)} (entry ${entry.index})`,
-				`entry ${entry.index} (${entry.type})`,
-			),
+			`${INCIDENTS[entry.type]} on ${minuteText(entry.time)} (entry ${entry.index})`,
 			review === undefined && NOT_REVIEWED,
 			entry,
 			review,
@@ -37,8 +33,8 @@ function reviewed(log: Evidence, entries: readonly Entry<keyof typeof INCIDENTS>
 }
 
 function judgedByAge(log: Evidence, kind: string, time: string, validDays: number, entry: Entry): Case {
-	const subject = reworded(`the ${kind} of ${minuteText(time)}`, `the ${kind} of ${time}`);
-	const problem = reworded(`is the latest, and is more than ${validDays} days old`, "too old");
+	const subject = `the ${kind} of ${minuteText(time)}`;
+	const problem = `is the latest, and is more than ${validDays} days old`;
 	return judged(subject, log.daysSince(time) > validDays && problem, entry);
 }
 
@@ -63,16 +59,8 @@ export const accountabilityChecks = {
 			const late = activities
 				.map(({ worked }) => worked?.last)
 				.find((last) => last !== undefined && last.index >= size && log.daysSince(last.time) > 1 / 24);
-			const subject = reworded(
-				`a checkpoint up to entry ${size - 1} that ${counted(witnesses.length, "other member")} cosigned`,
-				`the checkpoint of ${size} entries (cosignatures: ${witnesses.length})`,
-			);
-			const problem =
-				late !== undefined &&
-				reworded(
-					`is the latest, and does not cover entry ${late.index}`,
-					`it does not cover entry ${late.index}`,
-				);
+			const subject = `a checkpoint up to entry ${size - 1} that ${counted(witnesses.length, "other member")} cosigned`;
+			const problem = late !== undefined && `is the latest, and does not cover entry ${late.index}`;
 			return [judged(subject, problem, cosigned, late)];
 		},
 	},
@@ -87,13 +75,7 @@ export const accountabilityChecks = {
 				...log.inPeriod("backup.restored"),
 			];
 			if (gaps.length > 0)
-				return gaps.map((gap) =>
-					unknown(
-						"the log",
-						reworded(`has a gap before ${minuteText(gap.time)}`, `it has a gap before ${gap.time}`),
-						gap,
-					),
-				);
+				return gaps.map((gap) => unknown("the log", `has a gap before ${minuteText(gap.time)}`, gap));
 			return log.period === undefined ? [] : [judged("the log", false, log.period)];
 		},
 	},
@@ -135,10 +117,7 @@ export const accountabilityChecks = {
 	"organization.profile": {
 		evidence: "cfg.org",
 		text: "The organization has declared its name, its country, its legal roles and a contact.",
-		none: reworded(
-			"The organization has not recorded its profile.",
-			"There is no profile: see `althing compliance profile`.",
-		),
+		none: "The organization has not recorded its profile.",
 		holds: (name) => `The profile of ${quoted(name)} is on file.`,
 		cases: ({ log }) => {
 			const profile = log.latest("compliance.profile");
@@ -148,7 +127,7 @@ export const accountabilityChecks = {
 	"backups.recent": {
 		evidence: "log.backup",
 		text: `The last backup on record is at most ${BACKUP_VALID_DAYS} days old.`,
-		none: reworded("No backup is on record.", "No backup is on record: see `althing backup`."),
+		none: "No backup is on record.",
 		holds: (backup) => `The log records ${backup}.`,
 		cases: ({ log }) => {
 			const backup = log.latest("backup.made");

@@ -6,41 +6,36 @@ import { afterDayMs } from "../evidence/deadlines.ts";
 import type { Evidence } from "../evidence/evidence.ts";
 import { STATEMENT_NOUNS } from "../registers/wording.ts";
 import { quoted, series } from "../sentences.ts";
-import { type Phrase, reworded } from "../wordings.ts";
 import { anyOf, type Case, type Check, isStale, judged, named, unknown } from "./check.ts";
 import { namesIdentifier, namesPlaceOrDay } from "./identifiers.ts";
 import { eachJob } from "./jobs.ts";
 
 const NO_DATA = "No dataset is in scope.";
 const NO_USE = "No records were read in scope.";
-const UNNAMED_COLUMNS = reworded(
-	"has columns that the log does not name",
-	"the log does not name all its columns",
-);
+const UNNAMED_COLUMNS = "has columns that the log does not name";
 
 /** @param judge receives the dataset's latest registration */
 function eachDataset(
-	judge: (dataset: Phrase, added: Entry<"data.added">, log: Evidence) => Case | readonly Case[],
+	judge: (dataset: string, added: Entry<"data.added">, log: Evidence) => Case | readonly Case[],
 ): Check["cases"] {
 	return ({ log, datasets }) =>
 		datasets.flatMap((name) => {
 			const added = log.latest("data.added", name);
 			const dataset = named("dataset", name);
 			return added === undefined
-				? unknown(dataset, reworded("has no registration in the log", "its registration is not in the log"))
+				? unknown(dataset, "has no registration in the log")
 				: judge(dataset, added, log);
 		});
 }
 
-function eachUse(judge: (name: Phrase, use: Entry<"data.used">, log: Evidence) => Case): Check["cases"] {
+function eachUse(judge: (name: string, use: Entry<"data.used">, log: Evidence) => Case): Check["cases"] {
 	return ({ log, activities }) =>
 		activities.flatMap(({ name, uses }) => uses.map((use) => judge(name, use, log)));
 }
 
-function notStated(keys: readonly (keyof Statement)[]): Phrase {
-	const listed = keys.join(", ");
+function notStated(keys: readonly (keyof Statement)[]): string {
 	const nouns = series(keys.map((key) => STATEMENT_NOUNS[key]));
-	return reworded(`lacks a statement of its ${nouns}`, `${listed} not stated`, `nobody has stated ${listed}`);
+	return `lacks a statement of its ${nouns}`;
 }
 
 /** A missing statement counts as no evidence, not as a failure. */
@@ -119,8 +114,7 @@ export const dataChecks = {
 			const isLate = heldUntilMs >= afterDayMs(lastDay);
 			return judged(
 				name,
-				isLate &&
-					reworded(`stayed registered after its retention date, ${lastDay}`, `registered beyond ${lastDay}`),
+				isLate && `stayed registered after its retention date, ${lastDay}`,
 				added,
 				statement,
 				removed,
@@ -135,14 +129,7 @@ export const dataChecks = {
 		cases: eachUse((name, use, log) => {
 			const statement = log.all("processing.stated", use.dataset).findLast(({ index }) => index < use.index);
 			return statement?.facts.purpose === undefined
-				? unknown(
-						name,
-						reworded(
-							`read dataset ${quoted(`${use.dataset}`)} before a purpose was stated`,
-							`no purpose of ${use.dataset} had been stated`,
-						),
-						use,
-					)
+				? unknown(name, `read dataset ${quoted(`${use.dataset}`)} before a purpose was stated`, use)
 				: judged(name, false, statement, use);
 		}),
 	},
@@ -154,22 +141,11 @@ export const dataChecks = {
 		cases: eachUse((name, use, log) => {
 			const added = log.all("data.added", use.dataset).findLast(({ index }) => index < use.index);
 			if (added === undefined || use.facts.furtherColumns || !isFullyNamed(added, log))
-				return unknown(
-					name,
-					reworded(
-						"read a dataset whose columns the log does not all name",
-						"the log does not name all its columns",
-					),
-					use,
-				);
+				return unknown(name, "read a dataset whose columns the log does not all name", use);
 			const beyond = new Set(use.facts.columns).difference(new Set(added.facts.columns));
 			return judged(
 				name,
-				anyOf(
-					[...beyond],
-					(columns) => `read ${columns}, which the dataset was not registered with`,
-					"it read",
-				),
+				anyOf([...beyond], (columns) => `read ${columns}, which the dataset was not registered with`),
 				added,
 				use,
 			);
@@ -184,7 +160,6 @@ export const dataChecks = {
 			const problem = anyOf(
 				added.facts.columns.filter(namesIdentifier),
 				(columns) => `may identify people directly through ${columns}`,
-				"it has",
 			);
 			return problem === false && !isFullyNamed(added, log)
 				? unknown(name, UNNAMED_COLUMNS, added)
@@ -206,7 +181,6 @@ export const dataChecks = {
 			const problem = anyOf(
 				[...new Set([...suspect, ...(described ?? [])])],
 				(columns) => `has ${columns}, which safe harbor may not allow`,
-				"it has",
 			);
 			return problem === false && !isFullyNamed(added, log)
 				? unknown(name, UNNAMED_COLUMNS, added)
@@ -223,8 +197,7 @@ export const dataChecks = {
 			if (!added?.facts.safeHarbor) return [];
 			return judged(
 				name,
-				proposed.facts.comparesKeys === true &&
-					reworded("matched de-identified records by their keys", "it matched keys"),
+				proposed.facts.comparesKeys === true && "matched de-identified records by their keys",
 				added,
 				proposed,
 			);
@@ -232,32 +205,15 @@ export const dataChecks = {
 	},
 	"data.unchanged": {
 		evidence: "meas.quality",
-		text: reworded(
-			"The file of each registered dataset has the same size as when it was validated against its schema, and either the same modification time or the same digest.",
-			"The file of each registered dataset has the same size and modification time as when it was validated against its schema.",
-		),
+		text: "The file of each registered dataset has the same size as when it was validated against its schema, and either the same modification time or the same digest.",
 		none: NO_DATA,
 		holds: (datasets) => `The node found no change in the file of ${datasets}.`,
 		cases: eachDataset((name, added, log) => {
 			if (removalOf(added, log) !== undefined) return [];
 			const observed = observationOf(added, log);
 			return observed?.facts.unchanged === undefined || isStale(log, observed)
-				? unknown(
-						name,
-						reworded(
-							"has no local file that the node examined recently",
-							"no local file was observed recently",
-							"no local file of it was observed lately",
-						),
-						added,
-					)
-				: judged(
-						name,
-						!observed.facts.unchanged &&
-							reworded("has a file that changed or is gone", "its file has changed or is gone"),
-						added,
-						observed,
-					);
+				? unknown(name, "has no local file that the node examined recently", added)
+				: judged(name, !observed.facts.unchanged && "has a file that changed or is gone", added, observed);
 		}),
 	},
 	"erasure.withdrawn": {
@@ -273,18 +229,11 @@ export const dataChecks = {
 					const anew = registrations.find(({ index }) => index > order.index)?.index ?? Infinity;
 					const use = log.all("data.used", name).find(({ index }) => index > order.index && index < anew);
 					const dataset = named("dataset", name);
-					if (use !== undefined)
-						return judged(
-							dataset,
-							reworded("was read after its erasure was ordered", "it was read afterwards"),
-							order,
-							use,
-						);
+					if (use !== undefined) return judged(dataset, "was read after its erasure was ordered", order, use);
 					const removed = added && removalOf(added, log);
 					return judged(
 						dataset,
-						removed === undefined &&
-							reworded("was not removed after its erasure was ordered", "it was not removed"),
+						removed === undefined && "was not removed after its erasure was ordered",
 						order,
 						removed,
 					);

@@ -10,7 +10,6 @@ import type { ExactJob } from "../assessment.ts";
 import type { Activity } from "../evidence/activity.ts";
 import { hidesInputsIn } from "../evidence/safeguards.ts";
 import { minuteText, sentence } from "../sentences.ts";
-import { PLAIN_WORDING, reworded, SPECIFIC_WORDING, textIn, WORDING, type Wording } from "../wordings.ts";
 import { type Case, type Check, judged, unknown } from "./check.ts";
 import { DECISION_LOST, eachJob, NO_JOB, standingText } from "./jobs.ts";
 
@@ -41,7 +40,7 @@ function submitterOf({ proposed }: Activity): string | undefined {
 	return proposed?.actor === proposed?.facts.submitter.peer ? undefined : proposed?.actor;
 }
 
-function withDecision(predicate: string, job: Activity, wording: Wording): string {
+function withDecision(predicate: string, job: Activity): string {
 	const approval = approvalOf(job);
 	const standing = approval?.facts.standingApproval;
 	if (standing !== undefined) return `${predicate}. It was accepted under ${standingText(standing)}`;
@@ -49,7 +48,7 @@ function withDecision(predicate: string, job: Activity, wording: Wording): strin
 		const approver = approval.actor === undefined ? "a person" : actorText(approval.actor);
 		return `${predicate}. It was approved by ${approver} on ${minuteText(approval.time)}`;
 	}
-	const submitter = wording >= SPECIFIC_WORDING ? submitterOf(job) : undefined;
+	const submitter = submitterOf(job);
 	if (submitter !== undefined && job.isAcceptedBeforehand)
 		return `${predicate}. It was submitted by ${actorText(submitter)}, and no second person approved it`;
 	return job.isAcceptedBeforehand
@@ -57,25 +56,22 @@ function withDecision(predicate: string, job: Activity, wording: Wording): strin
 		: `${predicate}. No person approved it beforehand`;
 }
 
-function decisionText(predicate: string, job: Activity, wording: Wording): string {
-	return sentence(`${textIn(WORDING, job.name)} ${withDecision(predicate, job, wording)}`);
+function decisionText(predicate: string, job: Activity): string {
+	return sentence(`${job.name} ${withDecision(predicate, job)}`);
 }
 
 /** @param exposure what the job reveals, or undefined if nothing needs approval */
-function needsApproval(job: Activity, exposure: string | undefined, wording: Wording): Case {
+function needsApproval(job: Activity, exposure: string | undefined): Case {
 	const { name, proposed, accepted } = job;
 	if (exposure === undefined) return judged(name, false, proposed);
-	if (approvalOf(job) === undefined)
-		return judged(name, withDecision(exposure, job, wording), proposed, accepted);
-	return { ...judged(name, false, proposed, accepted), remark: decisionText(exposure, job, wording) };
+	if (approvalOf(job) === undefined) return judged(name, withDecision(exposure, job), proposed, accepted);
+	return { ...judged(name, false, proposed, accepted), remark: decisionText(exposure, job) };
 }
 
-export function exactJobsOf(activities: readonly Activity[], wording: Wording): ExactJob[] {
+export function exactJobsOf(activities: readonly Activity[]): ExactJob[] {
 	return activities.flatMap((job) => {
 		if (job.missed?.facts.exact && job.accepted === undefined) {
-			const text = sentence(
-				`${textIn(WORDING, job.name)} may have revealed exact results. It ${DECISION_LOST}`,
-			);
+			const text = sentence(`${job.name} may have revealed exact results. It ${DECISION_LOST}`);
 			return { job: job.id, approvedBy: null, text };
 		}
 
@@ -84,7 +80,7 @@ export function exactJobsOf(activities: readonly Activity[], wording: Wording): 
 		const approval = approvalOf(job);
 		const approvedBy =
 			approval === undefined ? null : (approval.facts.standingApproval?.grantedBy ?? approval.actor ?? "");
-		return { job: job.id, approvedBy, text: decisionText(exact, job, wording) };
+		return { job: job.id, approvedBy, text: decisionText(exact, job) };
 	});
 }
 
@@ -94,10 +90,10 @@ export const exposureChecks = {
 		text: "Each job guarantees differential privacy for all its results, or a person approved it before it read records. The node does not judge whether exact results were necessary.",
 		none: NO_JOB,
 		holds: (jobs) => `The log shows no unapproved exact result of ${jobs}.`,
-		cases: eachJob((job, proposed, { wording }) =>
+		cases: eachJob((job, proposed) =>
 			isUnstatedMatch(proposed) && approvalOf(job) === undefined
 				? unknown(job.name, UNSTATED_MATCH, proposed)
-				: needsApproval(job, exactness(proposed), wording),
+				: needsApproval(job, exactness(proposed)),
 		),
 	},
 	"jobs.unhidden_approved": {
@@ -105,39 +101,29 @@ export const exposureChecks = {
 		text: "Each job with others hides this organization's contribution from them by cryptography, or a person approved it before it read records.",
 		none: NO_JOINT_JOB,
 		holds: (jobs) => `This organization's contribution to ${jobs} was hidden or had a person's approval.`,
-		cases: eachJob((job, { facts }, { wording }) =>
-			facts.federationId === undefined
-				? []
-				: needsApproval(job, hidesInputsIn(facts) ? undefined : UNHIDDEN, wording),
+		cases: eachJob((job, { facts }) =>
+			facts.federationId === undefined ? [] : needsApproval(job, hidesInputsIn(facts) ? undefined : UNHIDDEN),
 		),
 	},
 	"jobs.private": {
 		evidence: "cfg.job.manifest",
-		text: reworded(
-			"The specification of each job guarantees differential privacy. An exact job that a person approved does not fail this check, but leaves it without evidence.",
-			"The specification of each job guarantees differential privacy.",
-		),
+		text: "The specification of each job guarantees differential privacy. An exact job that a person approved does not fail this check, but leaves it without evidence.",
 		none: NO_JOB,
 		holds: (jobs) => `The log shows a guarantee of differential privacy and no exact result for ${jobs}.`,
-		cases: eachJob((job, proposed, { wording }) => {
+		cases: eachJob((job, proposed) => {
 			const { name, accepted } = job;
-			if (wording >= PLAIN_WORDING && isUnstatedMatch(proposed))
-				return unknown(name, UNSTATED_MATCH, proposed);
+			if (isUnstatedMatch(proposed)) return unknown(name, UNSTATED_MATCH, proposed);
 			const exact = exactness(proposed);
 			if (exact === undefined) return judged(name, false, proposed);
-			const decided = withDecision(exact, job, wording);
-			if (wording >= PLAIN_WORDING && approvalOf(job) !== undefined)
+			const decided = withDecision(exact, job);
+			if (approvalOf(job) !== undefined)
 				return unknown(
 					name,
 					`${decided}, but the node has no evidence that these results are anonymous`,
 					proposed,
 					accepted,
 				);
-			const problem =
-				proposed.facts.privacy === undefined
-					? reworded(decided, "it has no such guarantee", "it promises none")
-					: reworded(decided, "it also has exact disclosures");
-			return judged(name, problem, proposed);
+			return judged(name, decided, proposed);
 		}),
 	},
 	"jobs.hidden_updates": {
@@ -147,16 +133,7 @@ export const exposureChecks = {
 		holds: (jobs) => `This organization's contribution to ${jobs} was hidden from the other participants.`,
 		cases: eachJob(({ name }, proposed) => {
 			if (proposed.facts.federationId === undefined) return [];
-			const problem = reworded(UNHIDDEN, "it names none of them");
-			return judged(name, !hidesInputsIn(proposed.facts) && problem, proposed);
+			return judged(name, !hidesInputsIn(proposed.facts) && UNHIDDEN, proposed);
 		}),
 	},
 } satisfies Record<string, Check>;
-
-type ExposureCheck = keyof typeof exposureChecks;
-
-/** The checks that the catalogs of earlier wordings list in place of these. */
-export const EARLIER_CHECKS: Readonly<Partial<Record<string, ExposureCheck>>> = {
-	"jobs.exact_approved": "jobs.private",
-	"jobs.unhidden_approved": "jobs.hidden_updates",
-};

@@ -1,5 +1,4 @@
 /** The name of each check in words, and what a person can do if it does not pass. Backticks mark commands. */
-import { type Phrase, textIn, type Wording } from "../wordings.ts";
 import type { CheckId } from "./allChecks.ts";
 import type { Ground } from "./verdict.ts";
 
@@ -7,7 +6,7 @@ import type { Ground } from "./verdict.ts";
 interface Guidance {
 	readonly label: string;
 	/** If the check fails. Default: {@link EXPLAIN}. */
-	readonly failed?: Phrase;
+	readonly failed?: string;
 	/** If a case cannot be decided. */
 	readonly unknown?: string;
 	/** If there are no cases. */
@@ -24,10 +23,8 @@ const REPLAY = "Replay the budget ledger (`althing budget audit`).";
 const AGREEMENTS = "Record the agreement with each other member (`althing compliance agreement`).";
 const AUDIT = "Run a privacy audit of each dataset with both attackers (`althing privacy audit`).";
 const POLICY = "Tighten the node's policy, or document why it is looser.";
-const UNSPECIFIC = "Document why this was necessary, and require manual approval for such jobs.";
-const SPECIFIC =
+const APPROVAL =
 	"Document why this was necessary. In node.yaml, set `policy.exactDisclosures` to `require_approval` to hold every exact job for approval, even this organization's own. Turn off `policy.autoApproveJobs` to hold other members' jobs. A standing approval (`althing approval grant`) then covers a whole project.";
-const APPROVAL = { 1: UNSPECIFIC, 2: UNSPECIFIC, 3: UNSPECIFIC, 4: SPECIFIC, 5: SPECIFIC };
 const COLUMNS = "Check these columns, and register the dataset without those that identify people.";
 const ANSWER =
 	"Answer and close any open request, and document the delay (`althing compliance request close`).";
@@ -137,10 +134,10 @@ export const GUIDANCE: Readonly<Record<CheckId, Guidance>> = {
 	"storage.sealed": { label: "Encryption of the store" },
 };
 
-export function remedyOf(id: CheckId, ground: Ground, wording: Wording): string | undefined {
+export function remedyOf(id: CheckId, ground: Ground): string | undefined {
 	const { failed = EXPLAIN, unknown, none } = GUIDANCE[id];
 	return {
-		failed: textIn(wording, failed),
+		failed,
 		will_fail: undefined,
 		unknown,
 		none,

@@ -5,14 +5,13 @@ import type { StandingUse } from "../../audit/entryTypes/approvals.ts";
 import { actorText } from "../actorText.ts";
 import type { Activity, RoundRule } from "../evidence/activity.ts";
 import { counted, quoted, sentence } from "../sentences.ts";
-import { reworded, textIn, WORDING } from "../wordings.ts";
 import { type Case, type Check, type Examined, judged, named, unknown } from "./check.ts";
 
 export const NO_JOB = "No job ran in scope.";
 export const DECISION_LOST =
 	"ran after the backup from which this node was restored, so the log lacks the decision on it";
 const AUDIT_VALID_DAYS = 365;
-const LEDGER = reworded("the budget ledger", "the ledger");
+const LEDGER = "the budget ledger";
 
 /** @param judge returns no case for a job that the rule does not apply to */
 export function eachJob(
@@ -24,13 +23,7 @@ export function eachJob(
 				return unknown(job.name, DECISION_LOST, job.missed);
 			if (job.proposed !== undefined) return judge(job, job.proposed, examined);
 			const isJob = job.starts.length > 0 || job.uses.some(({ facts }) => facts.use === "job");
-			return isJob
-				? unknown(
-						job.name,
-						reworded("has no proposal in the log", "its proposal is not in the log"),
-						job.worked?.first,
-					)
-				: [];
+			return isJob ? unknown(job.name, "has no proposal in the log", job.worked?.first) : [];
 		});
 }
 
@@ -46,8 +39,7 @@ function tallied({ name, tallies }: Activity, rule: RoundRule): Case[] {
 	if (tally === undefined) return [];
 	const { brokenAt: index, range } = tally;
 	if (index === undefined) return [judged(name, false, range)];
-	const where = `first at entry ${index}`;
-	return [judged(name, reworded(`${BROKEN_RULES[rule]}, ${where}`, where), { index })];
+	return [judged(name, `${BROKEN_RULES[rule]}, first at entry ${index}`, { index })];
 }
 
 function eachRound(rule: RoundRule): Check["cases"] {
@@ -74,22 +66,15 @@ function audits(attacker: "sums" | "model"): Check["cases"] {
 			const audit = recent.find(({ facts }) => facts.violated) ?? recent.findLast(hasPower) ?? recent.at(-1);
 			if (audit === undefined) {
 				const attacked = attacker === "sums" ? "aggregates" : "a final model";
-				const reason = reworded(
-					`has had no recent privacy audit of ${attacked}`,
-					`run \`althing privacy audit --attacker ${attacker}\``,
-				);
+				const reason = `has had no recent privacy audit of ${attacked}`;
 				return unknown(named("dataset", dataset), reason);
 			}
 			const { canaries, claimedEpsilon, violated } = audit.facts;
 			const extent = `(${canaries} canaries against epsilon ${claimedEpsilon.toPrecision(3)})`;
-			const subject = reworded(`the audit of dataset ${quoted(dataset)} ${extent}`, `${dataset} ${extent}`);
+			const subject = `the audit of dataset ${quoted(dataset)} ${extent}`;
 			if (!violated && !hasPower(audit))
-				return unknown(
-					subject,
-					reworded("had too few canaries to test that claim", "too few canaries for such a claim"),
-					audit,
-				);
-			return judged(subject, violated && reworded("refuted that claim", "the claim was refuted"), audit);
+				return unknown(subject, "had too few canaries to test that claim", audit);
+			return judged(subject, violated && "refuted that claim", audit);
 		});
 }
 
@@ -106,10 +91,7 @@ export const jobChecks = {
 		holds: (jobs) => `This organization accepted ${jobs} beforehand.`,
 		cases: eachJob((job, proposed) => {
 			const { name, accepted, starts, uses } = job;
-			const problem = reworded(
-				"ran before this organization accepted it as proposed",
-				"not accepted beforehand",
-			);
+			const problem = "ran before this organization accepted it as proposed";
 			return judged(name, !job.isAcceptedBeforehand && problem, proposed, accepted, starts[0], uses[0]);
 		}),
 	},
@@ -124,11 +106,11 @@ export const jobChecks = {
 
 			const standing = accepted?.facts.standingApproval;
 			const isApproved = accepted?.facts.by === "person" || standing !== undefined;
-			const problem = reworded("was not approved by a person", "no person accepted it");
+			const problem = "was not approved by a person";
 			return {
 				...judged(name, !isApproved && problem, proposed, accepted),
 				...(standing && {
-					remark: sentence(`${textIn(WORDING, name)} was accepted under ${standingText(standing)}`),
+					remark: sentence(`${name} was accepted under ${standingText(standing)}`),
 				}),
 			};
 		}),
@@ -143,30 +125,20 @@ export const jobChecks = {
 				const { name, proposed, tallies } = activity;
 				const releases = tallies.useLogged?.range;
 				return proposed?.facts.privacy !== undefined && releases !== undefined && tallies.paid === undefined
-					? unknown(
-							name,
-							reworded("has no release with a charge", "none of its releases has a charge"),
-							releases,
-						)
+					? unknown(name, "has no release with a charge", releases)
 					: tallied(activity, "paid");
 			}),
 	},
 	"releases.cohort": {
 		evidence: "meas.cohort",
-		text: reworded(
-			"Each securely aggregated sum that included this organization had at least as many contributors as the charter required when the job was proposed.",
-			"Each securely aggregated sum that included this organization had at least as many contributors as the charter's minimumCohort when the job was proposed.",
-		),
+		text: "Each securely aggregated sum that included this organization had at least as many contributors as the charter required when the job was proposed.",
 		none: "No securely aggregated sum was revealed in scope.",
 		holds: (jobs) => `Every sum of ${jobs} had enough contributors.`,
 		cases: eachRound("cohort"),
 	},
 	"data.use_logged": {
 		evidence: "log.data.access",
-		text: reworded(
-			"Each release with this organization's contribution follows an entry that names the dataset, and names or counts the columns read.",
-			"Each release with this organization's contribution follows an entry that names the dataset and the columns read.",
-		),
+		text: "Each release with this organization's contribution follows an entry that names the dataset, and names or counts the columns read.",
 		none: "Nothing was released in scope.",
 		holds: (uses) => `The use of records by ${uses} was logged before any release.`,
 		cases: ({ activities }) =>
@@ -175,10 +147,7 @@ export const jobChecks = {
 				return tallies.useLogged !== undefined && uses.length === 0 && tallies.paid === undefined
 					? unknown(
 							name,
-							reworded(
-								"read and charged nothing here, as when a node only helps others",
-								"nothing was read or charged here, as when a node only helps others",
-							),
+							"read and charged nothing here, as when a node only helps others",
 							tallies.useLogged.range,
 						)
 					: tallied(activity, "useLogged");
@@ -194,10 +163,7 @@ export const jobChecks = {
 	"budgets.replayed": {
 		evidence: "meas.dp.recompute",
 		text: "After the last work on records in scope, the whole ledger was replayed against certified rounds and executions, with no difference and no overdrawn account.",
-		none: reworded(
-			"The budget ledger has not been replayed yet.",
-			"The ledger was not replayed yet: run `althing budget audit`.",
-		),
+		none: "The budget ledger has not been replayed yet.",
 		holds: () => "The replay of the budget ledger found no difference and no overdrawn account.",
 		cases: ({ log, activities }) => {
 			const replay = log.latest("observed.ledger");
@@ -207,24 +173,12 @@ export const jobChecks = {
 				return [
 					judged(
 						LEDGER,
-						reworded(
-							`has ${counted(differences, "difference")} and ${counted(overdrawn, "overdrawn account")}`,
-							`${differences} differences, ${overdrawn} overdrawn accounts`,
-						),
+						`has ${counted(differences, "difference")} and ${counted(overdrawn, "overdrawn account")}`,
 						replay,
 					),
 				];
 			return activities.some(({ worked }) => (worked?.last.index ?? 0) >= logSize)
-				? [
-						unknown(
-							LEDGER,
-							reworded(
-								"has not been replayed since records were last used",
-								"records were used since; run `althing budget audit`",
-							),
-							replay,
-						),
-					]
+				? [unknown(LEDGER, "has not been replayed since records were last used", replay)]
 				: [judged(LEDGER, false, replay)];
 		},
 	},
@@ -256,11 +210,7 @@ export const jobChecks = {
 					return job?.proposed === undefined || exported.actor === undefined
 						? unknown(
 								named("the exported file", exported.facts.file),
-								reworded(
-									"cannot be traced to both its job and its exporter",
-									"its job or the token that exported it is not in the log",
-									"its job or its taker is not in the log",
-								),
+								"cannot be traced to both its job and its exporter",
 								exported,
 							)
 						: judged(job.name, false, job.proposed, exported);

@@ -1,7 +1,6 @@
 /** Checks of the other organizations that took part in jobs. */
 
 import { type Agreement, inForceAt } from "../registers/agreements.ts";
-import { reworded } from "../wordings.ts";
 import { anyOf, type Check, judged, named, type Problem, unknown } from "./check.ts";
 import { eachJob } from "./jobs.ts";
 
@@ -29,8 +28,7 @@ function eachPartner(problemOf: (inForce: readonly (Agreement | undefined)[]) =>
 				.map(({ peer, organization }) => {
 					const agreements = byPeer.get(peer);
 					const member = named("member", organization);
-					if (agreements === undefined)
-						return unknown(member, reworded("has no agreement on file", "no agreement is on file"), start);
+					if (agreements === undefined) return unknown(member, "has no agreement on file", start);
 					const inForce = [worked.first, worked.last].map(({ time }) => inForceAt(agreements, time));
 					const cited = inForce.map((agreement) => agreement ?? agreements.at(-1));
 					return judged(member, problemOf(inForce), start, ...cited);
@@ -46,9 +44,7 @@ export const memberChecks = {
 		none: NO_JOB,
 		holds: (members) => `An agreement was in force with ${members}.`,
 		cases: eachPartner(
-			(inForce) =>
-				inForce.includes(undefined) &&
-				reworded("took part in a job while no agreement was in force", "no agreement was in force"),
+			(inForce) => inForce.includes(undefined) && "took part in a job while no agreement was in force",
 		),
 	},
 	"members.transfers": {
@@ -59,10 +55,7 @@ export const memberChecks = {
 		cases: eachPartner(
 			(inForce) =>
 				!inForce.every((one) => one && (EEA.has(one.facts.country) || one.facts.transferInstrument)) &&
-				reworded(
-					"took part in a job while neither a country of the EEA nor a transfer instrument was declared for it",
-					"neither is declared for that time",
-				),
+				"took part in a job while neither a country of the EEA nor a transfer instrument was declared for it",
 		),
 	},
 	"messages.recipients": {
@@ -80,7 +73,7 @@ export const memberChecks = {
 			const strangers = recipients.map(({ peer }) => peer).filter((peer) => !members.has(peer));
 			return judged(
 				name,
-				anyOf(strangers, (peers) => `sent messages to ${peers}, which no charter names`, "sent to"),
+				anyOf(strangers, (peers) => `sent messages to ${peers}, which no charter names`),
 				...charters,
 				...recipients,
 			);

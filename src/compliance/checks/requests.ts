@@ -5,7 +5,6 @@
 
 import type { Right } from "../../audit/declarations/laws.ts";
 import { afterDayMs } from "../evidence/deadlines.ts";
-import { reworded } from "../wordings.ts";
 import { type Check, judged } from "./check.ts";
 
 function timely(right?: Right): Check {
@@ -30,14 +29,8 @@ function timely(right?: Right): Check {
 					const { dueOn } = (extended ?? received).facts;
 					const openUntilMs = closed === undefined ? log.asOfMs : Date.parse(closed.time);
 					const isLate = openUntilMs >= afterDayMs(dueOn);
-					const problem = reworded(`was still open after its deadline, ${dueOn}`, `open beyond ${dueOn}`);
-					return judged(
-						reworded(`request ${reference}`, reference),
-						isLate && problem,
-						received,
-						extended,
-						closed,
-					);
+					const problem = `was still open after its deadline, ${dueOn}`;
+					return judged(`request ${reference}`, isLate && problem, received, extended, closed);
 				});
 		},
 	};

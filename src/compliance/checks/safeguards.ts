@@ -3,10 +3,9 @@
 import { z } from "zod";
 import { PASSPHRASE_COST } from "#crypto/primitives/passphraseEncryption.ts";
 import { counted, minuteText, series } from "../sentences.ts";
-import { reworded } from "../wordings.ts";
-import { anyOf, type Check, firstFew, judged, latestState, type Problem, unknown } from "./check.ts";
+import { anyOf, type Check, judged, latestState, type Problem, unknown } from "./check.ts";
 
-const NOT_OBSERVED = reworded("The node has not run this check yet.", "The node has not observed it yet.");
+const NOT_OBSERVED = "The node has not run this check yet.";
 const NOT_STARTED = "The log has no start of the node.";
 const NO_MEMBER = "No other member was in reach when the node looked.";
 const MAX_EPSILON = 10;
@@ -41,9 +40,7 @@ function configured(
 	return ({ log }) =>
 		latestState(log, "node.started", ({ facts }) => {
 			const { data } = configurationSchema.safeParse(facts.configuration);
-			return data === undefined
-				? reworded("logged a configuration that cannot be read", "its logged configuration cannot be read")
-				: problemOf(data);
+			return data === undefined ? "logged a configuration that cannot be read" : problemOf(data);
 		});
 }
 
@@ -59,8 +56,7 @@ export const safeguardChecks = {
 				...(policy.maximumEpsilon > MAX_EPSILON ? (["maximumEpsilon"] as const) : []),
 				...(policy.maximumDelta > MAX_DELTA ? (["maximumDelta"] as const) : []),
 			];
-			const loosened = series(keys.map((key) => LOOSENINGS[key]));
-			return keys.length > 0 && reworded(loosened, `its policy loosens ${firstFew(keys, ", ")}`);
+			return keys.length > 0 && series(keys.map((key) => LOOSENINGS[key]));
 		}),
 	},
 	"policy.data_sets": {
@@ -70,13 +66,7 @@ export const safeguardChecks = {
 		holds: () => "The node does not approve other organizations' jobs on every dataset automatically.",
 		cases: configured(
 			({ policy }) =>
-				policy.autoApproveJobs &&
-				policy.dataSets === "all" &&
-				reworded(
-					"approves jobs on any dataset without review",
-					"jobs on any dataset are approved without review",
-					"jobs on any data set are approved unseen",
-				),
+				policy.autoApproveJobs && policy.dataSets === "all" && "approves jobs on any dataset without review",
 		),
 	},
 	"network.rpc": {
@@ -89,10 +79,7 @@ export const safeguardChecks = {
 				http !== undefined &&
 				http.tls === undefined &&
 				!/^(localhost|::1|127(\.\d+){3})$/.test(http.host) &&
-				reworded(
-					"serves its admin interface to the network without TLS",
-					"it serves plain HTTP to the network",
-				),
+				"serves its admin interface to the network without TLS",
 		),
 	},
 	"network.encrypted": {
@@ -105,7 +92,6 @@ export const safeguardChecks = {
 				anyOf(
 					facts.encryption.filter((protocol) => protocol !== "/noise"),
 					(protocols) => `has connections that use ${protocols} instead of Noise`,
-					"connections use",
 				),
 			),
 	},
@@ -120,10 +106,7 @@ export const safeguardChecks = {
 				"observed.clock",
 				({ facts }) =>
 					facts.offsetMinutes >= CLOCK_OFFSET_MINUTES &&
-					reworded(
-						`has a clock that is ${facts.offsetMinutes} minutes off`,
-						`${facts.offsetMinutes} minutes off`,
-					),
+					`has a clock that is ${facts.offsetMinutes} minutes off`,
 			),
 	},
 	"storage.passphrase": {
@@ -137,10 +120,7 @@ export const safeguardChecks = {
 				const isWeak = memoryKiB < PASSPHRASE_COST.memoryKiB || passes < PASSPHRASE_COST.passes;
 				return (
 					isWeak &&
-					reworded(
-						`derives the keystore's key with only ${memoryKiB} KiB and ${counted(passes, "iteration")}`,
-						`its cost is ${memoryKiB} KiB, passes: ${passes}`,
-					)
+					`derives the keystore's key with only ${memoryKiB} KiB and ${counted(passes, "iteration")}`
 				);
 			}),
 	},
@@ -151,7 +131,7 @@ export const safeguardChecks = {
 		holds: () => "The node found no plaintext in the files that it searched.",
 		cases: ({ log }) =>
 			latestState(log, "observed.storage", ({ facts }) =>
-				anyOf(facts.inClear, (files) => `found plaintext in ${files} in its store`, "found in"),
+				anyOf(facts.inClear, (files) => `found plaintext in ${files} in its store`),
 			),
 	},
 	"storage.permissions": {
@@ -164,7 +144,6 @@ export const safeguardChecks = {
 				anyOf(
 					facts.openToOthers,
 					(files) => `grants other users permissions on ${files} in its data directory`,
-					"too open a mode on",
 				),
 			),
 	},
@@ -175,7 +154,7 @@ export const safeguardChecks = {
 		holds: () => "Each algorithm gave the published answer.",
 		cases: ({ log }) =>
 			latestState(log, "observed.cryptography", ({ facts }) =>
-				anyOf(facts.failed, (algorithms) => `got a wrong answer from ${algorithms}`, "wrong answers of"),
+				anyOf(facts.failed, (algorithms) => `got a wrong answer from ${algorithms}`),
 			),
 	},
 	"keys.refreshed": {
@@ -186,10 +165,9 @@ export const safeguardChecks = {
 		cases: ({ log }) => {
 			const last = log.all("key.changed").findLast(({ facts }) => facts.change !== "recovered");
 			if (last === undefined) return [];
-			const key = reworded("the federation's key", "the key");
-			if (last.facts.change === "destroyed")
-				return [unknown(key, reworded("has no share on this node", "this node has no share"), last)];
-			const problem = reworded(`was last renewed on ${minuteText(last.time)}`, `as of ${last.time}`);
+			const key = "the federation's key";
+			if (last.facts.change === "destroyed") return [unknown(key, "has no share on this node", last)];
+			const problem = `was last renewed on ${minuteText(last.time)}`;
 			return [judged(key, log.daysSince(last.time) > KEY_VALID_DAYS && problem, last)];
 		},
 	},

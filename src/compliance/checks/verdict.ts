@@ -2,8 +2,7 @@
 
 import type { CheckResult, EntryRange } from "../assessment.ts";
 import { counted, sentence, series } from "../sentences.ts";
-import { PLAIN_WORDING, textIn, WORDING, type Wording } from "../wordings.ts";
-import { type Case, type Check, type Citation, type Examined, firstFew, MAX_NAMED_CASES } from "./check.ts";
+import { type Case, type Check, type Citation, type Examined, MAX_NAMED_CASES } from "./check.ts";
 
 const MAX_CITED_RANGES = 8;
 
@@ -19,17 +18,15 @@ interface Verdict extends Pick<CheckResult, "outcome" | "finding" | "entries"> {
 
 /** The worst outcome among a check's cases, with the cases that have it. */
 export function verdictOf(check: Check, examined: Examined): Verdict {
-	const { wording } = examined;
 	const { failed, no_evidence, passed } = Object.groupBy(check.cases(examined), ({ outcome }) => outcome);
 	const cases = failed ?? no_evidence ?? passed;
 	if (cases === undefined)
-		return { ground: "none", outcome: "no_evidence", finding: textIn(wording, check.none), entries: [] };
+		return { ground: "none", outcome: "no_evidence", finding: check.none, entries: [] };
 	const ground = groundOf(cases[0]!.outcome, examined);
 	return {
 		ground,
 		outcome: ground === "failed" || ground === "passed" ? ground : "no_evidence",
-		finding:
-			wording >= PLAIN_WORDING ? findingOf(check, cases, ground) : earlierFinding(cases, ground, wording),
+		finding: findingOf(check, cases, ground),
 		entries: rangesOf(cases.flatMap(({ cited }) => cited)),
 	};
 }
@@ -41,19 +38,17 @@ function groundOf(outcome: Case["outcome"], { log, activities }: Examined): Grou
 }
 
 function findingOf(check: Check, cases: readonly Case[], ground: Ground): string {
-	// The earlier wording names jobs by ID, so it separates cases whose current texts are equal.
-	const distinct = [...new Map(cases.map((one) => [caseText(one, 2), one])).values()];
+	// A member that took part in several jobs, for example, has several equal cases.
+	const distinct = [...new Map(cases.map((one) => [`${one.subject}: ${one.reason}`, one])).values()];
 	if (ground === "passed" || ground === "unused") {
-		const subjects = distinct.map(({ subject }) => textIn(WORDING, subject));
+		const subjects = distinct.map(({ subject }) => subject);
 		return [
 			check.holds(series(subjects, MAX_NAMED_CASES)),
 			...firstSentences(distinct.flatMap(({ remark }) => remark ?? [])),
 			...(ground === "unused" ? ["This is not evidence yet, because no records were used in scope."] : []),
 		].join(" ");
 	}
-	const problems = distinct.map(({ subject, reason }) =>
-		sentence(`${textIn(WORDING, subject)} ${textIn(WORDING, reason!)}`),
-	);
+	const problems = distinct.map(({ subject, reason }) => sentence(`${subject} ${reason}`));
 	return [
 		...firstSentences(problems),
 		...(ground === "will_fail" ? ["This check will fail once the node has records."] : []),
@@ -64,18 +59,6 @@ function firstSentences(sentences: readonly string[]): string[] {
 	const more = sentences.length - MAX_NAMED_CASES;
 	const rest = more > 0 ? [`The log has ${counted(more, "more such case")}.`] : [];
 	return [...sentences.slice(0, MAX_NAMED_CASES), ...rest];
-}
-
-function earlierFinding(cases: readonly Case[], ground: Ground, wording: Wording): string {
-	const named = firstFew([...new Set(cases.map((one) => caseText(one, wording)))], "; ");
-	if (ground === "will_fail") return `Will fail once there are records, for ${named}.`;
-	if (ground === "failed") return `Fails for ${named}.`;
-	if (ground === "unknown") return `Unknown for ${named}.`;
-	return `Holds for ${named}${ground === "unused" ? ", but no records were used in scope" : ""}.`;
-}
-
-function caseText({ subject, reason }: Case, wording: Wording): string {
-	return [subject, reason].flatMap((part) => (part === undefined ? [] : textIn(wording, part))).join(": ");
 }
 
 /** Returns ascending, disjoint ranges. The last range absorbs any that do not fit. */

@@ -6,7 +6,6 @@
 import type { Entry, EntryType, FactsOf } from "../../audit/entry.ts";
 import type { EntryRange } from "../assessment.ts";
 import { minuteText, quoted } from "../sentences.ts";
-import { type Phrase, reworded } from "../wordings.ts";
 
 /** Tolerance for rounding differences between two computations of the same epsilon. */
 const EPSILON_TOLERANCE = 1e-9;
@@ -104,19 +103,16 @@ export class Activity {
 	}
 
 	/** The subject of findings. It shows the ID only if the name is ambiguous or missing. */
-	get name(): Phrase {
+	get name(): string {
 		const { id, proposed, missed, uses, worked } = this;
 		const shortId = id.slice(0, 12);
 		if (proposed !== undefined)
-			return reworded(
-				`job ${quoted(proposed.facts.name)}${this.hasNamesake ? ` (${shortId})` : ""}`,
-				`job ${shortId}`,
-			);
+			return `job ${quoted(proposed.facts.name)}${this.hasNamesake ? ` (${shortId})` : ""}`;
 		if (missed !== undefined) return `job ${quoted(missed.facts.name)} (${shortId})`;
 		const first = uses[0] ?? worked?.first;
-		if (first === undefined) return reworded(`job ${shortId}`, id);
+		if (first === undefined) return `job ${shortId}`;
 		const kind = uses[0] === undefined ? "activity" : USES[uses[0].facts.use];
-		return reworded(`the ${kind} of ${minuteText(first.time)} (entry ${first.index})`, id);
+		return `the ${kind} of ${minuteText(first.time)} (entry ${first.index})`;
 	}
 
 	/** Whether this organization accepted the proposed specification before the job started or read records. */

@@ -1,7 +1,6 @@
 /**
  * The safeguards of a job, as its technique stated them in the log. Entries of earlier releases lack these facts, so they
- * are derived from the names that those releases logged. The tables below are frozen: a signed report is verified by
- * generating it again, and it must come out the same.
+ * are derived from the names that those releases logged.
  */
 import type { FactsOf } from "../../audit/entry.ts";
 import type { Safeguard } from "../../audit/safeguards.ts";

@@ -5,7 +5,6 @@
 
 import { z } from "zod";
 import type { EntryRange } from "../assessment.ts";
-import { SPECIFIC_WORDING, WORDING, type Wording } from "../wordings.ts";
 import { cited, type History, type JobHistory } from "./history.ts";
 import { nameOf, stateOf } from "./jobs.ts";
 
@@ -47,12 +46,7 @@ export interface ErasureRecord {
  * count as the same dataset.
  * @param beforeIndex only reads before this entry count; inheritance through models counts at any time
  */
-export function affectedJobs(
-	history: History,
-	dataset: string,
-	beforeIndex = Infinity,
-	wording: Wording = WORDING,
-): AffectedJob[] {
+export function affectedJobs(history: History, dataset: string, beforeIndex = Infinity): AffectedJob[] {
 	const jobs = [...history.jobs.values()];
 	const heirs = Map.groupBy(
 		jobs.flatMap((heir) =>
@@ -82,7 +76,7 @@ export function affectedJobs(
 	);
 	return jobs.flatMap((job) => {
 		const descent = found.get(job.id);
-		return descent === undefined ? [] : [affectedJob(history, job, descent, wording)];
+		return descent === undefined ? [] : [affectedJob(history, job, descent)];
 	});
 }
 
@@ -90,7 +84,6 @@ function affectedJob(
 	history: History,
 	job: JobHistory,
 	descent: Pick<AffectedJob, "how" | "through">,
-	wording: Wording,
 ): AffectedJob {
 	const retraining = history.jobs.get(job.retraining?.job ?? "");
 	return {
@@ -101,8 +94,7 @@ function affectedJob(
 		model: job.model?.facts.hash ?? null,
 		heldBy: [...job.participants.values()].sort(),
 		exportedFiles: job.exports.length,
-		retraining:
-			retraining === undefined ? null : { job: retraining.id, state: retrainingState(retraining, wording) },
+		retraining: retraining === undefined ? null : { job: retraining.id, state: retrainingState(retraining) },
 		entries: cited([
 			job.proposed,
 			job.firstUse,
@@ -115,20 +107,20 @@ function affectedJob(
 }
 
 /** A job that this organization refused is left to the others only if it has not ended for all of them. */
-function retrainingState(job: JobHistory, wording: Wording): string {
+function retrainingState(job: JobHistory): string {
 	if (job.decided?.type !== "job.refused") return stateOf(job);
-	const end = wording >= SPECIFIC_WORDING ? job.ended?.facts.state : undefined;
+	const end = job.ended?.facts.state;
 	return end === undefined || end === "missed" ? "left to the other members" : end;
 }
 
 /**
  * Returns the erasure records, including those from before the period, because their models may still exist.
  */
-export function erasureRecords(history: History, wording: Wording = WORDING): ErasureRecord[] {
+export function erasureRecords(history: History): ErasureRecord[] {
 	const isOfJobs = (history.scope.job ?? history.scope.federation) !== undefined;
 	return history.erasures.flatMap((entry) => {
 		const { dataset = "", time, actor, facts, index } = entry;
-		const all = affectedJobs(history, dataset, index, wording);
+		const all = affectedJobs(history, dataset, index);
 		const isWhole = !isOfJobs && history.isInAccount(dataset);
 		const jobs = isWhole ? all : all.filter(({ job }) => history.covers(history.jobs.get(job)!));
 		if (!isWhole && jobs.length === 0) return [];

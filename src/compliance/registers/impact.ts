@@ -3,10 +3,9 @@
  * the facts. Necessity, severity and acceptable risk are left to a person's judgment.
  */
 import type { EntryRange } from "../assessment.ts";
-import { PLAIN_WORDING, type Wording } from "../wordings.ts";
 import type { ModelExport } from "./disclosures.ts";
 import { joined } from "./history.ts";
-import { earlierFindings, type Findings, findings } from "./impactFindings.ts";
+import { type Findings, findings } from "./impactFindings.ts";
 import type { JobRecord } from "./jobs.ts";
 import { type ProcessingRecord, readersOf } from "./processing.ts";
 
@@ -45,14 +44,13 @@ export function impactDrafts(
 	records: readonly ProcessingRecord[],
 	jobs: readonly JobRecord[],
 	exports: readonly ModelExport[],
-	wording: Wording,
 ): ImpactDraft[] {
 	const readers = readersOf(jobs);
 	const exported = Map.groupBy(exports, ({ job }) => job);
 	return records.map((record) => {
 		const own = readers.get(record.dataset) ?? [];
 		const files = own.flatMap(({ job }) => exported.get(job) ?? []);
-		const found = (wording >= PLAIN_WORDING ? findings : earlierFindings)(record, own, files.length);
+		const found = findings(record, own, files.length);
 		return {
 			dataset: record.dataset,
 			items: [...description(record, found), ...risks(record, found), ...JUDGEMENTS],

@@ -84,35 +84,3 @@ function specialText(categories: readonly string[] | undefined): string {
 	if (categories.length === 0) return "The organization states that there are no special categories.";
 	return `The stated special ${categories.length === 1 ? "category is" : "categories are"} ${series(categories)}.`;
 }
-
-/** The frozen findings of the first two wordings. */
-export function earlierFindings(
-	record: ProcessingRecord,
-	jobs: readonly JobRecord[],
-	exportedFiles: number,
-): Findings {
-	const { statement, recordsAtMost, sizeUnit, columnCount, recipients, budget } = record;
-	const { techniques, columnsRead, unbounded, partlyExact, shared, unhidden, hiding } = useBy(jobs);
-	const names = (some: readonly JobRecord[]) =>
-		listText([...new Set(some.map(({ name }) => name))], MAX_NAMES);
-	const size = recordsAtMost === null ? "" : ` At most ${recordsAtMost} ${sizeUnit ?? "record"}s.`;
-	return {
-		need: `Special categories: ${statedText(statement, "specialCategories") ?? "not stated"}.${size}`,
-		operations:
-			jobs.length === 0
-				? "No job has read the records."
-				: `Read by ${counted(jobs.length, "job")}: ${listText(techniques)}. Other participants: ${listText(recipients)}.`,
-		necessity: `Legal basis: ${statedText(statement, "legalBasis") ?? "not stated"}. Retention date: ${statement.retainUntil ?? "not stated"}. ${counted(columnCount, "column")} described, up to ${columnsRead} read by a job.`,
-		inference: joinedText(
-			`Differential privacy in ${jobs.length - unbounded.length} of ${counted(jobs.length, "job")}.`,
-			budget && `Spent: ${budgetText(budget)}.`,
-			unbounded.length > 0 && `No epsilon bounds what these reveal: ${names(unbounded)}.`,
-			partlyExact.length > 0 && `Epsilon does not cover what these reveal exactly: ${names(partlyExact)}.`,
-		),
-		exposure: joinedText(
-			`Hidden by ${hiding.join(" or ") || "a secure sum or computation"} in ${shared.length - unhidden.length} of ${counted(shared.length, "joint job")}.`,
-			unhidden.length > 0 && `See what their protocols reveal: ${names(unhidden)}.`,
-		),
-		reuse: `${counted(exportedFiles, "model file")} exported here. Other participants keep their own copies.`,
-	};
-}

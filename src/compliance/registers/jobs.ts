@@ -5,7 +5,6 @@ import type { StatedDisclosure } from "../../audit/statedDisclosure.ts";
 import { unitText } from "../../privacy/budget/unitText.ts";
 import type { EntryRange } from "../assessment.ts";
 import { safeguardsIn } from "../evidence/safeguards.ts";
-import { PLAIN_WORDING, RESTORE_WORDING, type Wording } from "../wordings.ts";
 import type { History, JobHistory } from "./history.ts";
 import { type Incomplete, incompleteAfter, missedMark } from "./restores.ts";
 
@@ -21,7 +20,7 @@ export interface JobRecord extends Incomplete {
 	readonly proposedBy: string | null;
 	/** `policy`, `standing approval ID`, or the access token of a person. */
 	readonly decidedBy: string | null;
-	/** Whether `decidedBy` is a person. Absent in earlier wordings, and if nobody decided. */
+	/** Whether `decidedBy` is a person. Absent if nobody decided. */
 	readonly isDecidedByPerson?: boolean | undefined;
 	readonly state: string;
 	/** Within the period. */
@@ -45,15 +44,13 @@ export interface JobRecord extends Incomplete {
 	readonly entries: readonly EntryRange[];
 }
 
-export function jobRecords(history: History, wording: Wording): JobRecord[] {
+export function jobRecords(history: History): JobRecord[] {
 	return history.jobsInScope().map((job) => {
 		const { proposed, decided, use, missed } = job;
 		const { first, last } = job.active!;
 		const promise = proposed?.facts.privacy;
 		const standing = decided?.type === "job.accepted" ? decided.facts.standingApproval : undefined;
 		const rule = standing === undefined ? decided?.facts.by : `standing approval ${standing.id}`;
-		const isOwn = (peer: string) =>
-			wording >= RESTORE_WORDING ? job.ownPeers.has(peer) : peer === history.node?.facts.peer;
 		return {
 			job: job.id,
 			name: nameOf(job),
@@ -61,23 +58,24 @@ export function jobRecords(history: History, wording: Wording): JobRecord[] {
 			dataset: job.dataset ?? null,
 			// The actor of a job's use of records is a peer ID, not a token.
 			proposedBy:
-				proposed?.facts.submitter.organization ??
-				(wording >= PLAIN_WORDING && use?.facts.use === "job" ? null : (use?.actor ?? null)),
+				proposed?.facts.submitter.organization ?? (use?.facts.use === "job" ? null : (use?.actor ?? null)),
 			decidedBy: (decided?.facts.by === "person" ? decided.actor : rule) ?? null,
-			...(wording >= PLAIN_WORDING && decided && { isDecidedByPerson: decided.facts.by === "person" }),
+			...(decided && { isDecidedByPerson: decided.facts.by === "person" }),
 			state: stateOf(job),
 			firstAt: first.time,
 			lastAt: last.time,
 			releases: job.releases,
 			usedRecords: job.firstUse !== undefined,
 			columnsRead: (use?.facts.columns.length ?? 0) + (use?.facts.furtherColumns ?? 0),
-			recipients: [...job.participants].flatMap(([peer, name]) => (isOwn(peer) ? [] : [name])).sort(),
+			recipients: [...job.participants]
+				.flatMap(([peer, name]) => (job.ownPeers.has(peer) ? [] : [name]))
+				.sort(),
 			safeguards: safeguardsOf(job),
 			promise: promise === undefined ? null : { epsilon: promise.epsilon, delta: promise.delta },
 			disclosure: proposed?.facts.disclosure,
 			unit: unitIn(job),
 			epsilonSpent: missed === undefined ? (job.epsilonSpent ?? null) : null,
-			...incompleteAfter(decided?.type === "job.refused" ? undefined : job.restored, "job", wording),
+			...incompleteAfter(decided?.type === "job.refused" ? undefined : job.restored, "job"),
 			...(missed && { ...missedMark(missed), missed: { mayBeExact: missed.reported.facts.exact } }),
 			entries: [[first.index, last.index]],
 		};

@@ -7,7 +7,6 @@ import type { Law } from "../../audit/declarations/laws.ts";
 import type { Statement } from "../../audit/declarations/statement.ts";
 import type { Safeguard } from "../../audit/safeguards.ts";
 import type { EntryRange } from "../assessment.ts";
-import type { Wording } from "../wordings.ts";
 import { dayOf } from "./deadlines.ts";
 import { cited, type History } from "./history.ts";
 import type { JobRecord } from "./jobs.ts";
@@ -95,7 +94,6 @@ export function processingRecords(
 	jobs: readonly JobRecord[],
 	laws: readonly Law[],
 	asOf: string,
-	wording: Wording,
 ): ProcessingRecord[] {
 	const readers = readersOf(jobs);
 	const missedByAccount = Map.groupBy(missedIn(history), ({ reported }) =>
@@ -139,7 +137,7 @@ export function processingRecords(
 				epsilonAfter === undefined || epsilonLimit === undefined
 					? null
 					: { epsilonSpent: epsilonAfter, epsilonLimit, ...(unit && { unit }) },
-			...incompleteAfter(restored ?? missed?.restored, missed ? "datasetWithMissed" : "dataset", wording),
+			...incompleteAfter(restored ?? missed?.restored, missed ? "datasetWithMissed" : "dataset"),
 			...(missed && { includesMissedJobs: true as const }),
 			entries: cited([added, extended, removed, stated, charge]),
 		};

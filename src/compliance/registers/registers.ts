@@ -1,7 +1,6 @@
 /** Builds all registers for a set of laws, as plain JSON. */
 
 import type { Law } from "../../audit/declarations/laws.ts";
-import { WORDING, type Wording } from "../wordings.ts";
 import { type ApprovalRecord, approvalRecords } from "./approvals.ts";
 import { type Disclosure, disclosures, type ModelExport, modelExports } from "./disclosures.ts";
 import { type ErasureRecord, erasureRecords } from "./erasure.ts";
@@ -27,26 +26,21 @@ export interface Registers {
 }
 
 /** @param asOf the ISO time at which deadlines are evaluated */
-export function registersOf(
-	history: History,
-	laws: readonly Law[],
-	asOf: string,
-	wording: Wording = WORDING,
-): Registers {
-	const jobs = jobRecords(history, wording);
-	const processing = processingRecords(history, jobs, laws, asOf, wording);
+export function registersOf(history: History, laws: readonly Law[], asOf: string): Registers {
+	const jobs = jobRecords(history);
+	const processing = processingRecords(history, jobs, laws, asOf);
 	const exports = modelExports(history);
 	const approvals = approvalRecords(history, jobs, asOf);
-	const restores = restoreRecords(history, wording);
+	const restores = restoreRecords(history);
 	return {
 		jobs,
 		...(approvals.length > 0 && { approvals }),
 		processing,
-		impact: impactDrafts(processing, jobs, exports, wording),
+		impact: impactDrafts(processing, jobs, exports),
 		disclosures: disclosures(history, jobs),
 		exports,
 		requests: requestRecords(history, asOf).filter(({ law }) => laws.includes(law)),
-		erasures: erasureRecords(history, wording),
+		erasures: erasureRecords(history),
 		...(restores.length > 0 && { restores }),
 	};
 }

@@ -3,7 +3,6 @@
 import type { Entry } from "../../audit/entry.ts";
 import type { EntryRange } from "../assessment.ts";
 import { counted, minuteText } from "../sentences.ts";
-import { RESTORE_WORDING, type Wording } from "../wordings.ts";
 import { cited, type History, type Missed } from "./history.ts";
 
 /** Marks a record whose figures may be too low. Both fields are absent from any other record. */
@@ -55,13 +54,11 @@ export function missedIn(history: History): Missed[] {
 export function incompleteAfter(
 	restored: Entry<"backup.restored"> | undefined,
 	subject: "job" | "dataset" | "datasetWithMissed",
-	wording: Wording,
 ): Incomplete {
-	return restored === undefined || wording < RESTORE_WORDING ? {} : markOf(restored, CONSEQUENCES[subject]);
+	return restored === undefined ? {} : markOf(restored, CONSEQUENCES[subject]);
 }
 
-export function restoreRecords(history: History, wording: Wording): RestoreRecord[] {
-	if (wording < RESTORE_WORDING) return [];
+export function restoreRecords(history: History): RestoreRecord[] {
 	const withMissed = new Set(missedIn(history).map(({ restored }) => restored));
 	return history.restores
 		.filter((entry) => !history.isBeforePeriod(entry))

@@ -11,7 +11,6 @@ import { STATEMENT_KEYS, statedText } from "../registers/wording.ts";
 import type { CsvTable } from "./formats.ts";
 import type { Report } from "./report.ts";
 import { filingText, referencesText } from "./sections/controls.ts";
-import { wordingOf } from "./wording.ts";
 
 type Value = string | number | boolean | null | undefined | readonly string[];
 type Cited = { readonly entries: readonly EntryRange[] };
@@ -196,7 +195,7 @@ function rowsOf<const Key extends string>(
 	];
 }
 
-function controlRows({ assessment, recipe }: Report): (Cited & { readonly kind: string })[] {
+function controlRows({ assessment }: Report): (Cited & { readonly kind: string })[] {
 	const only = (entry?: number): EntryRange[] => (entry === undefined ? [] : [[entry, entry]]);
 	return assessment.laws
 		.flatMap(({ controls }) => controls)
@@ -212,7 +211,7 @@ function controlRows({ assessment, recipe }: Report): (Cited & { readonly kind: 
 					id: one.id,
 					text: one.statement,
 					outcome: one.standing,
-					finding: filingText(one, wordingOf(recipe)),
+					finding: filingText(one),
 					entries: only(one.filed?.entry),
 				})),
 			].map((row) => ({ law, control: id, title, references: referencesText(control), state, ...row }));

@@ -8,7 +8,6 @@ import { createHash } from "node:crypto";
 import { type ControlResult, type EntryRange, type LawResult, stateText } from "../assessment.ts";
 import { NAMESPACE, type Report, titleOf } from "./report.ts";
 import { filingText } from "./sections/controls.ts";
-import { wordingOf } from "./wording.ts";
 
 /** RFC 9562, 6.6. */
 const URL_NAMESPACE = Buffer.from("6ba7b8119dad11d180b400c04fd430c8", "hex");
@@ -113,7 +112,7 @@ function observationsOf(report: Report, control: ControlResult): { readonly uuid
 			text: statement,
 			method: "INTERVIEW",
 			outcome: standing,
-			finding: filingText(attestation, wordingOf(report.recipe)),
+			finding: filingText(attestation),
 			entries,
 			filed,
 		};

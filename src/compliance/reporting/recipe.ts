@@ -7,7 +7,6 @@ import { z } from "zod";
 import { AlthingError } from "#crypto/error.ts";
 import { LAWS } from "../../audit/declarations/laws.ts";
 import { digest } from "../../audit/entryTypes/facts.ts";
-import { WORDING } from "../wordings.ts";
 import { CSV_TABLES, REPORT_FORMATS } from "./formats.ts";
 
 const name = z.string().min(1).max(256);
@@ -15,8 +14,8 @@ const name = z.string().min(1).max(256);
 export const recipeSchema = z.strictObject({
 	/** The release that generates the report. Other releases may have different checks and wording. */
 	software: name,
-	/** Absent in reports with the first wording (firstWording.ts). */
-	wording: z.literal([2, 3, 4, WORDING]).optional(),
+	/** Only the reports of releases up to 0.5.0 have it. It selects nothing, but is part of their identifiers. */
+	wording: z.literal([2, 3, 4, 5]).optional(),
 	laws: z.array(z.enum(LAWS)).min(1).max(LAWS.length),
 	scope: z
 		.strictObject({

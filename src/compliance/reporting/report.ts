@@ -5,7 +5,6 @@ import type { Assessment } from "../assessment.ts";
 import type { History } from "../registers/history.ts";
 import { type Registers, registersOf } from "../registers/registers.ts";
 import { identifierOf, type Recipe } from "./recipe.ts";
-import { worded, wordedAssessment, wordingOf } from "./wording.ts";
 
 export interface Report {
 	readonly identifier: string;
@@ -39,7 +38,7 @@ export function reportOf(recipe: Recipe, history: History, assessment: Assessmen
 	const logged = began?.time ?? to;
 	return {
 		identifier: identifierOf(recipe),
-		notice: worded(recipe, "notice", NOTICE),
+		notice: NOTICE,
 		recipe,
 		organization: assessment.organization?.name ?? node?.facts.organization ?? "Unnamed organization",
 		peer: node?.facts.peer ?? null,
@@ -48,8 +47,8 @@ export function reportOf(recipe: Recipe, history: History, assessment: Assessmen
 		// The report does not claim to cover time before the log began.
 		period: { from: asked !== undefined && Date.parse(asked) > Date.parse(logged) ? asked : logged, to },
 		isOlderThanLog: (began?.facts.earlierRecords ?? 0) > 0,
-		assessment: wordedAssessment(recipe, assessment),
-		registers: registersOf(history, recipe.laws, to, wordingOf(recipe)),
+		assessment,
+		registers: registersOf(history, recipe.laws, to),
 	};
 }
 

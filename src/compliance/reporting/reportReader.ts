@@ -10,7 +10,6 @@ import { Evidence } from "../evidence/evidence.ts";
 import { History } from "../registers/history.ts";
 import { canonicalRecipe, type Recipe } from "./recipe.ts";
 import { type Report, reportOf } from "./report.ts";
-import { wordingOf } from "./wording.ts";
 
 /** The recipe fields that the caller chooses. The rest are derived from the leaves. */
 export type ReportOrder = Omit<Recipe, "logSize" | "root">;
@@ -48,7 +47,7 @@ export class ReportReader {
 		const { size, root } = this.#tree.head();
 		const recipe = canonicalRecipe({ ...this.#order, logSize: size, root: toHex(root) });
 		const { laws, scope } = recipe;
-		const assessment = assessEvidence(this.#evidence, { laws, scope, integrity }, wordingOf(recipe));
+		const assessment = assessEvidence(this.#evidence, { laws, scope, integrity });
 		return reportOf(recipe, this.#history, assessment);
 	}
 }

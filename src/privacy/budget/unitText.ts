@@ -7,10 +7,7 @@ export interface StatedUnit {
 	readonly sitesPerPerson?: number | undefined;
 }
 
-/**
- * Returns a phrase to follow an epsilon, such as "per person". Compliance reports print it, so changing it requires a
- * new wording version.
- */
+/** Returns a phrase to follow an epsilon, such as "per person". */
 export function unitText({ unit = "record", sitesPerPerson = 1 }: StatedUnit): string {
 	if (unit === "mixed") return "in mixed units";
 	return `per ${unit}${sitesPerPerson > 1 ? ` at up to ${sitesPerPerson} organizations` : ""}`;

@@ -82,21 +82,17 @@ it("proposes no retraining that cannot run, and uses up no second person's appro
 });
 
 it.each([
-	["rejected", 4, "rejected"],
-	["expired", 4, "expired"],
-	["missed", 4, "left to the other members"],
-	["rejected", 3, "left to the other members"],
-] as const)(
-	"shows a retraining that was refused here and ended as %s, in wording %i",
-	async (state, wording, shown) => {
-		const log: Fact[] = [
-			...trained("old"),
-			ERASED,
-			retraining("new", "old"),
-			["job.refused", "new", {}],
-			["job.ended", "new", { state }],
-		];
-		const [erasure] = erasureRecords(await historyOf(entriesOf(log) as never), wording);
-		expect(erasure!.jobs[0]!.retraining?.state).toBe(shown);
-	},
-);
+	["rejected", "rejected"],
+	["expired", "expired"],
+	["missed", "left to the other members"],
+] as const)("shows a retraining that was refused here and ended as %s", async (state, shown) => {
+	const log: Fact[] = [
+		...trained("old"),
+		ERASED,
+		retraining("new", "old"),
+		["job.refused", "new", {}],
+		["job.ended", "new", { state }],
+	];
+	const [erasure] = erasureRecords(await historyOf(entriesOf(log) as never));
+	expect(erasure!.jobs[0]!.retraining?.state).toBe(shown);
+});

@@ -14,7 +14,6 @@ import { formatPolicy, parsePolicy } from "#src/audit/notes/policy.ts";
 import { render } from "#src/compliance/reporting/render.ts";
 import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
 import { resultsDigest } from "#src/compliance/reporting/results.ts";
-import { WORDING } from "#src/compliance/wordings.ts";
 import { keysOf, logOf as treeOf } from "../../src/audit/madeLogs.ts";
 import { added, logOf, trained } from "../../src/compliance/reporting/story.ts";
 import { runCli } from "../cli/cli.ts";
@@ -26,11 +25,13 @@ interface Issue {
 	/** Changes the file before the node logs it. */
 	readonly edit?: (text: string) => string;
 	readonly logged?: Partial<FactsOf<"report.made">>;
+	/** Changes each line of the log before it is signed. */
+	readonly editEntry?: (line: string) => string;
 }
 
 /** Writes a report, a signed log that records it, and the policy. */
-async function issue({ order, edit, logged }: Issue = {}) {
-	const usual = { software: SOFTWARE, wording: WORDING, scope: {}, format: "html" } as const;
+async function issue({ order, edit, logged, editEntry = String }: Issue = {}) {
+	const usual = { software: SOFTWARE, scope: {}, format: "html" } as const;
 	const reader = new ReportReader({ ...usual, laws: ["hipaa"], ...order });
 	for (const entry of logOf(STORY)) reader.add(encodeEntry(entry));
 	const report = reader.report({ verified: true });
@@ -41,7 +42,7 @@ async function issue({ order, edit, logged }: Issue = {}) {
 	const digests = { sha256: toHex(sha256(bytes)), resultsSha256: resultsDigest(report) };
 	const facts = { laws, format, logSize, ...digests, ...logged };
 	const entries = logOf([...STORY, { type: "report.made", facts }]);
-	const tree = treeOf(entries.map((entry) => Buffer.from(encodeEntry(entry)).toString()));
+	const tree = treeOf(entries.map((entry) => editEntry(Buffer.from(encodeEntry(entry)).toString())));
 	const head = signHead(keysOf(0), tree.head());
 	const header = await writeBundleHeader(tree, { ...head, note: noteOf(head) }, { from: 0, to: head.size });
 	const policy = formatPolicy({ key: logKeyOf(head.keys), owner: "A" }, [], 0);
@@ -79,18 +80,22 @@ it("tells whoever verifies a table that it was narrowed", async () => {
 	});
 });
 
-it.each([undefined, 2, 3, 4] as const)("recomputes every byte of wording %s", async (wording) => {
-	const { verify } = await issue({ order: { wording }, logged: { resultsSha256: undefined } });
-	expect(await verify(false)).toMatchObject({ recomputed: "file" });
-});
-
-it.each(["0.3.0", "0.4.0"])("recomputes a report of release %s, unless it was falsified", async (version) => {
-	const order = { software: `althing ${version}` };
+it("recomputes another release's report in the same words, unless it was falsified", async () => {
+	const order = { software: "althing 9.0.0" };
 	const [honest, falsified] = [await issue({ order }), await issue({ order, edit: falsify })];
 
 	expect(await honest.verify(false)).toMatchObject({ recomputed: "file" });
 	await expect(falsified.verify(false)).rejects.toMatchObject({ code: "compliance.other_release" });
 	expect(String(Buffer.from((await falsified.verify(true)).regenerated))).toContain(SOFTWARE);
+});
+
+it("names the later release whose entries it cannot read", async () => {
+	const editEntry = (line: string) => line.replace("data.added", "data.invented");
+	const { verify } = await issue({ order: { software: "althing 9.0.0" }, editEntry });
+	await expect(verify(true)).rejects.toMatchObject({
+		code: "compliance.other_release",
+		message: expect.stringContaining("althing 9.0.0"),
+	});
 });
 
 it.each(["html", "pdf", "json"] as const)("rejects %s that changed after it was logged", async (format) => {
@@ -103,7 +108,7 @@ it.each(["html", "pdf", "json"] as const)("rejects %s that changed after it was 
 });
 
 describe("a report in other words", () => {
-	it.each<Issue>([{ edit: reword }, { order: { software: "althing 9.0.0" } }])(
+	it.each<Issue>([{ edit: reword }, { order: { software: "althing 9.0.0, certified" } }])(
 		"verifies by its results only on request",
 		async (how) => {
 			const { verify } = await issue(how);

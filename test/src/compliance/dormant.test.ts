@@ -1,13 +1,11 @@
 import { expect, it } from "vitest";
 import { encodeEntry } from "#src/audit/entry.ts";
 import { ReportReader } from "#src/compliance/reporting/reportReader.ts";
-import { WORDING } from "#src/compliance/wordings.ts";
 import { changed, day, draft, TOKEN, written } from "./keptLog.ts";
 
 function isDormantAfterJobOf(tokenId: string): boolean {
 	const reader = new ReportReader({
 		software: "althing",
-		wording: WORDING,
 		scope: {},
 		format: "json",
 		laws: ["hipaa"],

@@ -127,7 +127,7 @@ export function Compliance({ path: [name = "gdpr", id] }: Route) {
 	);
 }
 
-type ExactJobs = NonNullable<ResultOf<"compliance.status">["exactJobs"]>;
+type ExactJobs = ResultOf<"compliance.status">["exactJobs"];
 
 function Controls({ law, exactJobs }: { readonly law: Law; readonly exactJobs: ExactJobs }) {
 	const { title, result, lawStatus, counts, controls } = law;

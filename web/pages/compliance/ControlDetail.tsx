@@ -60,7 +60,7 @@ export function ControlDetail({ control }: { readonly control: Control }) {
 					title="Checks"
 					description="Automated findings, with the audit log entries that support them."
 				>
-					{checks.map(({ id, label = id, outcome, text, finding, remedy, entries }) => (
+					{checks.map(({ id, label, outcome, text, finding, remedy, entries }) => (
 						<article key={id} class="stack finding">
 							<h3 class="row">
 								{label} <Verdict outcome={outcome} />

@@ -18,11 +18,9 @@ import { joined } from "../../registers/history.ts";
 import { type JobRecord, REFUSED_HERE } from "../../registers/jobs.ts";
 import { entriesText, epsilonText, listText, statedText, words } from "../../registers/wording.ts";
 import { counted } from "../../sentences.ts";
-import type { Recipe } from "../recipe.ts";
 import type { Report } from "../report.ts";
-import { noneRecorded, revised, spelled, worded } from "../wording.ts";
 import { approvalBlocks } from "./approvals.ts";
-import { gap, NOT_STATED, restoreBlocks } from "./marks.ts";
+import { gap, NONE_RECORDED, NOT_STATED, restoreBlocks } from "./marks.ts";
 import { shownStatement } from "./statements.ts";
 import { exactParagraph } from "./summary.ts";
 
@@ -38,11 +36,9 @@ export function jobText({ name, job }: Pick<JobRecord, "name" | "job">): string 
 }
 
 export function jobsSection({
-	recipe,
-	assessment,
+	assessment: { exactJobs },
 	registers: { jobs, exports, approvals = [], restores },
 }: Report): Section {
-	const { exactJobs = [] } = assessment;
 	return {
 		title: "Jobs",
 		blocks: [
@@ -50,7 +46,7 @@ export function jobsSection({
 			table(
 				[
 					["Job", 18],
-					[spelled(recipe, "Dataset"), 13],
+					["Dataset", 13],
 					["Proposed by", 20],
 					["State", 14],
 					["Privacy", 24],
@@ -59,14 +55,14 @@ export function jobsSection({
 				jobs.map((job) => [
 					jobText(job),
 					job.dataset ?? "–",
-					revised(recipe, originText, earlierOriginText)(job),
+					originText(job),
 					`${job.state}\n${daysText(job)}`,
 					job.caveat === undefined
 						? privacyText(job)
 						: gap([...linesOf(privacyText(job)), job.caveat].join("\n")),
 					entriesText(job.entries),
 				]),
-				noneRecorded(recipe),
+				NONE_RECORDED,
 			),
 			...(exactJobs.length === 0
 				? []
@@ -77,12 +73,12 @@ export function jobsSection({
 				[
 					["Job", 18],
 					["Day", 13],
-					[revised(recipe, "Exported by", "To access token"), 18],
+					["Exported by", 18],
 					["Files", 40],
 					["Entries", 11],
 				],
-				exportRows(exports, recipe),
-				noneRecorded(recipe),
+				exportRows(exports),
+				NONE_RECORDED,
 			),
 		],
 	};
@@ -98,15 +94,11 @@ function originText({ technique, proposedBy, decidedBy, isDecidedByPerson, state
 	return `${proposer}\n${isRefused ? "refused" : "approved"} by ${decidedBy === null ? "a person" : actorText(decidedBy)}`;
 }
 
-function earlierOriginText({ proposedBy, decidedBy }: JobRecord): string {
-	return `${proposedBy ?? "–"}${decidedBy === null ? "" : `\ndecided by ${decidedBy}`}`;
-}
-
 /**
  * A model is exported with its card and signature, so one row covers all of its files that a caller exported
  * on one day.
  */
-function exportRows(exports: readonly ModelExport[], recipe: Recipe): Text[][] {
+function exportRows(exports: readonly ModelExport[]): Text[][] {
 	const together = Map.groupBy(exports, ({ job, at, by }) => `${job}/${dayOf(at)}/${by}`);
 	return [...together.values()].map((files) => {
 		const first = files[0]!;
@@ -114,7 +106,7 @@ function exportRows(exports: readonly ModelExport[], recipe: Recipe): Text[][] {
 		return [
 			jobText(first),
 			dayOf(first.at),
-			first.by === null ? "–" : revised(recipe, exporterText(first.by), first.by),
+			first.by === null ? "–" : exporterText(first.by),
 			names,
 			entriesText(joined(files.flatMap(({ entries }) => entries))),
 		];
@@ -126,7 +118,6 @@ function privacyText(job: JobRecord): Text {
 	if (missed?.mayBeExact)
 		return safeguards.includes("differential_privacy") ? `partly ${EXACT_TEXT}` : EXACT_TEXT;
 	if (!usedRecords) return "no records read here";
-	// Without a disclosure statement, keep the wording that reports of older logs used.
 	if (!safeguards.includes("differential_privacy"))
 		return gap(disclosure === undefined ? "no differential privacy" : EXACT_TEXT);
 	const spent = epsilonSpent === null ? "differential privacy" : `epsilon ${epsilonText(epsilonSpent)} spent`;
@@ -139,13 +130,13 @@ function daysText({ firstAt, lastAt }: Pick<JobRecord, "firstAt" | "lastAt">): s
 	return [...new Set([dayOf(firstAt), dayOf(lastAt)])].join(" to ");
 }
 
-export function disclosuresSection({ recipe, registers: { disclosures, restores } }: Report): Section {
+export function disclosuresSection({ registers: { disclosures, restores } }: Report): Section {
 	const preface = paragraph(
-		`${revised(recipe, "This section lists every", "Every")} job in which something computed from our records went to another organization, however it was protected. An individual's information may or may not have been part of it: the node keeps no list of people. Addresses of recipients, and what became of exported models, have to be added from the organization's own files.`,
+		`This section lists every job in which something computed from our records went to another organization, however it was protected. An individual's information may or may not have been part of it: the node keeps no list of people. Addresses of recipients, and what became of exported models, have to be added from the organization's own files.`,
 	);
 	const blocks = disclosures.flatMap((one) => [
 		heading(`Job ${one.name} (${one.job.slice(0, 12)})`),
-		fields(...disclosureFields(one, recipe)),
+		fields(...disclosureFields(one)),
 	]);
 	return {
 		title: "Accounting of disclosures (45 CFR 164.528)",
@@ -153,11 +144,11 @@ export function disclosuresSection({ recipe, registers: { disclosures, restores 
 	};
 }
 
-function disclosureFields(disclosure: Disclosure, recipe: Recipe): Field[] {
+function disclosureFields(disclosure: Disclosure): Field[] {
 	const { statement, dataset, releases, recipients, safeguards, exemption, caveat, missed, entries } =
 		disclosure;
 	const { purpose, sponsor, hipaaPermission } = statement;
-	const exact = exactStated(disclosure.disclosure && shownStatement(recipe, disclosure.disclosure)).map(
+	const exact = exactStated(disclosure.disclosure && shownStatement(disclosure.disclosure)).map(
 		({ what }) => what,
 	);
 	return [
@@ -168,7 +159,7 @@ function disclosureFields(disclosure: Disclosure, recipe: Recipe): Field[] {
 		],
 		[
 			"What was disclosed",
-			`Contributions to ${missed ? "an unknown number of joint results" : counted(releases, "joint result")}, computed from ${spelled(recipe, "dataset")} ${dataset}. ${missed ? "Known safeguards" : "Safeguards"}: ${listText(safeguards.map(words))}.`,
+			`Contributions to ${missed ? "an unknown number of joint results" : counted(releases, "joint result")}, computed from dataset ${dataset}. ${missed ? "Known safeguards" : "Safeguards"}: ${listText(safeguards.map(words))}.`,
 		],
 		...(caveat === undefined ? [] : [["Incomplete", gap(caveat)] as const]),
 		...(exact.length === 0 ? [] : [["Revealed exactly", gap(exact.join("\n"))] as const]),
@@ -187,16 +178,16 @@ function disclosureFields(disclosure: Disclosure, recipe: Recipe): Field[] {
 	];
 }
 
-export function requestsSection({ recipe, registers: { requests, restores } }: Report): Section {
+export function requestsSection({ registers: { requests, restores } }: Report): Section {
 	return {
-		title: worded(recipe, "requests", "Data subject requests"),
+		title: "Data subject requests",
 		blocks: [
 			...restoreBlocks(restores),
 			table(
 				[
 					["Reference", 17],
 					["Right", 17],
-					[spelled(recipe, "Dataset"), 12],
+					["Dataset", 12],
 					["Received", 12],
 					["Due", 12],
 					["Standing", 20],
@@ -214,11 +205,7 @@ export function requestsSection({ recipe, registers: { requests, restores } }: R
 					},
 					entriesText(request.entries),
 				]),
-				worded(
-					recipe,
-					"noRequests",
-					"No requests were recorded at this node. The organization may have received some elsewhere.",
-				),
+				"No requests were recorded at this node. The organization may have received some elsewhere.",
 			),
 		],
 	};

@@ -4,7 +4,6 @@ import { SERIES } from "#src/charts/colors.ts";
 import { type Block, paragraph } from "#src/documents/blocks.ts";
 import { budgetText } from "../../registers/wording.ts";
 import type { Report } from "../report.ts";
-import { revised, spelled, worded } from "../wording.ts";
 import { gap, muted } from "./marks.ts";
 
 const MAX_BARS = 12;
@@ -17,7 +16,7 @@ const RESTORE_NOTE =
 const MISSED_NOTE =
 	"This node was restored from a backup. The bars include the later jobs that members reported, each at its whole cost. They lack whatever else the former node spent after the backup, as on local queries.";
 
-export function budgetChart({ recipe, registers }: Report): Block[] {
+export function budgetChart({ registers }: Report): Block[] {
 	const bars = registers.processing.flatMap(({ dataset, budget }) => {
 		if (budget === null) return [];
 		const { epsilonSpent, epsilonLimit } = budget;
@@ -32,22 +31,10 @@ export function budgetChart({ recipe, registers }: Report): Block[] {
 	return [
 		{
 			kind: "bars",
-			title: `Privacy budget of ${spelled(recipe, which)}, at the last charge`,
+			title: `Privacy budget of ${which}, at the last charge`,
 			bars: bars.sort((a, b) => b.share - a.share).slice(0, MAX_BARS),
 		},
-		paragraph(
-			muted(
-				revised(
-					recipe,
-					EPSILON_NOTE,
-					worded(
-						recipe,
-						"epsilon",
-						"Epsilon bounds what all differentially private results together reveal about one record. Smaller is more private. The bars include all jobs, even those outside this report. A privacy accountant composes them, so they are not the sum of the jobs' epsilons.",
-					),
-				),
-			),
-		),
+		paragraph(muted(EPSILON_NOTE)),
 		...(registers.processing.some(({ budget }) => budget?.unit) ? [paragraph(muted(UNITS_NOTE))] : []),
 		...(registers.processing.some(({ caveat }) => caveat) ? [paragraph(gap(restoreNote))] : []),
 	];

@@ -11,9 +11,6 @@ import {
 } from "../../assessment.ts";
 import { dayOf } from "../../registers/deadlines.ts";
 import { entriesText, listText, words } from "../../registers/wording.ts";
-import { PLAIN_WORDING, type Wording } from "../../wordings.ts";
-import type { Recipe } from "../recipe.ts";
-import { revised, worded, wordingOf } from "../wording.ts";
 import { gap, muted, passed, STATE_TONES } from "./marks.ts";
 
 const OUTCOME_TONES = { passed: "passed", failed: "failed", no_evidence: "unknown" } as const;
@@ -21,23 +18,16 @@ const OUTCOME_TONES = { passed: "passed", failed: "failed", no_evidence: "unknow
 const SHARED_CHECKS =
 	"A check can serve several controls. The summary counts it once, and this table counts it for each of them.";
 
-export function overviewSection(
-	{ law, title, catalogVersion, lawStatus, controls }: LawResult,
-	recipe: Recipe,
-): Section {
+export function overviewSection({ law, title, catalogVersion, lawStatus, controls }: LawResult): Section {
 	const share = (met: readonly boolean[]) =>
 		met.length === 0 ? "–" : `${met.filter(Boolean).length} of ${met.length}`;
 	return {
 		title: `${law.toUpperCase()} controls`,
 		blocks: [
 			paragraph(
-				worded(
-					recipe,
-					"controls",
-					'The node runs automated checks on its audit log, and people file attestations for what it cannot observe. A control is "checks passed" only if every check passed and every attestation is valid. A check without evidence does not pass.',
-				),
+				'The node runs automated checks on its audit log, and people file attestations for what it cannot observe. A control is "checks passed" only if every check passed and every attestation is valid. A check without evidence does not pass.',
 			),
-			...revised(recipe, [paragraph(SHARED_CHECKS)], []),
+			paragraph(SHARED_CHECKS),
 			table(
 				[
 					["Control", 11],
@@ -52,7 +42,7 @@ export function overviewSection(
 						share(attestations.map(({ standing }) => standing === "valid")),
 					];
 					// The summary does not count the checks and attestations of an excluded control.
-					const shown = state === "not_applicable" ? revised(recipe, ["–", "–"], shares) : shares;
+					const shown = state === "not_applicable" ? ["–", "–"] : shares;
 					return [id, title, ...shown, { text: stateText(state), tone: STATE_TONES[state] }];
 				}),
 			),
@@ -61,10 +51,10 @@ export function overviewSection(
 	};
 }
 
-export function evidenceSection({ law, controls }: LawResult, recipe: Recipe): Section {
+export function evidenceSection({ law, controls }: LawResult): Section {
 	return {
 		title: `${law.toUpperCase()} evidence, control by control`,
-		blocks: controls.flatMap((control) => controlBlocks(control, wordingOf(recipe))),
+		blocks: controls.flatMap(controlBlocks),
 	};
 }
 
@@ -74,20 +64,16 @@ export function referencesText({ references }: ControlResult): string {
 		.join("; ");
 }
 
-export function filingText({ role, filed }: AttestationResult, wording: Wording): string {
-	const isCurrent = wording >= PLAIN_WORDING;
-	if (filed === undefined)
-		return isCurrent ? `This must be attested in the role of ${role}.` : `To be given by: ${words(role)}.`;
+export function filingText({ role, filed }: AttestationResult): string {
+	if (filed === undefined) return `This must be attested in the role of ${role}.`;
 	const document = [filed.reference, `SHA-256 ${filed.documentSha256.slice(0, 16)}…`]
 		.filter(Boolean)
 		.join(", ");
-	const filing = `by ${actorText(filed.by, wording)} as ${words(filed.role)} on ${dayOf(filed.at)}`;
-	return isCurrent
-		? `It was filed ${filing}, with the expiry date ${dayOf(filed.expiresAt)}. The document is on record (${document}).`
-		: `Filed ${filing}, until ${dayOf(filed.expiresAt)}. Document: ${document}`;
+	const filing = `by ${actorText(filed.by)} as ${words(filed.role)} on ${dayOf(filed.at)}`;
+	return `It was filed ${filing}, with the expiry date ${dayOf(filed.expiresAt)}. The document is on record (${document}).`;
 }
 
-function controlBlocks(control: ControlResult, wording: Wording): Block[] {
+function controlBlocks(control: ControlResult): Block[] {
 	const { id, title, state, requirement, appliesWhen, notes, exclusion, checks, attestations } = control;
 	const remarks = [`${referencesText(control)}.`, appliesWhen && `Applies when: ${appliesWhen}.`, notes];
 	return [
@@ -102,10 +88,10 @@ function controlBlocks(control: ControlResult, wording: Wording): Block[] {
 						["Found", 34],
 						["Entries", 14],
 					],
-					[...checks.map(checkRow), ...attestations.map((one) => attestationRow(one, wording))],
+					[...checks.map(checkRow), ...attestations.map(attestationRow)],
 				)
 			: paragraph(
-					`${wording >= PLAIN_WORDING ? "This control was declared" : "Declared"} not applicable by ${actorText(exclusion.by, wording)} on ${dayOf(exclusion.at)} (entry ${exclusion.entry}): ${exclusion.reason}`,
+					`This control was declared not applicable by ${actorText(exclusion.by)} on ${dayOf(exclusion.at)} (entry ${exclusion.entry}): ${exclusion.reason}`,
 				),
 	];
 }
@@ -114,13 +100,13 @@ function checkRow({ text, outcome, finding, entries }: CheckResult): Text[] {
 	return [text, { text: words(outcome), tone: OUTCOME_TONES[outcome] }, finding, entriesText(entries)];
 }
 
-function attestationRow(attestation: AttestationResult, wording: Wording): Text[] {
+function attestationRow(attestation: AttestationResult): Text[] {
 	const { id, statement, standing, filed } = attestation;
 	const mark = standing === "valid" ? passed : gap;
 	return [
 		`Attestation ${id}: ${statement}`,
 		mark(standing),
-		filingText(attestation, wording),
+		filingText(attestation),
 		`${filed?.entry ?? "none"}`,
 	];
 }

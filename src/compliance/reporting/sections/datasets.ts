@@ -23,10 +23,7 @@ import {
 	words,
 } from "../../registers/wording.ts";
 import { counted } from "../../sentences.ts";
-import type { Wording } from "../../wordings.ts";
-import type { Recipe } from "../recipe.ts";
 import type { Report } from "../report.ts";
-import { phrased, revised, spelled, wordingOf } from "../wording.ts";
 import { jobText } from "./activities.ts";
 import { failed, gap, muted, NOT_STATED, passed, restoreBlocks } from "./marks.ts";
 
@@ -41,16 +38,19 @@ export function processingSection({ recipe, registers, organization, assessment 
 	return {
 		title: `Records of processing${recipe.laws.includes("gdpr") ? " (GDPR Art. 30)" : ""}`,
 		blocks: registers.processing.flatMap((record) => [
-			heading(`${spelled(recipe, "Dataset")} ${record.dataset}`),
-			fields(responsible, ...statedFields(record, wordingOf(recipe)), ...observedFields(record)),
+			heading(`Dataset ${record.dataset}`),
+			fields(responsible, ...statedFields(record), ...observedFields(record)),
 		]),
 	};
 }
 
-function statedFields(
-	{ statement, stated, gaps, isPastRetention, earlierPurposes }: ProcessingRecord,
-	wording: Wording,
-): Field[] {
+function statedFields({
+	statement,
+	stated,
+	gaps,
+	isPastRetention,
+	earlierPurposes,
+}: ProcessingRecord): Field[] {
 	const shown = STATEMENT_KEYS.flatMap((key): Field[] => {
 		const text = statedText(statement, key);
 		if (text === undefined) return gaps.includes(key) ? [[STATEMENT_LABELS[key], NOT_STATED]] : [];
@@ -62,7 +62,7 @@ function statedFields(
 		];
 	});
 	if (earlierPurposes.length > 0) shown.push(["Earlier purposes", earlierPurposes.join("\n")]);
-	if (stated !== null) shown.push(["Stated", `by ${actorText(stated.by, wording)} on ${dayOf(stated.at)}`]);
+	if (stated !== null) shown.push(["Stated", `by ${actorText(stated.by)} on ${dayOf(stated.at)}`]);
 	return shown;
 }
 
@@ -99,11 +99,11 @@ function observedFields(record: ProcessingRecord): Field[] {
 	];
 }
 
-export function impactSection({ recipe, registers }: Report): Section {
+export function impactSection({ registers }: Report): Section {
 	return {
 		title: "Draft impact assessment (GDPR Art. 35)",
 		blocks: registers.impact.flatMap(({ dataset, items, entries }) => [
-			heading(`${spelled(recipe, "Dataset")} ${dataset}`),
+			heading(`Dataset ${dataset}`),
 			table(
 				[
 					["Question", 23],
@@ -118,26 +118,22 @@ export function impactSection({ recipe, registers }: Report): Section {
 			),
 			paragraph(
 				muted(
-					revised(
-						recipe,
-						`This is a draft until the last column is answered. It is based on log entries ${entriesText(entries)}.`,
-						`A draft until the last column is answered. Entries: ${entriesText(entries)}.`,
-					),
+					`This is a draft until the last column is answered. It is based on log entries ${entriesText(entries)}.`,
 				),
 			),
 		]),
 	};
 }
 
-export function erasureSection({ recipe, registers }: Report): Section {
+export function erasureSection({ registers }: Report): Section {
 	return {
 		title: "Erasure and retraining",
 		blocks: [
 			...restoreBlocks(registers.restores),
 			...registers.erasures.flatMap(({ dataset, orderedAt, by, reference, jobs, entries }) => [
-				heading(`${spelled(recipe, "Dataset")} ${dataset}`),
+				heading(`Dataset ${dataset}`),
 				paragraph(
-					`${revised(recipe, "The dataset was withdrawn", "Withdrawn")} on ${dayOf(orderedAt)} by ${actorText(by, wordingOf(recipe))}${reference === null ? "" : ` for request ${reference}`} (entry ${entriesText(entries)}). This deletes neither the source nor the models below, here or elsewhere. ${phrased(recipe, "Their holders must be notified.", "Their holders have to be told.")}`,
+					`The dataset was withdrawn on ${dayOf(orderedAt)} by ${actorText(by)}${reference === null ? "" : ` for request ${reference}`} (entry ${entriesText(entries)}). This deletes neither the source nor the models below, here or elsewhere. Their holders must be notified.`,
 				),
 				table(
 					[
@@ -149,9 +145,9 @@ export function erasureSection({ recipe, registers }: Report): Section {
 					],
 					jobs.map((job) => [
 						jobText(job),
-						descentText(job, revised(recipe, jobs, [])),
+						descentText(job, jobs),
 						`${job.heldBy.length === 0 ? "not recorded" : listText(job.heldBy)}\n${counted(job.exportedFiles, "file")} exported here`,
-						retrainingText(job, recipe),
+						retrainingText(job),
 						entriesText(job.entries),
 					]),
 					"No job had read it.",
@@ -161,13 +157,9 @@ export function erasureSection({ recipe, registers }: Report): Section {
 	};
 }
 
-function retrainingText({ retraining, model }: AffectedJob, recipe: Recipe): Text {
+function retrainingText({ retraining, model }: AffectedJob): Text {
 	if (retraining === null) return model === null ? "no model stored here" : gap("not begun");
 	return (retraining.state === "completed" ? passed : gap)(
-		revised(
-			recipe,
-			`${retraining.state}\n(job ${retraining.job.slice(0, 12)})`,
-			jobText({ name: retraining.state, job: retraining.job }),
-		),
+		`${retraining.state}\n(job ${retraining.job.slice(0, 12)})`,
 	);
 }

@@ -17,6 +17,8 @@ export const gap = (text: string): Text => ({ text, tone: "gap" });
 export const muted = (text: string): Text => ({ text, tone: "muted" });
 
 export const NOT_STATED = gap("not stated");
+/** The text of an empty section or table. */
+export const NONE_RECORDED = "The log records none in scope.";
 
 /** Says at the head of a register what each restore has left out of it. */
 export function restoreBlocks(restores: readonly RestoreRecord[] = []): Block[] {

@@ -3,11 +3,10 @@
 import { type Document, paragraph } from "#src/documents/blocks.ts";
 import { minuteText } from "../../sentences.ts";
 import { type Report, titleOf } from "../report.ts";
-import { noneRecorded, revised } from "../wording.ts";
 import { disclosuresSection, jobsSection, requestsSection } from "./activities.ts";
 import { evidenceSection, overviewSection } from "./controls.ts";
 import { erasureSection, impactSection, processingSection } from "./datasets.ts";
-import { earlierSummarySection } from "./earlierSummary.ts";
+import { NONE_RECORDED } from "./marks.ts";
 import { statementsSections } from "./statements.ts";
 import { summarySection } from "./summary.ts";
 import { verificationSection } from "./verification.ts";
@@ -15,8 +14,8 @@ import { verificationSection } from "./verification.ts";
 export function documentOf(report: Report): Document {
 	const { recipe, organization, period, identifier, assessment } = report;
 	const sections = [
-		revised(recipe, summarySection, earlierSummarySection)(report),
-		...assessment.laws.map((law) => overviewSection(law, recipe)),
+		summarySection(report),
+		...assessment.laws.map(overviewSection),
 		processingSection(report),
 		jobsSection(report),
 		...statementsSections(report),
@@ -24,7 +23,7 @@ export function documentOf(report: Report): Document {
 		requestsSection(report),
 		erasureSection(report),
 		...(recipe.laws.includes("gdpr") ? [impactSection(report)] : []),
-		...assessment.laws.map((law) => evidenceSection(law, recipe)),
+		...assessment.laws.map(evidenceSection),
 		verificationSection(report),
 	];
 	return {
@@ -34,7 +33,7 @@ export function documentOf(report: Report): Document {
 		identifier,
 		sections: sections.map(({ title, blocks }) => ({
 			title,
-			blocks: blocks.length === 0 ? [paragraph(noneRecorded(recipe))] : blocks,
+			blocks: blocks.length === 0 ? [paragraph(NONE_RECORDED)] : blocks,
 		})),
 	};
 }

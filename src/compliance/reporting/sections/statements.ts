@@ -4,9 +4,7 @@ import { type Block, fields, heading, paragraph, type Section, table } from "#sr
 import type { JobRecord } from "../../registers/jobs.ts";
 import { words } from "../../registers/wording.ts";
 import { counted, quoted } from "../../sentences.ts";
-import type { Recipe } from "../recipe.ts";
 import type { Report } from "../report.ts";
-import { revised } from "../wording.ts";
 import { gap } from "./marks.ts";
 
 const ANALYSES: ReadonlyMap<string, string> = new Map([
@@ -20,7 +18,7 @@ const ANALYSES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The disclosure statements of the jobs that read records here. No section where the log has none. */
-export function statementsSections({ recipe, registers: { jobs } }: Report): Section[] {
+export function statementsSections({ registers: { jobs } }: Report): Section[] {
 	const used = jobs.filter(({ usedRecords }) => usedRecords);
 	const stated = used.filter(({ disclosure }) => disclosure !== undefined);
 	if (stated.length === 0) return [];
@@ -30,13 +28,9 @@ export function statementsSections({ recipe, registers: { jobs } }: Report): Sec
 	const hasMissed = used.some(({ missed }) => missed);
 	const blocks = [
 		paragraph(
-			revised(
-				recipe,
-				'This section gives the disclosure statement that was logged with each proposal, with settings spelled out in words. "Your" refers to this organization.',
-				'Each job\'s disclosure statement, as it was logged with the proposal. "Your" refers to this organization.',
-			),
+			'This section gives the disclosure statement that was logged with each proposal, with settings spelled out in words. "Your" refers to this organization.',
 		),
-		...[...alike.values()].flatMap((same) => statementBlocks(same, recipe)),
+		...[...alike.values()].flatMap(statementBlocks),
 		...(unstated === 0
 			? []
 			: [
@@ -49,8 +43,8 @@ export function statementsSections({ recipe, registers: { jobs } }: Report): Sec
 }
 
 /** @param jobs at least one, all with the same statement */
-function statementBlocks(jobs: readonly JobRecord[], recipe: Recipe): Block[] {
-	const disclosure = shownStatement(recipe, jobs[0]!.disclosure!);
+function statementBlocks(jobs: readonly JobRecord[]): Block[] {
+	const disclosure = shownStatement(jobs[0]!.disclosure!);
 	const { items, status, statusReason, keysQueriedText: keys } = disclosure;
 	return [
 		heading(jobs.length === 1 ? `Job ${jobs[0]!.name}` : `${jobs.length} jobs with the same statement`),
@@ -80,8 +74,8 @@ function statementBlocks(jobs: readonly JobRecord[], recipe: Recipe): Block[] {
  * Spells out the job file's keys in a logged statement. Approvers need them to compare it with the file, and a
  * report's readers do not have the file. Column names stay as they are.
  */
-export function shownStatement(recipe: Recipe, logged: StatedDisclosure): StatedDisclosure {
-	const spelledOut = {
+export function shownStatement(logged: StatedDisclosure): StatedDisclosure {
+	return {
 		...logged,
 		statusReason: logged.statusReason
 			?.replace(/(?<=Robustness mode )\w+/g, (mode) => quoted(words(mode)))
@@ -95,7 +89,6 @@ export function shownStatement(recipe: Recipe, logged: StatedDisclosure): Stated
 			),
 		})),
 	};
-	return revised(recipe, spelledOut, logged);
 }
 
 /** Rewords a study's `kind; someKey: value`, and leaves any other detail unchanged. */

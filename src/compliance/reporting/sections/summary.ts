@@ -24,7 +24,7 @@ const STATE_TITLES: Readonly<Record<ControlState, string>> = {
 
 export function summarySection(report: Report): Section {
 	const { organization, period, federation, assessment } = report;
-	const { organization: profile, laws, exactJobs = [] } = assessment;
+	const { organization: profile, laws, exactJobs } = assessment;
 	const who = profile && `${organization} (${profile.country}), ${series(profile.roles.map(words))}`;
 	return {
 		title: "Summary",
@@ -38,7 +38,7 @@ export function summarySection(report: Report): Section {
 			),
 			heading("Result"),
 			...laws.map(({ law, result }) =>
-				paragraph(laws.length > 1 ? `${law.toUpperCase()}: ${result}` : `${result}`),
+				paragraph(laws.length > 1 ? `${law.toUpperCase()}: ${result}` : result),
 			),
 			...exactBlocks(exactJobs),
 			statesTable(laws),

@@ -2,7 +2,6 @@
 
 import { fields, paragraph, type Section } from "#src/documents/blocks.ts";
 import type { Report } from "../report.ts";
-import { worded } from "../wording.ts";
 import { failed } from "./marks.ts";
 
 export function verificationSection({ recipe, peer, assessment: { integrity } }: Report): Section {
@@ -17,18 +16,10 @@ export function verificationSection({ recipe, peer, assessment: { integrity } }:
 				["Made by", recipe.software],
 			),
 			paragraph(
-				worded(
-					recipe,
-					"howToVerify",
-					'Ask the organization to export its audit log ("althing audit export"). Then run "althing compliance verify REPORT BUNDLE", which verifies the log\'s signatures, regenerates this report and compares every byte. It needs no node and no network. The numbers under "Entries" are indices in that log.',
-				),
+				'Ask the organization to export its audit log ("althing audit export"). Then run "althing compliance verify REPORT BUNDLE", which verifies the log\'s signatures, regenerates this report and compares every byte. It needs no node and no network. The numbers under "Entries" are indices in that log.',
 			),
 			paragraph(
-				worded(
-					recipe,
-					"whatVerifyingShows",
-					"Verification shows that the report matches the log, and that the log was not changed after it was signed. It cannot show that attestations are true, or what happened outside the node.",
-				),
+				"Verification shows that the report matches the log, and that the log was not changed after it was signed. It cannot show that attestations are true, or what happened outside the node.",
 			),
 		],
 	};

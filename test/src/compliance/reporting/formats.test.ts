@@ -98,10 +98,10 @@ describe("a report", () => {
 	it("as HTML shows gaps, keeps text text, and loads nothing", async () => {
 		const html = await textOf({});
 		expect(html).toContain('Retention date</th><td class="gap">not stated');
-		expect(html).toContain("Overdue: the answer was due on 2026-01-01.");
+		expect(html).toContain("was still open after its deadline, 2026-01-01.");
 		expect(html).not.toMatch(/<script|\u202e|src=|url\(|href="[^#]/);
 		expect(await textOf({}, LOG, "entry 3 was changed.")).toContain(
-			"It does not verify: entry 3 was changed.",
+			"fails verification: entry 3 was changed.",
 		);
 	});
 
@@ -110,8 +110,7 @@ describe("a report", () => {
 		const text = (await drawnIn(() => render(report, readFonts))).map(({ line }) => line).join("|");
 		expect(text).toContain("Łódź Больница [U+6771]");
 		expect(text).toContain("epsilon 1.235 spent");
-		for (const [state, count] of Object.entries(report.assessment.laws[0]!.counts))
-			expect(text).toContain(`${state.replaceAll("_", " ")}|${count}|`);
+		expect(text).toContain(`GDPR controls|${Object.values(report.assessment.laws[0]!.counts).join("|")}|`);
 	});
 
 	it("as PDF is tagged, and loses nothing of a cell that is longer than a page", async () => {

@@ -1,5 +1,3 @@
-/** What an officer reads, for every check and control on logs of every outcome. */
-import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { assessmentText, controlText } from "#node/cli/compliance/statusText.ts";
 import { CONTROL_STATES, LAWS, type Law } from "#src/audit/declarations/laws.ts";
@@ -8,13 +6,12 @@ import { CHECKS } from "#src/compliance/checks/allChecks.ts";
 import type { Report } from "#src/compliance/reporting/report.ts";
 import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
 import { documentOf } from "#src/compliance/reporting/sections/sections.ts";
-import { WORDING } from "#src/compliance/wordings.ts";
 import { type Block, linesOf, type Text } from "#src/documents/blocks.ts";
 import { changed, type Draft, draft, job, KEPT, STARTED, written } from "../keptLog.ts";
 import { automatic, EXACT, FAILING, PASSING, UNKNOWN } from "../outcomes.ts";
 
 function reportOf(drafts: readonly Draft[], order: Partial<ReportOrder> = {}): Report {
-	const usual = { software: "althing", wording: WORDING, scope: {}, format: "html" } as const;
+	const usual = { software: "althing", scope: {}, format: "html" } as const;
 	const reader = new ReportReader({ ...usual, laws: [...LAWS], ...order });
 	for (const entry of written(drafts)) reader.add(encodeEntry(entry));
 	return reader.report({ verified: true });
@@ -153,20 +150,6 @@ describe("on logs of every outcome", { tags: "slow", timeout: 60_000 }, () => {
 			expect(failures.filter(({ finding }) => !summary.includes(finding))).toEqual([]);
 		}
 	});
-
-	// If a hash changes, reports that were already issued verify only with --output. Say so in the changelog.
-	it.each([
-		[undefined, "8d4dcbcaaabbb569"],
-		[2, "240f92dc325d6d2c"],
-	] as const)("the assessments and registers of wording %s are frozen", (wording, expected) => {
-		const hash = createHash("sha256");
-		// The builds that issued those reports did not log this fact.
-		for (const drafts of LOGS.filter((log) => !JSON.stringify(log).includes('"inconclusive"'))) {
-			const { assessment, registers } = reportOf(drafts, { wording });
-			hash.update(JSON.stringify([assessment, registers]));
-		}
-		expect(hash.digest("hex").slice(0, 16)).toBe(expected);
-	});
 });
 
 describe("an exact job", () => {
@@ -208,16 +191,14 @@ describe("an exact job", () => {
 		);
 	});
 
-	it("that was submitted here names its submitter and the setting, except in an earlier wording", () => {
+	it("that was submitted here names its submitter and the setting", () => {
 		const own = automatic(EXACT).map((one) => (one.type === "job.proposed" ? { ...one, actor: "ann" } : one));
-		const text = (wording: 3 | 4) =>
-			controlText(controlsOf(reportOf(own, { wording })).find(({ id }) => id === "GDPR-03")!).replace(
-				/\s+/g,
-				" ",
-			);
-		expect(text(4)).toContain("submitted by the holder of token “ann”, and no second person approved it");
-		expect(text(4)).toMatch(/policy.exactDisclosures.*require_approval.*althing approval grant/);
-		expect(text(3)).toMatch(/accepted it automatically, and no person approved it.*require manual approval/);
+		const text = controlText(controlsOf(reportOf(own)).find(({ id }) => id === "GDPR-03")!).replace(
+			/\s+/g,
+			" ",
+		);
+		expect(text).toContain("submitted by the holder of token “ann”, and no second person approved it");
+		expect(text).toMatch(/policy.exactDisclosures.*require_approval.*althing approval grant/);
 	});
 
 	it("is named with its ID only if another job has its name, and is listed even among many", () => {
@@ -230,13 +211,12 @@ describe("an exact job", () => {
 
 it("an earlier release's job that matched records is no evidence that all results have noise", () => {
 	const matched = changed("job.proposed", { comparesKeys: true });
-	const outcomes = (drafts: Draft[], order = {}) => {
-		const checks = controlsOf(reportOf(drafts, order)).flatMap(({ checks }) => checks);
+	const outcomes = (drafts: Draft[]) => {
+		const checks = controlsOf(reportOf(drafts)).flatMap(({ checks }) => checks);
 		return ["jobs.private", "jobs.exact_approved"].map((id) => checks.find((one) => one.id === id)?.outcome);
 	};
 	expect(outcomes(matched)).toEqual(["no_evidence", "passed"]);
 	expect(outcomes(automatic(matched))).toEqual(["no_evidence", "no_evidence"]);
-	expect(outcomes(matched, { wording: 2 })).toEqual(["passed", undefined]);
 });
 
 it("a job without a logged proposal is not attributed to the holder of a token", () => {

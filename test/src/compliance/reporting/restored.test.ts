@@ -5,14 +5,13 @@ import { csvOf } from "#src/compliance/reporting/csv.ts";
 import type { Report } from "#src/compliance/reporting/report.ts";
 import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
 import { documentOf } from "#src/compliance/reporting/sections/sections.ts";
-import { WORDING } from "#src/compliance/wordings.ts";
 import { htmlOf } from "#src/documents/html.ts";
 import { changed, type Draft, day, draft, job, KEPT, STARTED, written } from "../keptLog.ts";
 
 const MORE = "only those up to the backup, and more may have left";
 
 function reportOf(drafts: readonly Draft[], order: Partial<ReportOrder> = {}): Report {
-	const usual = { software: "althing", wording: WORDING, scope: {}, format: "html" } as const;
+	const usual = { software: "althing", scope: {}, format: "html" } as const;
 	const reader = new ReportReader({ ...usual, laws: ["gdpr", "hipaa"], ...order });
 	for (const entry of written(drafts)) reader.add(encodeEntry(entry));
 	return reader.report({ verified: true });
@@ -120,12 +119,6 @@ it("every register of events says that it lacks those after the backup", () => {
 		expect(csvOf(reportOf(KEPT), table)).not.toContain("caveat");
 	}
 	expect(htmlOf(documentOf(report)).split("is missing here")).toHaveLength(5);
-});
-
-it("a report in an earlier wording keeps its rows, so that it still verifies", () => {
-	const { registers } = reportOf(RESTORED, { wording: 4 });
-	expect(registers.disclosures[0]?.recipients).toEqual(["A", "B", "C"]);
-	expect(JSON.stringify(registers)).not.toContain("backup");
 });
 
 it("keeps a dataset's spending when its last charge is repeated", () => {

@@ -4,12 +4,11 @@ import { encodeEntry } from "#src/audit/entry.ts";
 import type { Report } from "#src/compliance/reporting/report.ts";
 import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
 import { resultsDigest } from "#src/compliance/reporting/results.ts";
-import { WORDING } from "#src/compliance/wordings.ts";
 import { KEPT, written } from "../keptLog.ts";
 import { automatic, EXACT } from "../outcomes.ts";
 
 function reportOf(order: Partial<ReportOrder> = {}, drafts = KEPT): Report {
-	const usual = { software: "althing", wording: WORDING, scope: {}, format: "html" } as const;
+	const usual = { software: "althing", scope: {}, format: "html" } as const;
 	const reader = new ReportReader({ ...usual, laws: [...LAWS], ...order });
 	for (const entry of written(drafts)) reader.add(encodeEntry(entry));
 	return reader.report({ verified: true });
@@ -24,9 +23,11 @@ it("keeps its value", () => {
 });
 
 it("ignores the wording, format and release", () => {
-	const [earlier, later] = ([3, 4] as const).map((wording) => reportOf({ wording }, automatic(EXACT)));
-	expect(earlier!.assessment).not.toEqual(later!.assessment);
-	expect(resultsDigest(earlier!)).toBe(resultsDigest(later!));
+	const report = reportOf({}, automatic(EXACT));
+	const json = JSON.stringify(report);
+	const reworded = json.replaceAll("Document why this was necessary", "Explain the need");
+	expect(reworded).not.toBe(json);
+	expect(resultsDigest(JSON.parse(reworded))).toBe(resultsDigest(report));
 	expect(resultsDigest(reportOf({ format: "pdf", software: "other" }))).toBe(resultsDigest(reportOf()));
 });
 

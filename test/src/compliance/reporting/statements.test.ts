@@ -1,6 +1,5 @@
 /** Disclosure statements in compliance reports. */
 
-import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { readFonts } from "#node/workers/pdfFonts.ts";
 import { shippedJobs } from "#scripts/disclosureTables.ts";
@@ -8,11 +7,10 @@ import { LAWS } from "#src/audit/declarations/laws.ts";
 import { encodeEntry, type FactsOf, type NewEntry } from "#src/audit/entry.ts";
 import { fullText } from "#src/audit/statedDisclosure.ts";
 import { stateDisclosure } from "#src/catalog/disclosureText.ts";
-import { type Recipe, recipeIn } from "#src/compliance/reporting/recipe.ts";
+import { recipeIn } from "#src/compliance/reporting/recipe.ts";
 import { render } from "#src/compliance/reporting/render.ts";
 import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
 import { shownStatement } from "#src/compliance/reporting/sections/statements.ts";
-import { WORDING } from "#src/compliance/wordings.ts";
 import { added, logOf, trained } from "./story.ts";
 
 const JOBS = shippedJobs();
@@ -41,65 +39,11 @@ async function fileOf(entries: readonly NewEntry[], order: Partial<ReportOrder>)
 	return Buffer.from(await render(reader.report({ verified: true }), readFonts));
 }
 
-describe("a report of a log without statements", () => {
-	const entries = [...trained("first", "heart"), ...proposedWith("second", { privacy: undefined })];
-
-	// A report is verified by making it again under the same version number. The hashes are those of commit 39eec549.
-	it.each([
-		[{ format: "html" }, "da4607f161c33a58"],
-		[{ format: "json" }, "17b30e539f99021b"],
-		[{ format: "csv", table: "jobs" }, "47ca5bdfedad7da1"],
-		[{ format: "csv", table: "disclosures" }, "5bf6d09d67c0c221"],
-	] as const)("keeps its bytes as %j", async (order, hash) => {
-		const file = await fileOf(entries, order);
-		expect(createHash("sha256").update(file).digest("hex").slice(0, 16)).toBe(hash);
-	});
-});
-
-describe("a report's wording", () => {
+it("a report can be generated again from its recipe", async () => {
 	const entries = trained("first", "heart");
-
-	it.each([
-		[undefined, "promises differential privacy", "guarantees differential privacy"],
-		[undefined, "No data set stayed registered", "No dataset stayed registered"],
-		[undefined, "nobody has stated retainUntil", "retainUntil not stated"],
-		[WORDING, "No dataset stayed registered", "Data set"],
-		[2, "retainUntil not stated", "nobody has stated"],
-		[WORDING, "lacks a statement of its retention date", "retainUntil"],
-		[WORDING, "guarantees differential privacy", "promises differential privacy"],
-	] as const)("follows version %s of its recipe", async (wording, present, absent) => {
-		const file = await fileOf(entries, wording === undefined ? {} : { wording });
-		expect(file.toString()).toContain(present);
-		expect(file.toString()).not.toContain(absent);
-		expect(recipeIn(file).wording).toBe(wording);
-		expect((await fileOf(entries, recipeIn(file))).equals(file)).toBe(true);
-	});
-
-	// If a hash changes, reports that were already issued verify only with --output. Say so in the changelog.
-	it.each([
-		[2, "html", "f9eb9819f45d3786"],
-		[2, "json", "783685768d72932d"],
-		[3, "html", "3e4590709bc6a6eb"],
-		[3, "json", "c60460a06627165e"],
-	] as const)("is frozen in version %s, as %s", async (wording, format, hash) => {
-		const file = await fileOf(entries, { format, wording });
-		expect(createHash("sha256").update(file).digest("hex").slice(0, 16)).toBe(hash);
-	});
-
-	it.each([
-		[undefined, "Data set"],
-		[WORDING, "Dataset"],
-	] as const)("leaves users' own texts unchanged in version %s", async (wording, label) => {
-		const name = "dataset or data set";
-		const html = (await fileOf([added(name)], wording === undefined ? {} : { wording })).toString();
-		expect(html).toContain(`${label} ${name}`);
-		expect(html).toContain(wording === undefined ? `${name}: ` : `“${name}” lacks`);
-		expect(html).not.toMatch(/dataset or dataset|data set or data set/);
-	});
-
-	it("cannot be a version that this release does not know", async () => {
-		await expect(fileOf(entries, { wording: (WORDING + 1) as never })).rejects.toThrow("wording");
-	});
+	const file = await fileOf(entries, {});
+	expect(file.toString()).toContain("“heart” lacks a statement of its retention date");
+	expect((await fileOf(entries, recipeIn(file))).equals(file)).toBe(true);
 });
 
 describe("a report of a log with statements", () => {
@@ -111,7 +55,7 @@ describe("a report of a log with statements", () => {
 	];
 
 	it("says what a job with an epsilon reveals exactly, and to whom", async () => {
-		const html = (await fileOf(entries, { format: "html", wording: WORDING })).toString();
+		const html = (await fileOf(entries, { format: "html" })).toString();
 		for (const text of [
 			"What the jobs reveal",
 			"partly exact, no differential privacy",
@@ -132,8 +76,7 @@ describe("a report of a log with statements", () => {
 	});
 
 	it("shows no key of a job file, for any shipped job", { tags: "slow" }, () => {
-		const recipe = { wording: WORDING } as Recipe;
-		const texts = JOBS.map(({ name }) => shownStatement(recipe, statementOf(name))).flatMap(
+		const texts = JOBS.map(({ name }) => shownStatement(statementOf(name))).flatMap(
 			({ statusReason = "", items }) => [
 				statusReason,
 				...items.flatMap((item) => [fullText(item), item.to, item.protectionText, ...item.assumes]),

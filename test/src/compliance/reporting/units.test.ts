@@ -4,7 +4,6 @@ import { readFonts } from "#node/workers/pdfFonts.ts";
 import { encodeEntry, type FactsOf, type NewEntry } from "#src/audit/entry.ts";
 import { render } from "#src/compliance/reporting/render.ts";
 import { type ReportOrder, ReportReader } from "#src/compliance/reporting/reportReader.ts";
-import { WORDING } from "#src/compliance/wordings.ts";
 import { gaussian } from "#src/privacy/accounting/events.ts";
 import { added, logOf, trained } from "./story.ts";
 
@@ -19,7 +18,7 @@ async function reportOf(units: Partial<FactsOf<"budget.charged">>, order: Partia
 	};
 	const facts = { ...charge, partition: "train", epsilonAfter: 1.5, epsilonLimit: 10, ...units } as const;
 	const charged: NewEntry = { type: "budget.charged", job: "first", dataset: "heart", facts };
-	const usual = { software: "althing", wording: WORDING, scope: {}, format: "html" } as const;
+	const usual = { software: "althing", scope: {}, format: "html" } as const;
 	const reader = new ReportReader({ ...usual, laws: ["gdpr"], ...order });
 	for (const entry of logOf([added("heart"), ...trained("first", "heart"), charged]))
 		reader.add(encodeEntry(entry));
