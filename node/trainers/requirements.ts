@@ -28,7 +28,7 @@ export function otherUnitError(required: HeldUnit, { unit }: HeldRecords): Althi
 	return new AlthingError(
 		"trainer.other_unit",
 		required === "person"
-			? "the unit of privacy is the person, but the trainer does not group its rows by person; pass `persons=` in Python or `person =` in R, with the package of this release"
+			? "the unit of privacy is the person, but the trainer does not group its rows by person; pass `persons=` to `train`, with the package of this release"
 			: "the trainer groups its rows by person, but the dataset's schema names no person; register the dataset with `person: COLUMN` in its schema",
 	);
 }

@@ -228,11 +228,6 @@ export const TRUSTED: readonly TrustedPart[] = [
 				"answers.py apps.py dense.py generators.py interruption.py isolation.py packed_digests.py persons.py",
 				"remote.py sandbox.py sklearn.py step_seeds.py trainer.py transformers.py uncapped.py xgboost.py torch/ flare/ flower/",
 			),
-			...under(
-				"sdk/r/R/",
-				"answers.R trainer.R train_model.R glm_gradients.R glm_likelihood.R glm_persons.R",
-				"glm_private_statistics.R glm_records.R glm_sums.R glm_trainer.R",
-			),
 		],
 	},
 	{

@@ -198,7 +198,7 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "r",
 		minutes: 3.5,
-		tests: ["daemon/{r,glmConformance}"],
+		tests: ["daemon/r"],
 		sources: ["sdk/r", "node/cli/jobs", "src/techniques/study/regression"],
 		needs: ["r"],
 	},

@@ -1,7 +1,6 @@
 /** The whole conformance table: one line for each file of rows. */
 import type { Cell } from "./cell.ts";
 import { GARBLED_CELLS } from "./rows/garbled.ts";
-import { GLM_CELLS } from "./rows/glm.ts";
 import { PROGRAM_FIT_CELLS } from "./rows/programFits.ts";
 import { PROGRAM_CELLS } from "./rows/programs.ts";
 import { QUERY_CELLS } from "./rows/queries.ts";
@@ -15,8 +14,6 @@ export const ALL_CELLS: readonly Cell[] = [
 	...QUERY_CELLS,
 	// Studies.
 	...STUDY_CELLS,
-	// The R package.
-	...GLM_CELLS,
 	// Programs.
 	...GARBLED_CELLS,
 	...PROGRAM_CELLS,

@@ -14,8 +14,7 @@ export type Protocol =
 	| "encrypted sums"
 	| "encrypted regression"
 	| "vertical learning"
-	| "study"
-	| "R";
+	| "study";
 
 /** One number of a result beside its reference. `null` means unknown, and equals only `null`. */
 export interface Comparison {

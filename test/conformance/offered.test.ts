@@ -38,7 +38,6 @@ const OFFERED: Readonly<Record<Protocol, readonly string[]>> = {
 	"vertical learning": kindsOf(verticalJobSchema.shape.model).filter((kind) => kind !== "split_network"),
 	// The other kinds of analysis are compared with their references in test/src/techniques/study.
 	study: ["glm"],
-	R: ["glm_job"],
 };
 
 it.each(Object.entries(OFFERED))("has a cell for everything that %s offers", (protocol, statistics) => {

@@ -27,7 +27,6 @@ const FIND_PACKAGES =
 const HAS_PYTHON =
 	spawnSync("python3", ["-c", FIND_PACKAGES], { env: { ...process.env, ...PYTHON_ENVIRONMENT } }).status ===
 	0;
-const HAS_R = spawnSync("Rscript", ["-e", "stopifnot(requireNamespace('httr2'))"]).status === 0;
 /** Relative rounding error of float32 sums of this many records. */
 const ROUNDING = 1e-5;
 
@@ -194,22 +193,4 @@ describe.skipIf(!HAS_PYTHON)("a Python trainer on neighbouring datasets", { time
 			expect(found).toEqual({ unattached: [], otherCourse: [], tooFar: [] });
 		},
 	);
-});
-
-describe.skipIf(!HAS_R)("an R trainer on neighbouring datasets", { tags: "r", timeout: TEST_MS }, () => {
-	let bench: TrainerBench;
-	beforeAll(async () => {
-		bench = await openBench(["Rscript", join(CASES, "cases.R"), join(SDK, "r/R")]);
-	});
-	afterAll(() => bench?.close());
-
-	it.each([
-		"R logistic",
-		"R factor term",
-		"R appended information",
-		"R appended score",
-		"R logistic with persons",
-		"R appended information with persons",
-		"R appended score with persons",
-	])("stays within the sensitivity: %s", (name) => expectBounded(bench, name));
 });

@@ -97,11 +97,10 @@ wire_options <- function(where, certificate_authority = NULL) {
 base_url <- function(where) if (grepl("://", where, fixed = TRUE)) where else "http://localhost"
 
 # A request's answer, whatever its status. Raises node.unreachable.
-perform <- function(wire, path, seconds, body = NULL, headers = list()) {
+perform <- function(wire, path, seconds, body = NULL) {
   request <- httr2::request(paste0(base_url(wire$where), path))
   request <- do.call(httr2::req_options, c(list(request), wire$options))
   request <- httr2::req_headers(request, Authorization = paste("Bearer", wire$token), `Althing-User` = user_header())
-  if (length(headers) > 0) request <- do.call(httr2::req_headers, c(list(request), headers))
   if (is.finite(seconds)) request <- httr2::req_timeout(request, seconds)
   request <- httr2::req_error(request, is_error = function(response) FALSE)
   if (!is.null(body)) request <- httr2::req_body_raw(request, body$bytes, body$type)

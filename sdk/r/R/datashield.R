@@ -118,15 +118,15 @@ ds.cor <- function(x, y, epsilon = getOption("althing.epsilon"), datasources = N
 }
 
 #' @rdname datashield
-#' @param formula `y ~ a + b`, of numeric columns. For categories, interactions and other families train a
-#'   [glm_model()].
+#' @param formula `y ~ a + b`, of numeric columns. For categories, interactions and other families, use
+#'   [study_glm()].
 #' @param data The name of the dataset.
 #' @export
 ds.glm <- function(formula, data, epsilon = getOption("althing.epsilon"), datasources = NULL) {
   terms <- attr(stats::terms(formula), "term.labels")
   isPlain <- length(formula) == 3 && setequal(all.vars(formula), c(terms, as.character(formula[[2]])))
   if (!isPlain || attr(stats::terms(formula), "intercept") == 0) {
-    stop("ds.glm fits y ~ a + b by least squares, on untransformed columns. For other models, see ?glm_model and ?althing_train.")
+    stop("ds.glm fits y ~ a + b by least squares, on untransformed columns. For other models, see ?study_glm.")
   }
   columns <- lapply(paste0(data, "$", c(as.character(formula[[2]]), terms)), place_of, datasources)
   program <- list(

@@ -1,4 +1,4 @@
-# The exact fit: iteratively reweighted least squares as in glm(), with secure aggregation.
+# Replays the sums of an exact fit: iteratively reweighted least squares as in glm().
 #
 # The aggregates are fixed-point numbers with about seven digits. So organizations compute in a basis in which the last
 # round's information matrix is the identity, and in units of its deviance: every value then has a known size, however
@@ -10,7 +10,7 @@ HEADROOM <- 32
 MIN_PIVOT <- 1e-4
 # A column is aliased if it is still below MIN_PIVOT when it is magnified this much: 1e-10 of its size is left.
 MAX_MAGNIFICATION <- 1e8
-# Counts are divided by powers of two, which keeps them exact. An organization has at most MAX_ROWS records.
+# Counts are divided by powers of two, which keeps them exact.
 ORGANIZATION_UNIT <- 64
 MAX_COUNT_UNIT <- 2^25
 COUNTS <- c("records", "incomplete", "clamped", "weightless")
@@ -30,33 +30,6 @@ exact_start <- function(model) {
 
 # What information, deviance and (with the root of the unit) score are divided by.
 exact_divisor <- function(state) HEADROOM * sqrt(length(state$aliased) + 2) * state$coarseness * state$size
-
-# The part of a row that adds up over records.
-exact_statistics <- function(model, state, design) {
-  columns <- ncol(design$x)
-  records <- c(records = nrow(design$x) / state$count_unit)
-  if (is.null(state$size)) return(row_of(columns, records))
-  predictors <- predictors_of(design, state$coefficients)
-  at <- if (state$isStarted) predictors else starting_predictors(model, design$response)
-  terms <- likelihood_at(model, design, at)
-  z <- design$x %*% state$basis
-  score <- crossprod(z, terms$scores + terms$weights * (at - predictors)) / sqrt(state$unit)
-  losses <- c(
-    deviance = sum(terms$deviances + terms$weights * (at - predictors)^2),
-    pearson = if (has_fixed_dispersion(model)) 0 else sum(terms$pearson)
-  )
-  body <- c(score, triangle_of(crossprod(z * sqrt(terms$weights))))
-  row_of(columns, c(records, losses / state$unit / exact_divisor(state)), body / exact_divisor(state))
-}
-
-# An organization's row, with an L2 norm below one. One that had to be shortened says so, and nobody uses that sum.
-exact_row <- function(state, statistics, counts) {
-  columns <- length(state$aliased)
-  row <- statistics + row_of(columns, c(counts / state$count_unit, organizations = 1 / ORGANIZATION_UNIT))
-  length <- sqrt(sum(row^2))
-  if (is.finite(length) && length <= 0.9) return(row)
-  (if (is.finite(length)) 0.9 * row / length else 0) + row_of(columns, c(overflow = 0.25))
-}
 
 exact_advance <- function(model, state, sum) {
   if (sum$overflow != 0) return(after_overflow(state))

@@ -25,10 +25,7 @@ exact_problem <- function(state) {
     ))
   }
   if (state$converged) return(character())
-  paste0(
-    "The coefficients were still moving in the last round. Raise `job$training$rounds`, up to ", SUM_ROWS - 1,
-    ". If that does not help, some terms probably separate the outcomes."
-  )
+  "The coefficients were still moving in the last round. Fit the model again with study_glm()."
 }
 
 # glm() drops levels that no record has. If that is a factor's first level, the next one becomes the reference: its

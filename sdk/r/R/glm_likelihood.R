@@ -1,4 +1,4 @@
-# Each record's terms of a model's likelihood.
+# Terms of a model's likelihood.
 
 # With the log link, variances overflow soon beyond this linear predictor.
 MAX_LOG_MEAN <- 100
@@ -7,27 +7,11 @@ has_fixed_dispersion <- function(model) model$family$family %in% c("binomial", "
 
 predictors_of <- function(design, coefficients) drop(design$x %*% coefficients) + design$offset
 
-# One value a record in each of: `means`; `variances`, without the prior weight; `weights`, the working weights of IRLS;
-# `scores`, the derivatives of the log likelihood by the linear predictor; `pearson`, the squared Pearson residuals;
-# and `deviances`.
-likelihood_at <- function(model, design, predictors) {
-  family <- model$family
-  if (family$link == "log") predictors <- clamp(predictors, -MAX_LOG_MEAN, MAX_LOG_MEAN)
-  isEmpty <- length(predictors) == 0
-  means <- if (isEmpty) numeric() else family$linkinv(predictors)
-  slopes <- if (isEmpty) numeric() else family$mu.eta(predictors)
-  variances <- family$variance(means)
-  residuals <- design$response - means
-  list(
-    means = means, variances = variances, weights = design$weights * slopes^2 / variances,
-    scores = design$weights * residuals * slopes / variances, pearson = design$weights * residuals^2 / variances,
-    deviances = family$dev.resids(design$response, means, design$weights)
-  )
-}
-
 # The working weight of a record with this linear predictor and an average prior weight.
 weight_at <- function(model, predictor) {
-  likelihood_at(model, list(response = 1, weights = model$mean_weight), predictor)$weights
+  family <- model$family
+  if (family$link == "log") predictor <- clamp(predictor, -MAX_LOG_MEAN, MAX_LOG_MEAN)
+  model$mean_weight * family$mu.eta(predictor)^2 / family$variance(family$linkinv(predictor))
 }
 
 # Each record's own linear predictor, from its response alone: the start that glm() takes.

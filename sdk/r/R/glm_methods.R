@@ -1,14 +1,12 @@
 #' Coefficients, standard errors and predictions of a trained model
 #'
-#' @param object From [althing_train()].
+#' @param object From [glm_result()].
 #' @param newdata A data frame with the model's variables.
 #' @param type `"link"` for linear predictors, `"response"` for means.
 #' @param ... Not used.
 #' @return `predict`: a number for each row. It is `NA` where a variable has no value that the model knows, and, with a
 #'   warning, where the prediction depends on an aliased coefficient. A value beyond its bounds counts as the bound, with a
 #'   warning. `vcov` is an error unless the fit is exact.
-#' @seealso [study_glm()] fits gaussian, binomial and Poisson models without an R process at the other organizations,
-#'   and has standard errors with differential privacy too.
 #' @name althing_glm
 NULL
 
@@ -37,7 +35,8 @@ predict.althing_glm <- function(object, newdata, type = c("link", "response"), .
 }
 
 warn_of_clamping <- function(model, data) {
-  count <- suppressMessages(count_clamped(model, data))
+  beyond <- Map(function(column, ends) column < ends[1] | column > ends[2], data[names(model$bounds)], model$bounds)
+  count <- sum(Reduce(`|`, beyond))
   if (count > 0) warning(count, " rows have a value beyond the model's bounds, and are predicted at the bound.", call. = FALSE)
 }
 
@@ -49,7 +48,7 @@ vcov.althing_glm <- function(object, ...) {
 }
 
 without_errors <- function(fit) {
-  if (is.null(fit$promise)) return("There are no standard errors: only a finished exact glm_job() has them.")
+  if (is.null(fit$promise)) return("There are no standard errors: this job did not compute them. Fit the model again with study_glm().")
   paste0(
     "There are no standard errors: with epsilon ", format(fit$promise$epsilon), " and delta ", format(fit$promise$delta),
     " the coefficients contain privacy noise."

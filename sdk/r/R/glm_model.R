@@ -1,7 +1,5 @@
 # Points at which a formula is looked at before any record is: its bases and the scale of its columns follow from them.
 PUBLIC_POINTS <- 4096
-# Those of them that are evaluated together with the records.
-REFERENCE_POINTS <- seq(3, PUBLIC_POINTS, 7)
 # The tolerance of glm(). That of qr() takes a variable with a large offset for a constant.
 RANK_TOLERANCE <- 1e-11
 
@@ -10,33 +8,25 @@ LINKS <- list(
   gaussian = "identity", binomial = c("logit", "probit", "cloglog", "cauchit"), poisson = "log", Gamma = "log"
 )
 
-#' A generalized linear model for training by several organizations
+#' The model of a finished R trainer's job
 #'
-#' Describes what to fit, as for [stats::glm()], and what is publicly known about the variables. It needs no records.
-#' All organizations must write it identically, as part of the code that each of them approves.
-#'
-#' Columns of the design are scaled by bounds and levels only, never by records, and so are bases such as
-#' [stats::poly()] and `splines::ns()`: they are the same at every organization. Values beyond the bounds are clamped to the
-#' bound, with a message that says how many there are. Coefficients are in the variables' own units.
+#' Describes the model that a job of version 0.5.0 or earlier trained, so that [glm_result()] can read its fit. Pass the
+#' same arguments as for that job. To fit a new model, use [study_glm()].
 #'
 #' @param formula As for `glm`: interactions, functions of variables, `offset()`. Its variables are columns of the data.
 #' @param family `gaussian()`, `binomial()` with link logit, probit, cloglog or cauchit, `poisson()`, or
 #'   `Gamma(link = "log")`.
-#' @param bounds The minimum and maximum of each numeric variable, by name. Use public knowledge, because the
-#'   largest value in a dataset belongs to a person.
+#' @param bounds The minimum and maximum of each numeric variable, by name.
 #' @param levels The levels of each categorical variable, by name; the first one is the reference. The response of a
 #'   binomial model has two, and is 1 for the second; without levels it has to be 0 or 1, or logical.
 #' @param weights Prior weights, as a one-sided formula: `~ hours`.
 #' @param contrasts As for `glm`. The default is `contr.treatment` for every variable, regardless of `options()`.
-#' @param person The column with each row's person ID, as a one-sided formula: `~ patient_id`. Epsilon then protects all
-#'   rows of a person together, and a private fit gives each person the same weight. IDs are whole numbers or strings.
-#' @return A model for [althing_train()].
+#' @param person The column with each row's person ID, as a one-sided formula: `~ patient_id`.
+#' @return A model for [glm_result()].
 #' @examples
 #' glm_model(died ~ age * ward + log1p(lactate), binomial(),
 #'   bounds = list(age = c(18, 100), lactate = c(0, 20)),
 #'   levels = list(ward = c("medicine", "surgery")))
-#' @seealso [study_glm()] fits gaussian, binomial and Poisson models without an R process at the other organizations,
-#'   and has standard errors with differential privacy too.
 #' @export
 glm_model <- function(formula, family = stats::gaussian(), bounds = list(), levels = list(), weights = NULL,
                       contrasts = NULL, person = NULL) {
@@ -63,7 +53,6 @@ glm_model <- function(formula, family = stats::gaussian(), bounds = list(), leve
   model$contrasts <- contrasts_of(frame, contrasts)
   design <- design_of(model, public)
   require_usable(design)
-  require_separate(model, public, design)
   model$response_bounds <- if (family$family == "binomial") c(0, 1) else range(design$response)
   model <- c(model, public_scales(model, design))
   structure(model, class = "althing_glm_model")
@@ -85,6 +74,17 @@ public_scales <- function(model, design) {
     ranges = apply(cbind(design$x, level_of(model, design)), 2, range),
     magnitudes = sqrt(colMeans(design$x^2)), mean_weight = mean(design$weights), mean_offset = mean(design$offset)
   )
+}
+
+# The name of the column in the `person` argument of glm_model(), or NULL.
+person_column <- function(person, variables) {
+  if (is.null(person)) return(NULL)
+  if (!inherits(person, "formula") || length(person) != 2 || !is.name(person[[2]])) {
+    stop("`person` must be a one-sided formula with one column: person = ~ patient_id.")
+  }
+  column <- as.character(person[[2]])
+  if (column %in% variables) stop("Column ", column, " identifies the person, so it cannot be a variable of the model.")
+  column
 }
 
 checked_family <- function(family) {
@@ -164,34 +164,6 @@ design_of <- function(model, data) {
   )
 }
 
-rows_of <- function(design, rows) c(list(x = design$x[rows, , drop = FALSE]), lapply(design[-1], `[`, rows))
-
-# The design of `data`, evaluated together with the public `reference$points`; NULL if that fails or changes their
-# `reference$design`. A term such as as.integer(factor(ward)) then sees every level, whichever records there are.
-# The points stand before and after the data, which exposes a term that follows a row's position, as seeded noise does.
-design_beside <- function(model, reference, data) {
-  together <- rbind(reference$points, data, reference$points, make.row.names = FALSE)
-  design <- tryCatch(design_of(model, together), error = function(error) NULL)
-  if (is.null(design) || !identical(colnames(design$x), colnames(reference$design$x))) return(NULL)
-  before <- seq_len(nrow(reference$points))
-  after <- before + length(before) + nrow(data)
-  isKept <- function(public) isTRUE(all.equal(rows_of(design, public), reference$design, check.attributes = FALSE))
-  if (isKept(before) && isKept(after)) rows_of(design, -c(before, after))
-}
-
-# A column such as x - mean(x) would have one record move all others' values: no privacy could be guaranteed.
-require_separate <- function(model, public, design) {
-  reference <- list(points = public[REFERENCE_POINTS, , drop = FALSE], design = rows_of(design, REFERENCE_POINTS))
-  # Many copies of the lower or the upper bounds move every mean and quantile.
-  others <- list(integer(), rep(1, PUBLIC_POINTS), rep(2, PUBLIC_POINTS))
-  isSame <- function(rows) !is.null(design_beside(model, reference, public[rows, , drop = FALSE]))
-  if (all(vapply(others, isSame, NA))) return()
-  stop(
-    "A term of the formula depends on all records together, as x - mean(x) and cut(x, 3) do, or on their order, as ",
-    "random numbers do. Use public constants instead, or scale(), poly() or splines::ns(), which are computed from the bounds."
-  )
-}
-
 require_usable <- function(design) {
   finite <- apply(is.finite(design$x), 2, all)
   if (!all(finite)) {
@@ -240,22 +212,4 @@ print.althing_glm_model <- function(x, ...) {
   for (name in names(x$levels)) cat("  ", name, ": ", toString(x$levels[[name]]), "\n", sep = "")
   if (!is.null(x$person)) cat("  ", x$person, ": the person\n", sep = "")
   invisible(x)
-}
-
-#' The schema of a model's records
-#'
-#' Use it as in `node$data$add(name = "icu", path = "trainer://icu", description = glm_description("icu", model))`.
-#' [althing_train()] does this automatically.
-#'
-#' @param name The schema's name, in lowercase letters, digits and hyphens.
-#' @param model From [glm_model()].
-#' @return A list.
-#' @export
-glm_description <- function(name, model) {
-  label <- if (model$family$family == "binomial") {
-    list(kind = "class", column = model$response, classes = model$levels[[model$response]])
-  } else {
-    list(kind = "number", column = model$response, bounds = model$response_bounds)
-  }
-  c(list(name = name, label = label, features = list(heldBy = "trainer")), person = model$person)
 }

@@ -1,4 +1,4 @@
-# The differentially private fit: damped Newton steps on noised scores and information matrices, averaged at the end.
+# Replays the sums of a differentially private fit: damped Newton steps on noised scores and information matrices, averaged at the end.
 #
 # After the columns' scales, three stages each measure the information matrix and then step. A stage's matrix whitens the
 # columns for the next, so that the noise has the shape of the sampling error. Records with much leverage get a weight
@@ -177,4 +177,15 @@ limited_step <- function(model, state, step) {
   change <- change - excess
   if (has_intercept(model)) change[1] <- change[1] + sum(excess * state$columns$centres)
   change * min(1, limit / sqrt(sum(solve(state$basis, change, tol = 0)^2) / state$weight))
+}
+
+# What a record's score is divided by.
+score_unit <- function(state) state$score_bound * state$scatter * state$widening
+
+# The Pearson residual, in units of the scatter, that a record's weight leaves room for, whatever its outcome.
+residual_reach <- function(model, means) {
+  switch(model$family$family,
+    gaussian = 2.5, Gamma = 3.5, poisson = 2.5 + 1 / sqrt(means),
+    binomial = pmax(means, 1 - means) / sqrt(means * (1 - means))
+  )
 }

@@ -4,7 +4,7 @@
 # `problems`: why the fit has not converged.
 private_result <- function(model, state) {
   if (length(state$steps) < AVERAGED_ROUNDS / 2) {
-    problem <- paste0("The job ended before its steps were averaged: leave `job$training$rounds` at ", SUM_ROWS, ".")
+    problem <- "The job ended before its steps were averaged. Fit the model again with study_glm()."
     return(list(coefficients = state$coefficients, problems = problem))
   }
   values <- pmax(state$spectrum$values, state$blur / 2)

@@ -8,14 +8,9 @@ first_window <- function(model) {
   list(centres = colMeans(model$ranges), radii = pmax(apply(model$ranges, 2, diff) / 2, .Machine$double.xmin))
 }
 
-# Sums of twice as many values as there are columns. Those of a record or person have an L2 norm of at most one.
-window_statistics <- function(model, window, design) {
-  values <- clamp((t(cbind(design$x, level_of(model, design))) - window$centres) / window$radii, -1, 1)
-  unname(colSums(person_means(design, t(rbind(values, 2 * values^2 - 1))))) / sqrt(2 * nrow(values))
-}
-
 # The window with what was seen in it: `means`, and in units of the window `variances` and their noise, `errors`.
-# means: of window_statistics(), noised. noise: the standard deviation of each.
+# means: the noised means of each v and then each 2 v^2 - 1, for v from -1 to 1 in the window, all divided by the root of
+# their number. noise: the standard deviation of each.
 seen_in <- function(window, means, noise) {
   count <- length(window$centres)
   noise <- noise * sqrt(2 * count)

@@ -4,14 +4,14 @@
 #' @param job A job's id.
 #' @param personal Whether to read this organization's personalized model, if the job trains one.
 #' @return A list: `network`, layer by layer, and `weights`, arrays by name, in the network's own shapes: a dense
-#'   layer's scores are `x %*% kernel + bias`. The weights of a [glm_job()] are its rounds' sums, not its coefficients,
-#'   and a warning says so: [glm_result()] returns the fit.
+#'   layer's scores are `x %*% kernel + bias`. The weights of an R trainer's job are its rounds' sums, not its
+#'   coefficients, and a warning says so: [glm_result()] returns the fit.
 #' @export
 althing_weights <- function(node, job, personal = FALSE) {
   file <- exported_tensors(node, job, personal)
   weights <- lapply(file$arrays, function(array) in_shape(array$values, array$shape))
   if (identical(names(weights), "sums") && nrow(weights$sums) == SUM_ROWS) {
-    warning("Job ", job, " stored its rounds' sums, not coefficients. glm_result() returns the fit of a glm_job().", call. = FALSE)
+    warning("Job ", job, " stored its rounds' sums, not coefficients. glm_result() returns the fit of an R trainer's job.", call. = FALSE)
   }
   list(network = jsonlite::fromJSON(file$metadata$model, simplifyVector = FALSE), weights = weights)
 }

@@ -160,7 +160,7 @@ family_keys <- function(family) {
   if (is.list(family) && family$link != STUDY_LINKS[[name]]) {
     stop(invalid(
       "A study fits the ", name, " family with the ", STUDY_LINKS[[name]], if (name == "gamma") " or the log", " link, not the ", family$link,
-      " link. For other links, see glm_model()."
+      " link."
     ))
   }
   list(family = name)

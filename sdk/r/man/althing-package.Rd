@@ -8,8 +8,7 @@
 \description{
 \code{\link[=althing_connect]{althing_connect()}} connects to a node, \code{\link[=althing_follow]{althing_follow()}} and \code{\link[=althing_events]{althing_events()}} report its activity, and
 \code{\link[=althing_weights]{althing_weights()}} reads models. \code{\link[=study_glm]{study_glm()}} and \code{\link[=althing_study]{althing_study()}} run regressions, survival analyses and Table 1
-on the records of all organizations. \code{\link[=glm_model]{glm_model()}} and \code{\link[=althing_train]{althing_train()}} fit other families and links with an R
-process at each organization, and \code{\link[=ds.mean]{ds.mean()}} and related functions run DataSHIELD-style aggregate queries.
+on the records of all organizations. \code{\link[=ds.mean]{ds.mean()}} and related functions run DataSHIELD-style aggregate queries.
 }
 \author{
 \strong{Maintainer}: The Althing authors \email{althing@example.org}

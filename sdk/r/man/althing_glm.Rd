@@ -14,7 +14,7 @@
 \method{summary}{althing_glm}(object, ...)
 }
 \arguments{
-\item{object}{From \code{\link[=althing_train]{althing_train()}}.}
+\item{object}{From \code{\link[=glm_result]{glm_result()}}.}
 
 \item{newdata}{A data frame with the model's variables.}
 
@@ -29,8 +29,4 @@ warning. \code{vcov} is an error unless the fit is exact.
 }
 \description{
 Coefficients, standard errors and predictions of a trained model
-}
-\seealso{
-\code{\link[=study_glm]{study_glm()}} fits gaussian, binomial and Poisson models without an R process at the other organizations,
-and has standard errors with differential privacy too.
 }

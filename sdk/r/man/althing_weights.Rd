@@ -15,8 +15,8 @@ althing_weights(node, job, personal = FALSE)
 }
 \value{
 A list: \code{network}, layer by layer, and \code{weights}, arrays by name, in the network's own shapes: a dense
-layer's scores are \code{x \%*\% kernel + bias}. The weights of a \code{\link[=glm_job]{glm_job()}} are its rounds' sums, not its coefficients,
-and a warning says so: \code{\link[=glm_result]{glm_result()}} returns the fit.
+layer's scores are \code{x \%*\% kernel + bias}. The weights of an R trainer's job are its rounds' sums, not its
+coefficients, and a warning says so: \code{\link[=glm_result]{glm_result()}} returns the fit.
 }
 \description{
 Weights of a trained model

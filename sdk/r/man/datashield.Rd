@@ -83,8 +83,8 @@ There is no \code{"split"}, because another organization's statistics are never 
 \item{breaks}{Edges of the bins, from public knowledge; by default ten bins between the column's bounds. A bin includes
 its lower edge, as with \code{hist(right = FALSE)}. Values outside the edges are not counted.}
 
-\item{formula}{\code{y ~ a + b}, of numeric columns. For categories, interactions and other families train a
-\code{\link[=glm_model]{glm_model()}}.}
+\item{formula}{\code{y ~ a + b}, of numeric columns. For categories, interactions and other families, use
+\code{\link[=study_glm]{study_glm()}}.}
 
 \item{data}{The name of the dataset.}
 }

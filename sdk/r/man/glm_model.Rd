@@ -2,7 +2,7 @@
 % Please edit documentation in R/glm_model.R
 \name{glm_model}
 \alias{glm_model}
-\title{A generalized linear model for training by several organizations}
+\title{The model of a finished R trainer's job}
 \usage{
 glm_model(
   formula,
@@ -20,8 +20,7 @@ glm_model(
 \item{family}{\code{gaussian()}, \code{binomial()} with link logit, probit, cloglog or cauchit, \code{poisson()}, or
 \code{Gamma(link = "log")}.}
 
-\item{bounds}{The minimum and maximum of each numeric variable, by name. Use public knowledge, because the
-largest value in a dataset belongs to a person.}
+\item{bounds}{The minimum and maximum of each numeric variable, by name.}
 
 \item{levels}{The levels of each categorical variable, by name; the first one is the reference. The response of a
 binomial model has two, and is 1 for the second; without levels it has to be 0 or 1, or logical.}
@@ -30,27 +29,17 @@ binomial model has two, and is 1 for the second; without levels it has to be 0 o
 
 \item{contrasts}{As for \code{glm}. The default is \code{contr.treatment} for every variable, regardless of \code{options()}.}
 
-\item{person}{The column with each row's person ID, as a one-sided formula: \code{~ patient_id}. Epsilon then protects all
-rows of a person together, and a private fit gives each person the same weight. IDs are whole numbers or strings.}
+\item{person}{The column with each row's person ID, as a one-sided formula: \code{~ patient_id}.}
 }
 \value{
-A model for \code{\link[=althing_train]{althing_train()}}.
+A model for \code{\link[=glm_result]{glm_result()}}.
 }
 \description{
-Describes what to fit, as for \code{\link[stats:glm]{stats::glm()}}, and what is publicly known about the variables. It needs no records.
-All organizations must write it identically, as part of the code that each of them approves.
-}
-\details{
-Columns of the design are scaled by bounds and levels only, never by records, and so are bases such as
-\code{\link[stats:poly]{stats::poly()}} and \code{splines::ns()}: they are the same at every organization. Values beyond the bounds are clamped to the
-bound, with a message that says how many there are. Coefficients are in the variables' own units.
+Describes the model that a job of version 0.5.0 or earlier trained, so that \code{\link[=glm_result]{glm_result()}} can read its fit. Pass the
+same arguments as for that job. To fit a new model, use \code{\link[=study_glm]{study_glm()}}.
 }
 \examples{
 glm_model(died ~ age * ward + log1p(lactate), binomial(),
   bounds = list(age = c(18, 100), lactate = c(0, 20)),
   levels = list(ward = c("medicine", "surgery")))
-}
-\seealso{
-\code{\link[=study_glm]{study_glm()}} fits gaussian, binomial and Poisson models without an R process at the other organizations,
-and has standard errors with differential privacy too.
 }

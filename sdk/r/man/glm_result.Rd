@@ -2,7 +2,7 @@
 % Please edit documentation in R/glm_fit.R
 \name{glm_result}
 \alias{glm_result}
-\title{The fit of a finished job}
+\title{The fit of a finished R trainer's job}
 \usage{
 glm_result(node, job, model)
 }
@@ -14,8 +14,20 @@ glm_result(node, job, model)
 \item{model}{From \code{\link[=glm_model]{glm_model()}}: the one that the job trained.}
 }
 \value{
-An object of class \code{althing_glm}.
+An object of class \code{althing_glm}, with \code{\link[=summary]{summary()}}, \code{\link[=coef]{coef()}}, \code{\link[=vcov]{vcov()}} and \code{\link[=predict]{predict()}}.
+
+\code{converged} is \code{FALSE}, with a warning, if the fit has not converged; \code{problems} says why. It is \code{NA} for a job that
+took gradient steps, whose convergence is not checked.
+
+An exact fit has \code{deviance}, \code{df.residual}, \code{dispersion}, and the numbers of \code{records} used, of \code{incomplete} ones
+that were left out, and of those \code{clamped} to the bounds. Aliased coefficients are \code{NA}, as is that of a level that no
+record has.
+
+A private fit has no standard errors. Its \code{noise} estimates the standard deviation that the privacy noise adds to
+each coefficient; sampling error comes on top of it. Such a fit downweights records with high leverage and clips large
+residuals. With a wrong model or heavily skewed columns, it can differ from \code{glm()} by many times its noise.
 }
 \description{
-Rebuilds the result of \code{\link[=althing_train]{althing_train()}} from the model stored on the node.
+Rebuilds the fit of a job that \code{althing_train()} ran in version 0.5.0 or earlier, from the model stored on the node.
+To fit a new model, use \code{\link[=study_glm]{study_glm()}}.
 }

@@ -1,4 +1,4 @@
-"""References for the R package's glm_job(), from statsmodels."""
+"""References for a study's GLMs, from statsmodels."""
 
 from typing import Any
 
@@ -27,9 +27,6 @@ def fit(response: str, terms: list[str], family: Any, offset: pd.Series | None =
     return {
         "coefficients": dict(zip(names, back @ np.asarray(result.params))),
         "errors": dict(zip(names, np.sqrt(np.diag(back @ np.asarray(result.cov_params()) @ back.T)))),
-        "deviance": result.deviance,
-        "freedom": int(result.df_resid),
-        "incomplete": len(columns) - len(data),
     }
 
 
@@ -39,10 +36,8 @@ write_references(
     {
         "gaussian": fit("pressure", ["age", "radius", "perimeter", "seen", "wardb", "wardc"], FAMILIES.Gaussian()),
         "rare": fit("rare", ["radius", "perimeter", "weight"], FAMILIES.Binomial()),
-        "probit": fit("ill", ["age", "radius", "income"], FAMILIES.Binomial(FAMILIES.links.Probit())),
         "poisson": fit("died", ["age", "wardb", "wardc"], FAMILIES.Poisson(), np.log(columns["months"])),
         "gamma": fit("income", ["age", "seen"], FAMILIES.Gamma(FAMILIES.links.Log())),
-        "linear": fit("pressure", ["age", "radius"], FAMILIES.Gaussian()),
         "logistic": fit("ill", ["age", "radius", "income"], FAMILIES.Binomial()),
     },
 )

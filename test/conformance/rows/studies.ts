@@ -15,9 +15,10 @@ const TOLERANCE = 1e-5;
 const REFERENCES = referencesOf<Record<string, Reference>>("glm");
 
 async function fitOf(family: string, formula: string): Promise<GlmFit> {
+	const link = family === "gamma" ? { link: "log" } : {};
 	const { description, parts } = await tableOf("patients");
 	const { spec, jobPlan } = agreedJob<ResolvedStudyJob, unknown>(
-		{ technique: "study", privacy: EXACT, analyses: [{ kind: "glm", family, formula }] },
+		{ technique: "study", privacy: EXACT, analyses: [{ kind: "glm", family, formula, ...link }] },
 		parts.map((part) => offered(part, description)),
 	);
 	const fit = (await runStudy(spec, jobPlan as SumPlan, parts)).analyses[0]!;
@@ -57,4 +58,11 @@ export const STUDY_CELLS: readonly Cell[] = [
 		"a rare outcome, correlated columns, missing values",
 	),
 	glm("logistic", "binomial", "ill ~ age + radius + income", "a skewed column"),
+	glm(
+		"poisson",
+		"poisson",
+		"died ~ age + ward + offset(log(months))",
+		"an offset, a rare level and an empty one",
+	),
+	glm("gamma", "gamma", "income ~ age + seen", "the log link, timestamps"),
 ];

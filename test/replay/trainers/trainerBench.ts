@@ -44,14 +44,14 @@ export interface Observation {
 export interface TrainerBench {
 	/**
 	 * One round with all records in the batch and in the held-out part. Undefined if the process did not attach.
-	 * @param name of a case; one with "appended" in it runs with `training.optimizer: append`
+	 * @param name of a case
 	 * @param batch the indices to ask about, instead of all
 	 */
 	observe(name: string, records: readonly TrainerRecord[], batch?: Batch): Promise<Observation | undefined>;
 	close(): Promise<void>;
 }
 
-/** @param command runs `cases.py` or `cases.R` */
+/** @param command runs `cases.py` */
 export async function openBench(
 	[program, ...options]: readonly [string, ...string[]],
 	environment: NodeJS.ProcessEnv = {},
@@ -92,13 +92,7 @@ export async function openBench(
 			const { attached, startWithoutBuffers: start } = attachments.brought(NAME)!;
 			const parameters = withoutBuffers(attached, attachments.parametersOf(NAME, attached));
 			const attachment = attachments.of(NAME);
-			const { sums, course } = await round(
-				attachments,
-				attached,
-				parameters,
-				name.includes("appended"),
-				batch,
-			);
+			const { sums, course } = await round(attachments, attached, parameters, batch);
 			if (attachment.attached !== undefined)
 				await attachment.ask({ facts: { kind: "finished" }, arrays: { parameters } });
 			return {
@@ -125,7 +119,7 @@ export async function openBench(
 /** Whether a job with `unit: client` takes the trainer. Such a job has no sums of single records to compare. */
 function fitForOrganizations(attachments: Attachments, attached: Attached): string {
 	try {
-		requireSame(jobFor(attached, false, "client"), attached, attachments);
+		requireSame(jobFor(attached, "client"), attached, attachments);
 		return "fit to protect organizations";
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
@@ -152,10 +146,9 @@ async function round(
 	attachments: Attachments,
 	attached: Attached,
 	parameters: Float32Array,
-	appends: boolean,
 	batch = batchOfAll(attached.records.count),
 ): Promise<Omit<Observation, "parts">> {
-	const spec = jobFor(attached, appends);
+	const spec = jobFor(attached);
 	const plan = planTraining(spec, { participants: 3, corruption: 0, minimumSurvivors: 3 });
 	const trainer = new AttachedTrainer(spec, plan, batch);
 	const course: unknown[] = [];
@@ -185,7 +178,7 @@ async function round(
 	}
 }
 
-function jobFor({ layout, base, records }: Attached, appends: boolean, unit?: "client") {
+function jobFor({ layout, base, records }: Attached, unit?: "client") {
 	const hasPersons = records.unit === "person";
 	const person = hasPersons ? { person: "person" } : {};
 	const label = { kind: "class", column: "y", classes: ["a", "b"] };
@@ -199,7 +192,7 @@ function jobFor({ layout, base, records }: Attached, appends: boolean, unit?: "c
 			technique: "federated_learning",
 			data: { set: NAME, description: { name: NAME, label, features: { heldBy: "trainer" }, ...person } },
 			model: { kind: "trainer", name: NAME, code: base, base, start: base, layout },
-			training: { rounds: 1, optimizer: appends ? "append" : "sgd", ...(!unit && { expectedBatch: 200 }) },
+			training: { rounds: 1, optimizer: "sgd", ...(!unit && { expectedBatch: 200 }) },
 			privacy: {
 				mechanism: "distributed_gaussian",
 				epsilon: 1,

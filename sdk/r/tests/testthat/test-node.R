@@ -1,10 +1,10 @@
-# Against a running node, which ALTHING_DATA_DIR names and which has trained a model of the data set tumours.
+# Against a running node, which ALTHING_DATA_DIR names and which has trained a model of the dataset breast-cancer.
 
 test_that("methods are called by name, and refusals told by their code", {
   node <- connected()
   expect_identical(node$call("node.status")$peer, node$node$status()$peer)
   expect_output(print(node), "node\\$AREA\\$METHOD")
-  expect_true("tumours" %in% as.data.frame(node$data$list())$name)
+  expect_true("breast-cancer" %in% as.data.frame(node$data$list())$name)
   refused <- tryCatch(node$data$show(name = "none-of-them"), data.not_found = identity)
   expect_identical(refused$status, 404L)
   expect_error(node$data$show(), "\"name\" is missing")
@@ -47,19 +47,8 @@ test_that("a model is written to files, and none is replaced", {
 
 test_that("weights are read", {
   node <- connected()
-  expect_warning(weights <- althing_weights(node, node$job$list()$jobs[[1]]$id)$weights, "glm_result")
-  expect_equal(lapply(weights, dim), list(sums = c(SUM_ROWS, row_length(3))))
-})
-
-test_that("the fit of a finished job is read from the node", {
-  node <- connected()
-  jobs <- as.data.frame(node$job$list())
-  exact <- utils::tail(jobs$id[jobs$name == "tumours"], 1)
-  model <- glm_model(diagnosis ~ radius_mean + texture_mean, binomial(),
-    bounds = list(radius_mean = c(5, 30), texture_mean = c(5, 40)), levels = list(diagnosis = c("benign", "malignant"))
-  )
-  expect_equal(unname(coef(glm_result(node, exact, model))), c(-19.8494, 1.05710, 0.218141), tolerance = 1e-5)
-  expect_error(glm_result(node, exact, glm_model(died ~ age, binomial(), bounds, levels)), "a different model")
+  weights <- althing_weights(node, node$job$list()$jobs[[1]]$id)$weights
+  expect_setequal(lengths(weights), c(30, 1))
 })
 
 test_that("aggregates have noise, and are paid for", {

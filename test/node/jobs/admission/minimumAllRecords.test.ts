@@ -70,7 +70,7 @@ const checkStart = (job: object, set: string, minimumRecords: number, keys: obje
 		datasets,
 	);
 const HASH = "0".repeat(64);
-/** With the keys that R's `glm_job()` sets. */
+/** With the keys of a trainer that fits a statistical model. */
 const ON_ALL = {
 	...EXACT_TRAINING,
 	model: { kind: "trainer", name: "glm", code: HASH, base: HASH, start: HASH, layout: [["sums", [3, 4]]] },
