@@ -13,7 +13,6 @@ import { P127_KERNEL } from "./kernels/p127Bytes.ts";
 import { RESIDUES_KERNEL } from "./kernels/residuesBytes.ts";
 import { RING_PACKING_BITS_KERNEL } from "./kernels/ringPackingBitsBytes.ts";
 import { RING_PROJECTION_SUMS_KERNEL } from "./kernels/ringProjectionSumsBytes.ts";
-import { ROW_HASH_KERNEL } from "./kernels/rowHashBytes.ts";
 import { SUBSET_LOOKUP_KERNEL } from "./kernels/subsetLookupBytes.ts";
 import { TRANSPOSITION_KERNEL } from "./kernels/transpositionBytes.ts";
 import { passesSelfTest } from "./kernels/wasmModule.ts";
@@ -31,7 +30,6 @@ const KERNELS = [
 	P61_KERNEL,
 	P127_KERNEL,
 	GF256_EVALUATION_KERNEL,
-	ROW_HASH_KERNEL,
 	MASK_ADDITION_KERNEL,
 	RESIDUES_KERNEL,
 	RING_PACKING_BITS_KERNEL,

@@ -20,7 +20,6 @@ export const WASM_TEXTS: Readonly<Record<string, string>> = {
 	"crypto/kernels/curve25519": "CURVE25519_KERNEL",
 	"crypto/kernels/transposition": "TRANSPOSITION_KERNEL",
 	"crypto/kernels/gf256Evaluation": "GF256_EVALUATION_KERNEL",
-	"crypto/kernels/rowHash": "ROW_HASH_KERNEL",
 	"crypto/kernels/maskAddition": "MASK_ADDITION_KERNEL",
 	"crypto/kernels/residues": "RESIDUES_KERNEL",
 	"crypto/kernels/ringPackingBits": "RING_PACKING_BITS_KERNEL",

@@ -158,7 +158,6 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		"evaluate 4 32",
 		"combine 7",
 	),
-	"crypto/kernels/rowHash": selfTest([[256, 96]], fill(256, 256), "hashGroups 1"),
 	"crypto/kernels/maskAddition": selfTest(
 		[[0, 64]],
 		...[fill(0, 64), fill(65536, 64), "add16 64", "subtract32 64", "subtract16 64", "add32 64"],

@@ -18,7 +18,6 @@ import { rehearse } from "../../src/techniques/mpc/rehearsal.ts";
 import { programOf, type ResolvedMpcJob } from "../../src/techniques/mpc/specification.ts";
 import type { PsiPlan } from "../../src/techniques/psi/countNoise.ts";
 import type { PsiJob } from "../../src/techniques/psi/specification.ts";
-import { exchangeByTransfer } from "../../src/techniques/psi/transfer/rehearsal.ts";
 import { psiWorkerTasks } from "../../src/techniques/psi/workerTasks.ts";
 import type { Bench, Cell } from "../bench.ts";
 
@@ -111,14 +110,6 @@ function comparedKeys(records: number): Case {
 		records,
 		run: async (protocol) => {
 			const hashes = randomBytes(32 * records);
-			if (protocol === "oblivious_transfer") {
-				const { receiver, sender } = await exchangeByTransfer([hashes, randomBytes(32 * records)]);
-				return {
-					cpuSeconds: receiver.cpuSeconds + sender.cpuSeconds,
-					bytes: receiver.sentBytes + sender.sentBytes,
-					rounds: 7,
-				};
-			}
 			const job = { spec: { protocol } } as LocalJob<PsiJob, PsiPlan>;
 			return protocol === "x25519" ? blinded(job, hashes) : proven(job, hashes);
 		},

@@ -16,7 +16,6 @@ import { ChunkFile } from "../../src/techniques/psi/lists/chunkFile.ts";
 import { type CommonRecords, writeCommonRecords } from "../../src/techniques/psi/lists/commonRecords.ts";
 import { hashesFrom, type KeyHashing, listKeys } from "../../src/techniques/psi/lists/keyList.ts";
 import { type PsiJob, psiJobSchema } from "../../src/techniques/psi/specification.ts";
-import { exchangeByTransfer } from "../../src/techniques/psi/transfer/rehearsal.ts";
 import { psiWorkerTasks, type TagFiles } from "../../src/techniques/psi/workerTasks.ts";
 import type { Bench, Table } from "../bench.ts";
 import { compareMany } from "./multiPartyPsi.ts";
@@ -49,12 +48,7 @@ class Organization {
 	#chunks = 0;
 	#records = 0;
 
-	constructor(
-		name: string,
-		count: number,
-		context: Uint8Array,
-		protocol: PsiJob["protocol"] = "oblivious_transfer",
-	) {
+	constructor(name: string, count: number, context: Uint8Array, protocol: PsiJob["protocol"] = "x25519") {
 		const data = { set: "keys", maximumRecords: count };
 		const privacy = { mechanism: "none" };
 		const spec = psiJobSchema.parse({ name, technique: "psi", protocol, data, privacy });
@@ -133,7 +127,7 @@ class Organization {
 			for (const [chunk, tags] of chunks.entries()) await file.write(chunk, tags);
 			await file.close();
 		}
-		return this.write((await psiWorkerTasks.match(this.job, this.files)).result);
+		return this.#write((await psiWorkerTasks.match(this.job, this.files)).result);
 	}
 
 	/** Hashes of all keys. */
@@ -142,7 +136,7 @@ class Organization {
 	}
 
 	/** @param common a bitmap of the indices of this organization's keys in the intersection */
-	write(common: Uint8Array): Promise<CommonRecords> {
+	#write(common: Uint8Array): Promise<CommonRecords> {
 		const request = { directory: this.#directory, records: this.#records, common, ...this.#hashing };
 		return writeCommonRecords(this.#blocks(), { ...request, path: join(this.#directory, "common.csv") });
 	}
@@ -201,33 +195,6 @@ export async function curveRow(
 
 function areTags(list: readonly (Uint8Array | Answer)[]): list is readonly Uint8Array[] {
 	return list[0] instanceof Uint8Array;
-}
-
-/** Measures the same exchange with oblivious transfer. */
-async function transferRow(count: number): Promise<Table["rows"][number]> {
-	const context = randomBytes(32);
-	const [one, other] = [new Organization("a", count, context), new Organization("b", count, context)];
-	try {
-		const listed = await seconds(() => one.list());
-		await other.list();
-		const { receiver, sender } = await exchangeByTransfer([await one.hashes(), await other.hashes()]);
-		const written = await seconds(() => one.write(receiver.common.bytes));
-		const each = (amount: number) => Number((amount / count).toFixed(1));
-		const most = listed.cpu + Math.max(receiver.cpuSeconds, sender.cpuSeconds) + written.cpu;
-		return {
-			keys: count,
-			common: written.value.matches,
-			"hash, µs a key": each(listed.cpu * 1e6),
-			"who learns first, µs a key": each(receiver.cpuSeconds * 1e6),
-			"the other, µs a key": each(sender.cpuSeconds * 1e6),
-			"list, µs a key": each(written.cpu * 1e6),
-			"bytes a key, both": each(receiver.sentBytes + sender.sentBytes),
-			"CPU s for a million": Number(((most / count) * 1e6).toFixed(1)),
-		};
-	} finally {
-		one.remove();
-		other.remove();
-	}
 }
 
 /** Measures multi-party PSI among three organizations. */
@@ -313,7 +280,6 @@ export async function openMinedRow(folder: string, count: number): Promise<Table
 
 type Options = {
 	readonly keys: readonly number[];
-	readonly transfer: readonly number[];
 	readonly many: readonly number[];
 	readonly enough: readonly number[];
 	readonly openmined: string;
@@ -324,23 +290,17 @@ export const psi: Bench<Options> = {
 	summary: "cost of private set intersection (PSI) per organization",
 	options: {
 		keys: { description: "keys per organization, half of them in the intersection", default: [10_000] },
-		transfer: {
-			description: "keys for PSI by oblivious transfer, which has a fixed setup cost",
-			default: [200_000],
-		},
 		many: { description: "keys for three-party PSI", default: [10_000] },
 		enough: { description: "keys for threshold PSI", default: [2000] },
 		openmined: { description: "folder of the package @openmined/psi.js, to measure beside it", default: "" },
 	},
 	libraries: ["libsodium-wrappers-sumo"],
 	notes: ["Both organizations learn the result; each does what one row says. Nothing is sent."],
-	run: async ({ keys, transfer, many, enough, openmined }) => {
+	run: async ({ keys, many, enough, openmined }) => {
 		const rows: Table["rows"][number][] = [];
 		for (const count of keys) rows.push(await curveRow(count, "x25519"));
 		const proven: Table["rows"][number][] = [];
 		for (const count of keys) proven.push(await curveRow(count, "ristretto255"));
-		const transferred: Table["rows"][number][] = [];
-		for (const count of transfer) transferred.push(await transferRow(count));
 		const ofMany: Table["rows"][number][] = [];
 		for (const count of many) ofMany.push(await manyRow(count));
 		const ofEnough: Table["rows"][number][] = [];
@@ -354,7 +314,6 @@ export const psi: Bench<Options> = {
 		const tables: Table[] = [
 			{ title: "x25519, one organization", rows },
 			{ title: "ristretto255, one organization", rows: proven },
-			{ title: "oblivious_transfer, one organization", rows: transferred },
 			{ title: "shares_of_zero, of three organizations", rows: ofMany },
 			{ title: "shares_of_zero with results.atLeast, one organization", rows: ofEnough },
 		];

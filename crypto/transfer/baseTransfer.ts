@@ -13,7 +13,6 @@ import {
 	multiply,
 	multiplyBase,
 	randomScalar,
-	type Scalar,
 	subtractElements,
 } from "../primitives/ristretto255.ts";
 
@@ -21,18 +20,9 @@ export type KeyPair = readonly [Uint8Array, Uint8Array];
 
 /** The base OT sender, which obtains both keys of each pair. */
 export class KeyOffer {
-	readonly #secret: Scalar;
+	readonly #secret = randomScalar();
 	/** The 32-byte first message to the receiver. */
-	readonly message: Element;
-
-	/**
-	 * @param secret unique to one offer; pass it again only to continue that offer, for example on another
-	 *   thread
-	 */
-	constructor(secret: Scalar = randomScalar()) {
-		this.#secret = secret;
-		this.message = multiplyBase(secret);
-	}
+	readonly message: Element = multiplyBase(this.#secret);
 
 	/**
 	 * Returns both keys of each pair.

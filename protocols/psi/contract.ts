@@ -1,6 +1,6 @@
-/** The options, tasks and outputs of the two-party PSI state machines. */
+/** The options, tasks and outputs of the two-party PSI state machine. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import type { Effects, Machine, RandomBytes } from "../contract.ts";
+import type { RandomBytes } from "../contract.ts";
 import type { EffectCollector } from "../effects.ts";
 import type { PsiMessage } from "./messages.ts";
 import type { Learned } from "./writeAhead.ts";
@@ -78,14 +78,12 @@ export interface ListLength {
 	readonly maximumKeys: number;
 }
 
-/** Hash all keys, and draw the noise if there is any. */
-export type HashTask = { readonly kind: "hash" };
-
 /**
  * The tasks of the host, which holds the records and the lists. The state machine tracks only chunk numbers.
  */
 export type PsiTask =
-	| HashTask
+	/** Hashes all keys, and draws the noise if there is any. */
+	| { readonly kind: "hash" }
 	/** Starts an exchange and discards earlier ones. */
 	| { readonly kind: "open"; readonly secrets: ExchangeSecrets }
 	/** Blinds all local keys and commits to them. */
@@ -121,17 +119,14 @@ export type PsiTask =
 	/** Computes the intersection from the doubly blinded tags, and stores it. */
 	| { readonly kind: "list" };
 
-export type CommonResult =
+export type PsiTaskResult =
 	/**
 	 * @property keys the length of the padded list
 	 * @property attempt the ledger charge that paid for its noise
 	 */
 	| { readonly kind: "hashed"; readonly keys: number; readonly attempt?: number | undefined }
 	/** The list is stored on this organization's disk. */
-	| { readonly kind: "listed"; readonly learned: Learned };
-
-export type PsiTaskResult =
-	| CommonResult
+	| { readonly kind: "listed"; readonly learned: Learned }
 	| { readonly kind: "opened" }
 	| { readonly kind: "committed"; readonly key: Uint8Array; readonly root: Uint8Array }
 	/** @property others the chunks of the other party's list that an earlier job stored, if any */
@@ -153,11 +148,6 @@ export type PsiOutput =
 	| { readonly kind: "ended"; readonly by: PeerId; readonly code: string; readonly reason: string }
 	| { readonly kind: "done" };
 
-/** Collects the effects of one step of a two-party state machine. */
-export type PairCollector<Task> = EffectCollector<PsiMessage, Task | HashTask, PsiOutput, Uint8Array>;
-export type PairStep<Task> = ReturnType<PairCollector<Task>["effects"]>;
-
-/** One party's state machine, for any two-party protocol. */
-export interface PairMachine<Task, Result> extends Machine<PsiMessage, Task, Result, PsiOutput> {
-	connectivity(peer: PeerId, connected: boolean, nowMs: number): Effects<PsiMessage, Task, PsiOutput>;
-}
+/** Collects the effects of one step of the state machine. */
+export type PairCollector = EffectCollector<PsiMessage, PsiTask, PsiOutput, Uint8Array>;
+export type PairStep = ReturnType<PairCollector["effects"]>;

@@ -13,7 +13,6 @@ export type {
 	Commitment,
 	ExchangeSecrets,
 	InterruptedExchange,
-	PairMachine,
 	PsiOptions,
 	PsiOutput,
 	PsiTask,
@@ -21,5 +20,4 @@ export type {
 } from "./contract.ts";
 export { SetIntersection } from "./intersection.ts";
 export { CHUNK_KEYS, decodePsiMessage, encodePsiMessage, type PsiMessage } from "./messages.ts";
-export { TransferIntersection, type TransferResult, type TransferTask } from "./transfer/intersection.ts";
 export { standingIn } from "./writeAhead.ts";

@@ -5,14 +5,12 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { TAG_BYTES } from "../../crypto/psi/commonTags.ts";
 import { POINT_BYTES } from "../../crypto/psi/x25519Points.ts";
-import type { CommonResult, InterruptedExchange, PairCollector, PsiTask, PsiTaskResult } from "./contract.ts";
+import type { InterruptedExchange, PairCollector, PsiTask, PsiTaskResult } from "./contract.ts";
 import { chunksOf, Exchange, WINDOW } from "./exchange.ts";
 import type { MessageOf } from "./messages.ts";
 import { PairSession } from "./pairSession.ts";
 
-type Collector = PairCollector<PsiTask>;
-
-export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
+export class SetIntersection extends PairSession {
 	#exchange: Exchange | undefined;
 	/**
 	 * This party's chunks that were requested before they could be sent, and whether the commitment was
@@ -21,7 +19,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 	readonly #early = new Set<number>();
 	#isCommitmentWanted = false;
 
-	protected begin(out: Collector, interrupted?: InterruptedExchange): void {
+	protected begin(out: PairCollector, interrupted?: InterruptedExchange): void {
 		const { random, maximumKeys, countsOnly } = this.options;
 		this.#early.clear();
 		this.#isCommitmentWanted = false;
@@ -45,14 +43,14 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		return kind === "blindAgain" || kind === "keep";
 	}
 
-	protected take(out: Collector, message: MessageOf<"want" | "part">): void {
+	protected take(out: PairCollector, message: MessageOf<"want" | "part">): void {
 		if (message.kind === "want") this.#onWant(out, message);
 		else if (message.list === "commitment") this.#onCommitment(out, message);
 		else if (message.list === "blinded") this.#onBlinded(out, message);
-		else if (message.list === "returned") this.#onReturned(out, message);
+		else this.#onReturned(out, message);
 	}
 
-	protected finished(out: Collector, step: string, result: PsiTaskResult | CommonResult): void {
+	protected finished(out: PairCollector, step: string, result: PsiTaskResult): void {
 		const exchange = this.#exchange as Exchange;
 		const chunk = Number(step.split("/")[1]);
 		switch (result.kind) {
@@ -93,14 +91,14 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		this.#goOn(out);
 	}
 
-	protected askAgain(out: Collector): void {
+	protected askAgain(out: PairCollector): void {
 		const exchange = this.#exchange as Exchange;
 		if (this.#isBound) this.want(out, "blinded", exchange.awaited);
 		else this.#ask(out);
 		if (this.needs && this.keys !== undefined) this.want(out, "returned", exchange.missing(this.keys));
 	}
 
-	#onWant(out: Collector, { list, chunk }: MessageOf<"want">): void {
+	#onWant(out: PairCollector, { list, chunk }: MessageOf<"want">): void {
 		if (list === "returned") this.#fetch(out, chunk);
 		else if (list === "commitment") {
 			this.#isCommitmentWanted = true;
@@ -111,7 +109,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		}
 	}
 
-	#onCommitment(out: Collector, { content, chunks }: MessageOf<"part">): void {
+	#onCommitment(out: PairCollector, { content, chunks }: MessageOf<"part">): void {
 		const exchange = this.#exchange as Exchange;
 		if (!this.options.commits || exchange.theirs !== undefined) return;
 		if (exchange.isTooLong(chunks)) this.#refuse(out, "too_many");
@@ -122,7 +120,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		}
 	}
 
-	#onBlinded(out: Collector, message: MessageOf<"part">): void {
+	#onBlinded(out: PairCollector, message: MessageOf<"part">): void {
 		const exchange = this.#exchange as Exchange;
 		const problem = exchange.take(message);
 		if (problem === "too_many" || problem === "malformed") {
@@ -137,7 +135,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		this.#goOn(out);
 	}
 
-	#onReturned(out: Collector, message: MessageOf<"part">): void {
+	#onReturned(out: PairCollector, message: MessageOf<"part">): void {
 		if (!this.needs || this.keys === undefined || !this.#hasBothCommitments) return;
 		const exchange = this.#exchange as Exchange;
 		const { chunk, content: tags, proof } = message;
@@ -153,7 +151,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		if (next !== undefined) this.want(out, "returned", [next]);
 	}
 
-	#refuse(out: Collector, problem: "too_many" | "malformed"): void {
+	#refuse(out: PairCollector, problem: "too_many" | "malformed"): void {
 		const reason =
 			problem === "too_many"
 				? `${this.peer} sent more keys than the job's data.maximumRecords or data.maximumKeysQueried allows`
@@ -162,7 +160,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 	}
 
 	/** Requests the other party's keys, after its commitment if the protocol has one. */
-	#ask(out: Collector): void {
+	#ask(out: PairCollector): void {
 		if (!this.#isBound) this.want(out, "commitment", [0]);
 		// An exchange can be resumed only once this party's keys are on disk, so nothing is answered before then.
 		else if (this.keys !== undefined) this.want(out, "blinded", (this.#exchange as Exchange).next());
@@ -180,12 +178,12 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 		return this.#isBound && (!this.options.commits || this.#exchange?.committed !== undefined);
 	}
 
-	#commit(out: Collector): void {
+	#commit(out: PairCollector): void {
 		const { blind } = this.#exchange as Exchange;
 		if (this.options.commits) this.work(out, "commit", { kind: "commit", blind });
 	}
 
-	#sendCommitment(out: Collector): void {
+	#sendCommitment(out: PairCollector): void {
 		const { committed } = this.#exchange as Exchange;
 		if (committed === undefined) return;
 		const content = new Uint8Array([...committed.key, ...committed.root]);
@@ -193,7 +191,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 	}
 
 	/** Sends the requested chunks of local keys, once the other party is bound to its list. */
-	#showWhatWasAskedFor(out: Collector): void {
+	#showWhatWasAskedFor(out: PairCollector): void {
 		const { blind } = this.#exchange as Exchange;
 		if (this.keys === undefined || !this.#hasBothCommitments) return;
 		for (const chunk of this.#early)
@@ -202,7 +200,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 	}
 
 	/** Reads tags to be returned from disk. */
-	#fetch(out: Collector, chunk: number): void {
+	#fetch(out: PairCollector, chunk: number): void {
 		const exchange = this.#exchange as Exchange;
 		const isThere = this.options.countsOnly
 			? exchange.isSorted && chunk < exchange.chunks
@@ -213,7 +211,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 
 	/** Returns the other organization's keys to it, if it is to learn the result. */
 	#return(
-		out: Collector,
+		out: PairCollector,
 		chunk: number,
 		{ tags: content, proof }: { readonly tags: Uint8Array; readonly proof?: Uint8Array | undefined },
 	): void {
@@ -224,7 +222,7 @@ export class SetIntersection extends PairSession<PsiTask, PsiTaskResult> {
 	}
 
 	/** Starts every step whose inputs have become available. */
-	#goOn(out: Collector): void {
+	#goOn(out: PairCollector): void {
 		const exchange = this.#exchange;
 		if (exchange === undefined || this.isOver) return;
 		this.#showWhatWasAskedFor(out);

@@ -1,12 +1,13 @@
 /** The wire messages of two-party PSI. */
 import { z } from "zod";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { POINT_BYTES } from "../../crypto/psi/x25519Points.ts";
 import { bytes, bytesUpTo, decodeMessageOf, hashBytes } from "../wire.ts";
 
 /** The keys per message. A worker blinds them in a fraction of a second. */
 export const CHUNK_KEYS = 4096;
-/** A chunk of bins (crypto/psi/transfer) is the largest. */
-const MAX_CONTENT_BYTES = 983_040;
+/** A chunk of points is the largest. */
+const MAX_CONTENT_BYTES = CHUNK_KEYS * POINT_BYTES;
 /** Large enough for a Merkle path over a million chunks, or a proof of one secret. */
 const MAX_PROOF_BYTES = 20 * 32;
 const MAX_MESSAGE_BYTES = MAX_CONTENT_BYTES + 2048;
@@ -14,11 +15,10 @@ const MAX_MESSAGE_BYTES = MAX_CONTENT_BYTES + 2048;
 /** The exchange ID, derived from both parties' nonces. */
 const exchange = hashBytes;
 /**
- * The list that a chunk belongs to. Diffie-Hellman PSI uses `commitment` (a single chunk), `blinded` (the
- * sender's keys) and `returned` (tags of the receiver's keys, blinded by both). For the others, see
- * src/techniques/psi/transfer/lists.ts.
+ * The list that a chunk belongs to: `commitment` (a single chunk), `blinded` (the sender's keys) or `returned`
+ * (tags of the receiver's keys, blinded by both).
  */
-const list = z.enum(["commitment", "blinded", "returned", "offer", "answer", "bins", "tags", "claims"]);
+const list = z.enum(["commitment", "blinded", "returned"]);
 const chunk = z.int().min(0).max(1_000_000);
 
 export const psiMessageSchema = z.discriminatedUnion("kind", [

@@ -1,6 +1,7 @@
 /**
- * The base class of the two-party PSI protocols. It checks that both parties have the same plan, identifies
- * an exchange by their nonces, requests missing chunks again, limits the number of answers and ends the job.
+ * The session layer of two-party PSI, below the exchange of lists in intersection.ts. It checks that both
+ * parties have the same plan, identifies an exchange by their nonces, requests missing chunks again, limits
+ * the number of answers and ends the job.
  */
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -10,13 +11,13 @@ import { MAX_EXCHANGES } from "../../src/jobs/traits.ts";
 import type { Machine } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import type {
-	CommonResult,
-	HashTask,
 	InterruptedExchange,
 	PairCollector,
 	PairStep,
 	PsiOptions,
 	PsiOutput,
+	PsiTask,
+	PsiTaskResult,
 } from "./contract.ts";
 import { isOfProtocol } from "./failures.ts";
 import type { MessageOf, PsiMessage } from "./messages.ts";
@@ -27,10 +28,7 @@ const TICK_MS = 1000;
 /** The number of tasks that may fail locally, for example for lack of memory, before this node gives up. */
 const MAX_OWN_FAILURES = 3;
 
-/** @typeParam Task - the tasks that the host runs on the records */
-export abstract class PairSession<Task extends Kind, Result extends Kind>
-	implements Machine<PsiMessage, Task | HashTask, Result | CommonResult, PsiOutput>
-{
+export abstract class PairSession implements Machine<PsiMessage, PsiTask, PsiTaskResult, PsiOutput> {
 	protected readonly options: PsiOptions;
 	/** The length of this party's padded list, once it is hashed. */
 	protected keys: number | undefined;
@@ -63,7 +61,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	/** Numbers the exchanges, so that results of earlier ones are dropped. */
 	#serial = 0;
 	/** Running tasks, by ID. */
-	readonly #tasks = new Map<string, Task | HashTask>();
+	readonly #tasks = new Map<string, PsiTask>();
 	#ownFailures = 0;
 	#hasHeard = false;
 	#isWaiting = false;
@@ -95,17 +93,17 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	 * Starts an exchange and discards the state of earlier ones.
 	 * @param interrupted this exchange's state from before a crash
 	 */
-	protected abstract begin(out: PairCollector<Task>, interrupted?: InterruptedExchange): void;
+	protected abstract begin(out: PairCollector, interrupted?: InterruptedExchange): void;
 	/** Handles a message of the current exchange. */
-	protected abstract take(out: PairCollector<Task>, message: MessageOf<"want" | "part">): void;
+	protected abstract take(out: PairCollector, message: MessageOf<"want" | "part">): void;
 	/** @param step the step that was passed to {@link work} */
-	protected abstract finished(out: PairCollector<Task>, step: string, result: Result | CommonResult): void;
+	protected abstract finished(out: PairCollector, step: string, result: PsiTaskResult): void;
 	/** Requests missing chunks again after a period of silence. */
-	protected abstract askAgain(out: PairCollector<Task>): void;
+	protected abstract askAgain(out: PairCollector): void;
 	/** Releases the resources of the last exchange. */
 	protected abstract forget(): void;
 	/** Whether the task processes the other party's data, so that a failure is that party's fault. */
-	protected abstract isOnTheirs(task: Task | HashTask): boolean;
+	protected abstract isOnTheirs(task: PsiTask): boolean;
 
 	/** Whether both parties have everything they need. */
 	get done(): boolean {
@@ -121,8 +119,8 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		return this.#learned;
 	}
 
-	start(_nowMs: number): PairStep<Task> {
-		const out = new EffectCollector() as PairCollector<Task>;
+	start(_nowMs: number): PairStep {
+		const out = new EffectCollector() as PairCollector;
 		if (this.#isComplete) out.output({ kind: "done" });
 		else {
 			this.#sayReady(out, true);
@@ -132,15 +130,15 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		return out.effects();
 	}
 
-	connectivity(peer: PeerId, connected: boolean, _nowMs: number): PairStep<Task> {
+	connectivity(peer: PeerId, connected: boolean, _nowMs: number): PairStep {
 		if (!connected || peer !== this.peer || this.#isOver || this.#isComplete) return {};
-		const out = new EffectCollector() as PairCollector<Task>;
+		const out = new EffectCollector() as PairCollector;
 		this.#sayReady(out, true);
 		return out.effects();
 	}
 
-	receive(from: PeerId, message: PsiMessage, _nowMs: number): PairStep<Task> {
-		const out = new EffectCollector() as PairCollector<Task>;
+	receive(from: PeerId, message: PsiMessage, _nowMs: number): PairStep {
+		const out = new EffectCollector() as PairCollector;
 		if (from !== this.peer) {
 			const what = `${from} takes no part in the set intersection of job ${this.options.jobId}`;
 			out.fault({ peer: from, code: "psi.stranger", message: what, proof: false });
@@ -164,8 +162,8 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		return out.effects();
 	}
 
-	expired(timerId: string, _nowMs: number): PairStep<Task> {
-		const out = new EffectCollector() as PairCollector<Task>;
+	expired(timerId: string, _nowMs: number): PairStep {
+		const out = new EffectCollector() as PairCollector;
 		if (this.#isOver || this.#isComplete) return {};
 		if (timerId === "tick") {
 			if (!this.#hasHeard && this.#tasks.size === 0) {
@@ -182,8 +180,8 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		return out.effects();
 	}
 
-	completed(workId: string, result: Result | CommonResult | Error, _nowMs: number): PairStep<Task> {
-		const out = new EffectCollector() as PairCollector<Task>;
+	completed(workId: string, result: PsiTaskResult | Error, _nowMs: number): PairStep {
+		const out = new EffectCollector() as PairCollector;
 		const task = this.#tasks.get(workId);
 		if (task === undefined || this.#isOver) return {};
 		if (result instanceof Error) {
@@ -191,12 +189,10 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 			return out.effects();
 		}
 		this.#tasks.delete(workId);
-		if (isCommon(result)) {
-			if (result.kind === "hashed") {
-				this.keys = result.keys;
-				this.#attempt = result.attempt;
-			} else this.#learn(out, result.learned);
-		}
+		if (result.kind === "hashed") {
+			this.keys = result.keys;
+			this.#attempt = result.attempt;
+		} else if (result.kind === "listed") this.#learn(out, result.learned);
 		if (!this.#isComplete) this.finished(out, workId.slice(workId.indexOf("/") + 1), result);
 		return out.effects();
 	}
@@ -205,7 +201,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	 * Starts a task of this exchange, unless it is already running.
 	 * @param step a unique name for the task
 	 */
-	protected work(out: PairCollector<Task>, step: string, task: Task): void {
+	protected work(out: PairCollector, step: string, task: PsiTask): void {
 		this.#work(out, `${this.#serial}/${step}`, task);
 	}
 
@@ -214,7 +210,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	 * @param chunks the length of the other party's list, for a count or sum
 	 * @returns false if the limit on answers is reached, which ends the job
 	 */
-	protected answer(out: PairCollector<Task>, chunks?: number): boolean {
+	protected answer(out: PairCollector, chunks?: number): boolean {
 		const exchange = this.#exchange as { readonly id: Uint8Array; isAnswered: boolean };
 		if (exchange.isAnswered) return true;
 		if (this.#answered >= this.#maximumAnswers) {
@@ -240,13 +236,13 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		return this.#exchange?.isAnswered === true;
 	}
 
-	protected want(out: PairCollector<Task>, list: MessageOf<"want">["list"], chunks: readonly number[]): void {
+	protected want(out: PairCollector, list: MessageOf<"want">["list"], chunks: readonly number[]): void {
 		const { id: exchange } = this.#exchange as { id: Uint8Array };
 		for (const chunk of chunks) out.send(this.peer, { kind: "want", exchange, list, chunk });
 	}
 
 	protected send(
-		out: PairCollector<Task>,
+		out: PairCollector,
 		{ proof, ...part }: Pick<MessageOf<"part">, "list" | "chunk" | "chunks" | "content" | "proof">,
 	): void {
 		const { id: exchange } = this.#exchange as { id: Uint8Array };
@@ -257,7 +253,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	 * Ends the job with an error.
 	 * @param isTheirs whether the other party is at fault
 	 */
-	protected giveUp(out: PairCollector<Task>, error: Error, isTheirs: boolean): void {
+	protected giveUp(out: PairCollector, error: Error, isTheirs: boolean): void {
 		const code = error instanceof AlthingError ? error.code : "psi.failed";
 		const { message } = error;
 		if (isTheirs) out.fault({ peer: this.peer, code, message, proof: false });
@@ -287,7 +283,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		return parties[0] === self ? parties[1] : parties[0];
 	}
 
-	#onReady(out: PairCollector<Task>, { plan, nonce, needs, asks }: MessageOf<"ready">): void {
+	#onReady(out: PairCollector, { plan, nonce, needs, asks }: MessageOf<"ready">): void {
 		const { planHash, recipients, random } = this.options;
 		if (!equalBytes(plan, planHash)) {
 			const reason = `${this.peer} has a different plan: its job or participants differ from ours`;
@@ -340,14 +336,14 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 	}
 
 	/** Ends the job, naming the party whose restart would exceed the limit on answers. */
-	#refuseAnswer(out: PairCollector<Task>): void {
+	#refuseAnswer(out: PairCollector): void {
 		const restarted = this.#hasLostExchange ? this.options.self : this.peer;
 		const limit = this.#maximumAnswers === 1 ? "one answer" : `${this.#maximumAnswers} answers`;
 		const reason = `${restarted} restarted after ${this.peer} had received the ${limit} that this job allows; propose a new job`;
 		this.giveUp(out, new AlthingError(TOO_MANY_EXCHANGES, reason), !this.#hasLostExchange);
 	}
 
-	#learn(out: PairCollector<Task>, learned: Learned): void {
+	#learn(out: PairCollector, learned: Learned): void {
 		this.#learned = learned;
 		const attempt = this.options.recipients.includes(this.peer) ? undefined : this.#attempt;
 		this.#paidAnswer = attempt ?? this.#paidAnswer;
@@ -358,7 +354,7 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		this.#completeWhenDone(out);
 	}
 
-	#completeWhenDone(out: PairCollector<Task>): void {
+	#completeWhenDone(out: PairCollector): void {
 		if (this.needs || this.#other?.needs !== false) return;
 		this.#isComplete = true;
 		out.persist(encodeWriteAhead({ kind: "complete" }));
@@ -366,31 +362,31 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		out.output({ kind: "done" });
 	}
 
-	#sayReady(out: PairCollector<Task>, asks: boolean): void {
+	#sayReady(out: PairCollector, asks: boolean): void {
 		const { planHash: plan } = this.options;
 		out.send(this.peer, { kind: "ready", plan, nonce: this.nonce, needs: this.needs, asks });
 	}
 
-	#work(out: PairCollector<Task>, id: string, task: Task | HashTask): void {
+	#work(out: PairCollector, id: string, task: PsiTask): void {
 		if (this.#tasks.has(id)) return;
 		this.#tasks.set(id, task);
 		out.work(id, task);
 	}
 
-	#onFailure(out: PairCollector<Task>, id: string, task: Task | HashTask, error: Error): void {
+	#onFailure(out: PairCollector, id: string, task: PsiTask, error: Error): void {
 		const isOwn = error instanceof AlthingError && error.code.startsWith("workers.");
 		if (isOwn && ++this.#ownFailures <= MAX_OWN_FAILURES) out.work(id, task);
 		else this.giveUp(out, error, this.isOnTheirs(task) && isOfProtocol(error));
 	}
 
-	#end(out: PairCollector<Task>, by: PeerId, code: string, reason: string): void {
+	#end(out: PairCollector, by: PeerId, code: string, reason: string): void {
 		if (this.#isOver || this.#isComplete) return;
 		this.#isOver = true;
 		this.#stop(out);
 		out.output({ kind: "ended", by, code, reason });
 	}
 
-	#stop(out: PairCollector<Task>): void {
+	#stop(out: PairCollector): void {
 		this.#exchange = undefined;
 		this.#tasks.clear();
 		this.forget();
@@ -398,14 +394,14 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 		out.timer("patience", null);
 	}
 
-	#heard(out: PairCollector<Task>): void {
+	#heard(out: PairCollector): void {
 		this.#hasHeard = true;
 		if (this.#isWaiting) out.output({ kind: "continues" });
 		this.#isWaiting = false;
 		this.#wait(out);
 	}
 
-	#wait(out: PairCollector<Task>): void {
+	#wait(out: PairCollector): void {
 		out.timer("patience", this.options.phaseTimeoutMs);
 	}
 }
@@ -413,9 +409,3 @@ export abstract class PairSession<Task extends Kind, Result extends Kind>
 /** Id of the one task that outlasts an exchange. */
 const HASH = "hash";
 const TOO_MANY_EXCHANGES = "psi.too_many_questions";
-
-type Kind = { readonly kind: string };
-
-function isCommon(result: Kind): result is CommonResult {
-	return result.kind === "hashed" || result.kind === "listed";
-}

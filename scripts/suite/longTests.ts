@@ -146,7 +146,7 @@ export const SHARDED_TESTS = [
 	"protocols/aggregation/inputValidation/{convictions,normBound,reputation}",
 	"protocols/federation/{charterDecision,manyMembers,membership,protection,succession,upgrade}",
 	"protocols/mpc/{mpc,probing,restarts,roundExclusions,rounds}",
-	"protocols/psi/{atLeast,intersection,many,transfer}",
+	"protocols/psi/{atLeast,intersection,many}",
 	"protocols/threshold/{consent,earlierRelease,forgedEpochs,preparedByExpulsion,preparedThreshold}",
 	"protocols/threshold/{stolenIdentity,thresholdKeys}",
 	"protocols/threshold/requests/requests",

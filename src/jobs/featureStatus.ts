@@ -119,11 +119,6 @@ export const FEATURES = {
 		"PSI with ristretto255",
 		"Adding commitments and proofs to Diffie-Hellman PSI is our own composition",
 	),
-	psiTransfer: {
-		name: "PSI with oblivious_transfer",
-		reason:
-			"A known weakness: a modified receiver can test keys without limit, unnoticed and outside the key quota.",
-	},
 	psiOfMany: unreviewed("Multi-party PSI", "Multi-party PSI is our own composition of published protocols"),
 
 	// Joint computation

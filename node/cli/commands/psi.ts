@@ -15,7 +15,7 @@ const NOTES = `
 Each organization must first register its records under the same dataset name, with a key column.
 For multi-field keys or multi-pass matching, use a job file: althing job submit configs/jobs/psi.yaml`;
 
-const PROTOCOLS = ["x25519", "oblivious_transfer", "ristretto255", "multi_party", "shares_of_zero"] as const;
+const PROTOCOLS = ["x25519", "ristretto255", "multi_party", "shares_of_zero"] as const;
 
 interface PsiOptions {
 	readonly data: string;
@@ -218,7 +218,7 @@ export function psiSpecOf(
 	// If the charter assumes corrupt members, use the protocol with proofs of correct behavior.
 	const ofTwo = corruption > 0 && kind === "records" ? "ristretto255" : "x25519";
 	const usual = isPublished ? "published_set" : compared.length > 2 ? "shares_of_zero" : ofTwo;
-	// Nodes of earlier releases know multi-party PSI only by its stored name.
+	// Signed jobs name multi-party PSI by its alias.
 	const chosen = options.protocol === "multi_party" ? "shares_of_zero" : options.protocol;
 	return {
 		name: "common-records",

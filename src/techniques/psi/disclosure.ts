@@ -5,6 +5,7 @@
 import { EXACT, NO_MODIFIED_TABLE, NO_RESTART, PUBLIC_SIZE } from "../../jobs/commonDisclosures.ts";
 import { ASSUMPTIONS, type Audience, type DisclosedItem, type Disclosure } from "../../jobs/disclosure.ts";
 import { type Feature, statusOf } from "../../jobs/featureStatus.ts";
+import { NO_MODIFIED_TRANSFER, TRANSFER_STATUS } from "../../jobs/stored/psiTransfer.ts";
 import { MAX_COMPARED } from "./organizations.ts";
 import { answersOnce } from "./restarts.ts";
 import { maximumKeysQueried, type PsiJob } from "./specification.ts";
@@ -18,8 +19,7 @@ const SEVERAL_KEYS = "test with one counted key whether the other party holds al
 /** For each protocol, what a party gains by deviating, beyond the choice of its own keys. */
 const MODIFIED_NODE: Readonly<Record<PsiJob["protocol"], string>> = {
 	x25519: `no modified node: it can make the other party's result wrong, and ${SEVERAL_KEYS}`,
-	oblivious_transfer:
-		"no modified node: it can make the other party's result wrong, and test keys that the key quota does not count, as the receiver without limit; as the sender it learns the hash bins of common keys, which reveal something of the receiver's other keys",
+	oblivious_transfer: NO_MODIFIED_TRANSFER,
 	published_set: `no modified node: the list's owner can make the result wrong, and the party that queries can ${SEVERAL_KEYS}`,
 	shares_of_zero: NO_MODIFIED_TABLE,
 	ristretto255: `no modified node: it can make keys drop out of the other party's result, and ${SEVERAL_KEYS}`,
@@ -55,6 +55,7 @@ export function psiDisclosure(spec: PsiJob): Disclosure {
 		listLengthItem(spec),
 		PUBLIC_SIZE,
 	];
+	if (spec.protocol === "oblivious_transfer") return { ...TRANSFER_STATUS, items };
 	return { ...statusOf([featureOf(spec)]), items };
 }
 
@@ -171,6 +172,5 @@ function featureOf({ privacy, protocol, results }: PsiJob): Feature {
 	if (protocol === "shares_of_zero") return "psiOfMany";
 	if (results.kind === "sum" || privacy.mechanism !== "none") return "psiExtraKeys";
 	if (results.kind === "count") return "psiCounts";
-	if (protocol === "oblivious_transfer") return "psiTransfer";
 	return protocol === "ristretto255" ? "psiProofs" : "psiLists";
 }

@@ -11,20 +11,11 @@ import { cpuSecondsOf, type Effort, measured, type Sample } from "../../jobs/eff
 import type { LocalJob } from "../../jobs/localJob.ts";
 import type { PsiPlan } from "./countNoise.ts";
 import type { PsiJob } from "./specification.ts";
-import { exchangeByTransfer } from "./transfer/rehearsal.ts";
 import { psiWorkerTasks } from "./workerTasks.ts";
 
 const POINT_BYTES = 32;
 /** The bytes per share in a table, including the table's overhead. */
 const SHARE_BYTES = 20;
-/** The number of sequential messages in each protocol. */
-const ROUNDS = {
-	x25519: 4,
-	ristretto255: 5,
-	oblivious_transfer: 7,
-	shares_of_zero: 5,
-	published_set: 5,
-} as const;
 
 /**
  * Estimates the cost of a PSI job.
@@ -35,7 +26,7 @@ export async function psiEffort(
 	organizations: number,
 	keys: number,
 ): Promise<Effort> {
-	const rounds = ROUNDS[protocol];
+	const rounds = protocol === "x25519" ? 4 : 5;
 	if (protocol === "shares_of_zero") {
 		// One organization blinds its keys, each other one multiplies them, and the first one unblinds what each returns.
 		const others = organizations - 1;
@@ -53,16 +44,8 @@ export async function psiEffort(
 			rounds,
 		};
 	}
-	if (protocol !== "oblivious_transfer") {
-		const { cpuSeconds, bytes } = await measured(BLINDED[protocol === "ristretto255" ? protocol : "x25519"]);
-		return { cpuSeconds: cpuSeconds * keys, bytes: bytes * keys, rounds };
-	}
-	const { once, each } = await measured(transferred);
-	return {
-		cpuSeconds: once.cpuSeconds + each.cpuSeconds * keys,
-		bytes: once.bytes + each.bytes * keys,
-		rounds,
-	};
+	const { cpuSeconds, bytes } = await measured(BLINDED[protocol === "ristretto255" ? protocol : "x25519"]);
+	return { cpuSeconds: cpuSeconds * keys, bytes: bytes * keys, rounds };
 }
 
 type PerKey = Omit<Effort, "rounds">;
@@ -103,27 +86,3 @@ function sampleOf(
 		},
 	};
 }
-
-/** Oblivious transfer has a fixed cost for the base OTs and the minimum table, plus a cost per key. */
-const transferred: Sample<{ readonly once: PerKey; readonly each: PerKey }> = {
-	name: "keys by oblivious_transfer",
-	take: async () => {
-		const [few, many] = [1, 40_000];
-		const take = async (keys: number): Promise<PerKey> => {
-			const hashes = () => randomBytes(HASH_BYTES * keys);
-			const { receiver, sender } = await exchangeByTransfer([hashes(), hashes()]);
-			return {
-				cpuSeconds: receiver.cpuSeconds + sender.cpuSeconds,
-				bytes: receiver.sentBytes + sender.sentBytes,
-			};
-		};
-		const [small, large] = [await take(few), await take(many)];
-		return {
-			once: small,
-			each: {
-				cpuSeconds: Math.max(0, large.cpuSeconds - small.cpuSeconds) / (many - few),
-				bytes: (large.bytes - small.bytes) / (many - few),
-			},
-		};
-	},
-};

@@ -4,6 +4,7 @@
 
 import { z } from "zod";
 import { encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import { isPeerId } from "#crypto/primitives/identity.ts";
 import { comparedKeysSchema, type KeyForms, keysARecord } from "../../data/keys/keyForms.ts";
@@ -35,10 +36,12 @@ export const psiJobSchema = z
 				"published_set",
 				"shares_of_zero",
 			])
+			// Only stored jobs have this protocol: see refuseRemovedProtocol.
+			.meta({ refusedValues: ["oblivious_transfer"] })
 			// Signed jobs and their hashes have the value `shares_of_zero`.
 			.transform((name) => (name === "multi_party" ? "shares_of_zero" : name))
 			.describe(
-				"The PSI protocol. `x25519` and `oblivious_transfer` are for two semi-honest parties. `ristretto255` adds commitments and proofs that detect a party that changes its keys or its secret. `multi_party` is for up to 100 organizations; `shares_of_zero` is an alias, and is the value that signed jobs show. `published_set` sends a large encoded list once, which later jobs query again.",
+				"The PSI protocol. `x25519` is for two semi-honest parties. `ristretto255` adds commitments and proofs that detect a party that changes its keys or its secret. `multi_party` is for up to 100 organizations; `shares_of_zero` is an alias, and is the value that signed jobs show. `published_set` sends a large encoded list once, which later jobs query again.",
 			)
 			.default("x25519"),
 		description: jobDescription,
@@ -67,7 +70,7 @@ export const psiJobSchema = z
 				.max(MAX_KEYS)
 				.default(1_000_000)
 				.describe(
-					"A public upper bound on the number of records at each organization, or of persons if the key is the person column. A node needs about 200 MB of memory, plus about 150 bytes per person, and 180 bytes per record with `oblivious_transfer` or up to 400 with `multi_party`. Keys take about 100 bytes per record on disk, in `results/.under-way`.",
+					"A public upper bound on the number of records at each organization, or of persons if the key is the person column. A node needs about 200 MB of memory, plus about 150 bytes per person, and up to 400 bytes per record with `multi_party`. Keys take about 100 bytes per record on disk, in `results/.under-way`.",
 				),
 			maximumKeysQueried: z
 				.int()
@@ -214,6 +217,20 @@ export const psiJobSchema = z
 	});
 
 export type PsiJob = z.infer<typeof psiJobSchema>;
+
+/**
+ * Refuses the protocol that the schema reads only because stored jobs, which keep their hashes, may have it.
+ * @param where names the job in errors
+ * @throws AlthingError `job.invalid`
+ */
+export function refuseRemovedProtocol({ protocol }: PsiJob, where = "job"): undefined {
+	if (protocol !== "oblivious_transfer") return;
+	throw new AlthingError(
+		"job.invalid",
+		`${where}: protocol oblivious_transfer is no longer supported, because its receiver could test keys without limit. Use protocol x25519, which gives the same result.`,
+		{ where, key: "protocol" },
+	);
+}
 
 /** Whether the result is a list of the records that two organizations have, where a record may have several keys. */
 function linksTwo({ results, protocol }: { results: { kind: string }; protocol: string }): boolean {

@@ -31,10 +31,10 @@ import { presentPsi } from "./presentation.ts";
 import {
 	isRecipient,
 	maximumKeysQueried,
-	maxKeyCount,
 	type PsiJob,
 	psiJobHash,
 	psiJobSchema,
+	refuseRemovedProtocol,
 	stepsOf,
 	withDerivedPasses,
 } from "./specification.ts";
@@ -48,6 +48,7 @@ export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 		requireValidChoices(spec.data);
 		return spec;
 	},
+	replaced: refuseRemovedProtocol,
 	resolved: withDerivedPasses,
 	hash: psiJobHash,
 	disclosure: psiDisclosure,
@@ -61,7 +62,7 @@ export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 	},
 	jobPlan,
 	protocols: {
-		names: ["x25519", "oblivious_transfer", "ristretto255", "shares_of_zero"],
+		names: ["x25519", "ristretto255", "shares_of_zero"],
 		aliases: new Map([["multi_party", "shares_of_zero"]]),
 		whenAbsent: "x25519",
 		inadvisable: ({ protocol, data }, { participants }) =>
@@ -76,10 +77,7 @@ export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 			),
 	},
 	unfit,
-	workerTasks: async () => ({
-		...(await import("./workerTasks.ts")).psiWorkerTasks,
-		...(await import("./transfer/workerTasks.ts")).transferWorkerTasks,
-	}),
+	workerTasks: async () => (await import("./workerTasks.ts")).psiWorkerTasks,
 };
 
 function traits(spec: PsiJob): JobTraits {
@@ -94,6 +92,7 @@ function traits(spec: PsiJob): JobTraits {
 		contributors: (participants) => data.from?.length ?? participants,
 		bringsRecords: (peer) => data.from?.includes(peer) ?? true,
 		requireSafe: (participants) => {
+			refuseRemovedProtocol(spec);
 			const most = protocol === "shares_of_zero" ? MAX_COMPARED : 2;
 			if (data.from !== undefined) return;
 			if (results.atLeast !== undefined && !canBeEnough(results.atLeast, participants))
@@ -141,12 +140,6 @@ function tooManyCorrupt(
 /** The fixed memory of the record reader and the external sort. */
 const MEMORY_BYTES = 200 * 2 ** 20;
 
-/**
- * The memory per record with oblivious transfer. Both parties hold a hash. The sender adds three values and
- * indices. The receiver adds a value, a bin, the sender's tags, a claim and lookup indices.
- */
-const TRANSFER_BYTES = 180;
-
 /** The memory per record and other party with `atLeast`: OPRF values and a share in a table. */
 const PART_BYTES = 60;
 
@@ -182,17 +175,12 @@ function jobPlan(spec: PsiJob, who: Participation, noise: PsiPlan): JobPlan {
 			if (records === 0) return 0;
 			const { protocol, data, results } = spec;
 			const parts = results.atLeast === undefined ? 0 : who.participants;
-			const inMemory = {
-				x25519: 0,
-				ristretto255: 0,
-				published_set: 0,
-				oblivious_transfer: maxKeyCount(spec) * TRANSFER_BYTES,
-				shares_of_zero: comparisonBytes(records, data.maximumRecords) + parts * records * PART_BYTES,
-			};
+			const tables =
+				protocol === "shares_of_zero"
+					? comparisonBytes(records, data.maximumRecords) + parts * records * PART_BYTES
+					: 0;
 			// A streamed dataset has no rows in memory, and admission adds the memory of its reader.
-			return (
-				(rows === 0 ? 0 : MEMORY_BYTES) + (listsPersons ? records * PERSON_BYTES : 0) + inMemory[protocol]
-			);
+			return (rows === 0 ? 0 : MEMORY_BYTES) + (listsPersons ? records * PERSON_BYTES : 0) + tables;
 		},
 		messageBytes: 0,
 		passes: { kind: "keys" },

@@ -1,27 +1,16 @@
 /** Two-party PSI on a curve. Only in ristretto255 is a changed message unable to add a false key to the result. */
-import { type PsiMessage, type PsiOptions, SetIntersection } from "#protocols/psi/index.ts";
+import type { PsiMessage, PsiOptions } from "#protocols/psi/index.ts";
 import { psiMessageSchema } from "#protocols/psi/messages.ts";
 import { parties } from "../../protocols/psi/pairSimulation.ts";
 import type { Scenario, Target } from "../harness/target.ts";
 import { PAIR_DISCLOSURE, pairRun, stepOfPair } from "./psi/pairRun.ts";
-import { PointsParty } from "./psi/pointsParty.ts";
 
 function scenario(name: string, options: Partial<PsiOptions>, cheaters: number[]): Scenario<PsiMessage> {
-	const commits = options.commits === true;
 	return {
 		name,
 		coalitions: cheaters.map((cheater) => [cheater]),
 		guarantees: "safety",
-		start: ([cheater = 0]) =>
-			pairRun(
-				{
-					machine: (all) => new SetIntersection(all),
-					party: (keys, self) => new PointsParty(keys, { self, parties, commits }),
-					options,
-					hasNoFalseMembers: commits,
-				},
-				cheater,
-			),
+		start: ([cheater = 0]) => pairRun(options, cheater),
 	};
 }
 

@@ -8,6 +8,8 @@ export interface Schema {
 	readonly const?: unknown;
 	readonly default?: unknown;
 	readonly enum?: readonly unknown[];
+	/** Values of `enum` that a new job cannot have. */
+	readonly refusedValues?: readonly unknown[];
 	readonly anyOf?: readonly Schema[];
 	readonly oneOf?: readonly Schema[];
 	readonly properties?: Readonly<Record<string, Schema>>;
@@ -125,7 +127,7 @@ export class Draft {
 		const { path, parent } = slot;
 		const schema = this.#pickVariant(slot.schema, path);
 		if (schema.const !== undefined) return schema.const;
-		if (schema.enum) return dice.pick(schema.enum);
+		if (schema.enum) return dice.pick(schema.enum.filter((value) => !schema.refusedValues?.includes(value)));
 
 		const length = this.#drawLength(schema, isStretched);
 		const siblings = this.#slots.get(parent)!.map(({ key }) => key);

@@ -74,7 +74,7 @@ it("makes a job of the command's options", () => {
 
 it("uses the protocol that --protocol names, and stores multi_party as shares_of_zero", () => {
 	const options = { delta: 1e-6, data: "p", tell: "both" } as const;
-	expect(psiSpecOf({ ...options, protocol: "oblivious_transfer" }, two).protocol).toBe("oblivious_transfer");
+	expect(psiSpecOf({ ...options, protocol: "ristretto255" }, two).protocol).toBe("ristretto255");
 	for (const protocol of ["multi_party", "shares_of_zero"] as const)
 		expect(checkAnyJob(psiSpecOf({ ...options, protocol }, two))).toMatchObject({
 			protocol: "shares_of_zero",

@@ -220,8 +220,7 @@ it("shows nothing to an organization that has not committed to its keys", async 
 function resumed(onTask: (task: PsiTask) => void) {
 	const sides = parties.map((self) => new PointsParty([1, 2], { self, parties, commits: true }));
 	let isBack = false;
-	const pair = new PairSimulation<PsiTask, PsiTaskResult>({
-		machine: (options) => new SetIntersection(options),
+	const pair = new PairSimulation({
 		maximumKeys: 10,
 		change: { commits: true, answersOnce: true },
 		taskMs: (_, { kind }) => (isBack && kind === "commit" ? 3000 : 1),

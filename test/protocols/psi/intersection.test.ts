@@ -13,9 +13,9 @@ import {
 	type PsiOptions,
 	type PsiTask,
 	type PsiTaskResult,
-	SetIntersection,
 	standingIn,
 } from "#protocols/psi/index.ts";
+import { encodeWriteAhead } from "#protocols/psi/writeAhead.ts";
 import { outsider, PairSimulation, PLAN, parties } from "./pairSimulation.ts";
 
 const [first, second] = parties;
@@ -45,7 +45,7 @@ function joined(chunks: ReadonlyMap<number, Uint8Array>): Uint8Array {
 	return new Uint8Array(Buffer.concat(inOrder.map(([, tags]) => tags)));
 }
 
-class Comparison extends PairSimulation<PsiTask, PsiTaskResult> {
+class Comparison extends PairSimulation {
 	readonly disks = [emptyDisk(), emptyDisk()];
 	/** Chunks. */
 	blindedAgain = 0;
@@ -58,7 +58,6 @@ class Comparison extends PairSimulation<PsiTask, PsiTaskResult> {
 
 	constructor(change: Partial<PsiOptions> = {}, lossProbability = 0, hashMs = [1, 1]) {
 		super({
-			machine: (options) => new SetIntersection(options),
 			runTask: (place, task) => this.run(place, task),
 			maximumKeys: 3 * CHUNK_KEYS,
 			change,
@@ -333,6 +332,25 @@ it("answers a limited number of times, also after a restart", () => {
 	}
 	expect(comparison.simulation.durable(first)).toHaveLength(8);
 	expect(comparison.ended(0)?.code).toBe("psi.too_many_questions");
+});
+
+it("reports that the other organization is silent, and continues when it is back", () => {
+	const comparison = new Comparison();
+	comparison.simulation.crash(second);
+	comparison.simulation.run({ untilMs: 20_000 });
+	expect(comparison.simulation.outputs(first)).toEqual([{ kind: "waits" }]);
+	comparison.add(1, []);
+	comparison.finish();
+	expect(comparison.lists.map((list) => list?.length)).toEqual([COMMON.length, COMMON.length]);
+});
+
+it("ends without throwing if it has no answer left for the other organization", () => {
+	const comparison = new Comparison();
+	comparison.simulation.crash(second);
+	comparison.add(1, new Array(8).fill(encodeWriteAhead({ kind: "answered" })));
+	comparison.finish(10_000);
+	expect(comparison.ended(1)?.code).toBe("psi.too_many_questions");
+	expect(comparison.lists[0]).toBeUndefined();
 });
 
 it.each([

@@ -2,13 +2,16 @@
 import { sha256 } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
-import type { Effects, Machine } from "#protocols/contract.ts";
+import type { Effects } from "#protocols/contract.ts";
 import {
 	decodePsiMessage,
 	encodePsiMessage,
 	type PsiMessage,
 	type PsiOptions,
 	type PsiOutput,
+	type PsiTask,
+	type PsiTaskResult,
+	SetIntersection,
 } from "#protocols/psi/index.ts";
 import { MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
@@ -19,23 +22,20 @@ export const parties = [first, second] as const;
 export const outsider = stranger;
 export const PLAN = sha256(Uint8Array.of(1));
 
-type Comparing<Task, Result> = Machine<PsiMessage, Task, Result, PsiOutput> & { readonly done: boolean };
-
-export interface PairSimulationOptions<Task, Result> {
-	readonly machine: (options: PsiOptions) => Comparing<Task, Result>;
-	readonly runTask: (place: number, task: Task) => Result;
+export interface PairSimulationOptions {
+	readonly runTask: (place: number, task: PsiTask) => PsiTaskResult;
 	readonly maximumKeys: number;
 	readonly change?: Partial<PsiOptions>;
 	readonly lossProbability?: number;
-	readonly taskMs?: (place: number, task: Task) => number;
+	readonly taskMs?: (place: number, task: PsiTask) => number;
 }
 
-export class PairSimulation<Task, Result> {
-	readonly machines: Comparing<Task, Result>[] = [];
-	readonly simulation: MachineSimulation<PsiMessage, [number, Task], Result, PsiOutput>;
-	readonly #options: PairSimulationOptions<Task, Result>;
+export class PairSimulation {
+	readonly machines: SetIntersection[] = [];
+	readonly simulation: MachineSimulation<PsiMessage, [number, PsiTask], PsiTaskResult, PsiOutput>;
+	readonly #options: PairSimulationOptions;
 
-	constructor(options: PairSimulationOptions<Task, Result>) {
+	constructor(options: PairSimulationOptions) {
 		this.#options = options;
 		this.simulation = new MachineSimulation({
 			seed: 3,
@@ -52,7 +52,7 @@ export class PairSimulation<Task, Result> {
 	/** Starts an organization's side, or starts it again after a crash. */
 	add(place: number, writeAheads: readonly Uint8Array[], change: Partial<PsiOptions> = {}): void {
 		const self = parties[place] as PeerId;
-		const machine = this.#options.machine({
+		const machine = new SetIntersection({
 			self,
 			jobId: "job",
 			parties,
@@ -67,9 +67,9 @@ export class PairSimulation<Task, Result> {
 			...change,
 		});
 		this.machines[place] = machine;
-		const owned = ({ work = [], ...effects }: Effects<PsiMessage, Task, PsiOutput>) => ({
+		const owned = ({ work = [], ...effects }: Effects<PsiMessage, PsiTask, PsiOutput>) => ({
 			...effects,
-			work: work.map(({ id, task }) => ({ id, task: [place, task] as [number, Task] })),
+			work: work.map(({ id, task }) => ({ id, task: [place, task] as [number, PsiTask] })),
 		});
 		this.simulation.add(self, {
 			start: (nowMs) => owned(machine.start(nowMs)),

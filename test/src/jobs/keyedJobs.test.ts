@@ -215,7 +215,8 @@ describe("the memory estimate", () => {
 		const rows = { ...own({ key: "patient" }), ...streamed };
 		expect(neededMiB(psi(), rows)).toBe(1);
 		expect(neededMiB(psi(), { ...own(), ...streamed })).toBe(151);
-		for (const protocol of ["oblivious_transfer", "multi_party"])
-			expect(neededMiB(checkAnyJob({ ...psi(), protocol, results: {} }), rows)).toBeGreaterThan(150);
+		expect(neededMiB(checkAnyJob({ ...psi(), protocol: "multi_party", results: {} }), rows)).toBeGreaterThan(
+			150,
+		);
 	});
 });

@@ -9,12 +9,10 @@ import { charterHash } from "#protocols/federation/index.ts";
 import {
 	decodePsiMessage,
 	encodePsiMessage,
-	type PairMachine,
 	type PsiOptions,
 	type PsiOutput,
 	SetIntersection,
 	standingIn,
-	TransferIntersection,
 } from "#protocols/psi/index.ts";
 import { warningsField } from "#src/jobs/results/answerWarnings.ts";
 import type { PsiPlan } from "#src/techniques/psi/countNoise.ts";
@@ -28,8 +26,8 @@ import { ChannelRun, type RunChannel } from "../channelRun.ts";
 import { comparedBy, comparedEarlier, reportOutput } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
+	channelOf,
 	checkReach,
-	channelOf as jobChannelOf,
 	type Lineup,
 	type OutOfReach,
 	type Recovered,
@@ -40,7 +38,6 @@ import {
 	type StartedJob,
 } from "../run.ts";
 import { PsiKeys, type PsiSetting } from "./psiKeys.ts";
-import { PsiTransferWork } from "./psiTransferWork.ts";
 import { PsiWork } from "./psiWork.ts";
 import { PublishedWork } from "./publishedWork.ts";
 
@@ -50,7 +47,6 @@ export function psiRuns(site: LocalWork): RunKind {
 	const keys = new PsiKeys(site);
 	const suites: Suites = {
 		points: new PsiWork(site, keys),
-		transfer: new PsiTransferWork(site, keys),
 		published: new PublishedWork(site, keys),
 	};
 	return {
@@ -73,15 +69,10 @@ export function psiRuns(site: LocalWork): RunKind {
 	};
 }
 
-interface Work<Task, Result> {
-	execute(job: StartedJob, setting: PsiSetting, task: Task): Promise<Result>;
-}
-
-/** The task executors for each two-party protocol. */
+/** The task executors for a published list, and for the other two-party protocols. */
 interface Suites {
 	readonly published: PublishedWork;
 	readonly points: PsiWork;
-	readonly transfer: PsiTransferWork;
 }
 
 /** @throws AlthingError `job.missing_participant`, `job.invalid` */
@@ -133,7 +124,7 @@ export function onlooker({ onEvent }: RunSurroundings): Run {
 class PsiRun extends ChannelRun {
 	readonly #keys: PsiKeys;
 	readonly #parties: readonly [PeerId, PeerId];
-	readonly #machine: Pick<SetIntersection, "done" | "attempt" | "learned">;
+	readonly #machine: SetIntersection;
 	protected readonly channel: RunChannel;
 	readonly #setting: PsiSetting;
 	readonly #meter: KeyMeter;
@@ -193,23 +184,15 @@ class PsiRun extends ChannelRun {
 			// A published list is cached on disk anyway.
 			interrupted: publishedBy === undefined ? interrupted : undefined,
 		};
-		const channelOf = <Task, Result>(machine: PairMachine<Task, Result>, work: Work<Task, Result>) =>
-			new JobChannel(machine, node, {
-				name: jobChannelOf({ name: NAME }, jobId),
-				encode: encodePsiMessage,
-				decode: decodePsiMessage,
-				execute: (task) => work.execute(job, this.#setting, task),
-				onOutput: (output) => this.#onOutput(output),
-			});
-		if (spec.protocol === "oblivious_transfer") {
-			const machine = new TransferIntersection(options);
-			this.#machine = machine;
-			this.channel = channelOf(machine, suites.transfer);
-		} else {
-			const machine = new SetIntersection(options);
-			this.#machine = machine;
-			this.channel = channelOf(machine, publishedBy === undefined ? suites.points : suites.published);
-		}
+		const work = publishedBy === undefined ? suites.points : suites.published;
+		this.#machine = new SetIntersection(options);
+		this.channel = new JobChannel(this.#machine, node, {
+			name: channelOf({ name: NAME }, jobId),
+			encode: encodePsiMessage,
+			decode: decodePsiMessage,
+			execute: (task) => work.execute(job, this.#setting, task),
+			onOutput: (output) => this.#onOutput(output),
+		});
 		this.#wasComplete = this.#machine.done;
 	}
 

@@ -5,12 +5,13 @@
  */
 import { toHex } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
-import type { InterruptedExchange, PairMachine, PsiMessage, PsiOptions } from "#protocols/psi/index.ts";
+import type { PsiMessage, PsiOptions } from "#protocols/psi/index.ts";
 import { standingIn } from "#protocols/psi/index.ts";
 import { PairSimulation, parties } from "#test/protocols/psi/pairSimulation.ts";
 import type { Envelope } from "#testnet/simulate/machines.ts";
 import type { Opening, Run } from "../../harness/target.ts";
 import { watchForgeries } from "./forgeries.ts";
+import { PointsParty } from "./pointsParty.ts";
 
 /** Lists of one length, so that a reflected message fits. */
 const KEYS = [
@@ -19,42 +20,23 @@ const KEYS = [
 ] as const;
 const COMMON = [11, 2200];
 const END = { kind: "end", code: "psi.failed", reason: "none" } as const;
-/** The lists from which a party learns of the other's keys. */
-const ANSWERS: ReadonlySet<string> = new Set(["returned", "tags", "claims"]);
 
 /** How many exchanges may be answered, and that each is one opening which must stay charged. */
 export const PAIR_DISCLOSURE = { "only answer": 1, answer: 8, exchange: 1 };
-
-export interface Party<Task, Result> {
-	/** The intersection as it is on the disk, in ascending order. */
-	readonly list: readonly number[] | undefined;
-	readonly interrupted?: InterruptedExchange | undefined;
-	run(task: Task): Result;
-}
-
-export interface PairSetting<Task, Result> {
-	readonly machine: (options: PsiOptions) => PairMachine<Task, Result> & { readonly done: boolean };
-	readonly party: (keys: readonly number[], self: PeerId) => Party<Task, Result>;
-	readonly options: Partial<PsiOptions>;
-	/** Whether the honest party lists only keys that the cheater knows, even if messages are changed. */
-	readonly hasNoFalseMembers: boolean;
-}
 
 export function stepOfPair(message: PsiMessage): string | undefined {
 	return "list" in message ? message.list : undefined;
 }
 
-export function pairRun<Task extends { kind: string }, Result>(
-	{ machine, party, options, hasNoFalseMembers }: PairSetting<Task, Result>,
-	cheater: number,
-): Run<PsiMessage> {
+export function pairRun(options: Partial<PsiOptions>, cheater: number): Run<PsiMessage> {
+	const commits = options.commits === true;
 	const honest = 1 - cheater;
 	const self = parties[honest] as PeerId;
-	const partyAt = (place: number) => party(KEYS[place]!, parties[place]!);
+	const partyAt = (place: number) =>
+		new PointsParty(KEYS[place]!, { self: parties[place]!, parties, commits });
 	const sides = [partyAt(0), partyAt(1)];
 	let draws = 0;
-	const pair = new PairSimulation<Task, Result>({
-		machine,
+	const pair = new PairSimulation({
 		maximumKeys: 10,
 		change: options,
 		runTask(place, task) {
@@ -74,7 +56,9 @@ export function pairRun<Task extends { kind: string }, Result>(
 	const hasForgery = watchForgeries(simulation);
 	const answeredIn = (traffic: readonly Envelope<PsiMessage>[]) =>
 		traffic.flatMap(({ from, message }) =>
-			from === self && message.kind === "part" && ANSWERS.has(message.list) ? [toHex(message.exchange)] : [],
+			from === self && message.kind === "part" && message.list === "returned"
+				? [toHex(message.exchange)]
+				: [],
 		);
 	let answered: readonly string[] = [];
 	const stateOf = (index: number) =>
@@ -94,7 +78,8 @@ export function pairRun<Task extends { kind: string }, Result>(
 			const { list } = sides[index]!;
 			return { state: stateOf(index), results: list === undefined ? {} : { list } };
 		},
-		isTrue: (_, list: number[]) => !hasNoFalseMembers || list.every((key) => COMMON.includes(key)),
+		// With commitments, the honest party lists only keys that the cheater knows, even if messages are changed.
+		isTrue: (_, list: number[]) => !commits || list.every((key) => COMMON.includes(key)),
 		opened(traffic) {
 			answered = answeredIn(traffic);
 			const limit = countsOnly || answersOnce ? "only answer" : "answer";

@@ -13,7 +13,6 @@ import type {
 	PsiTaskResult,
 } from "#protocols/psi/index.ts";
 import { confirmedTags, provenAnswer } from "#src/techniques/psi/provenAnswers.ts";
-import type { Party } from "./pairRun.ts";
 
 const NOTHING = new Uint8Array();
 
@@ -26,7 +25,7 @@ interface Disk {
 	returned?: { readonly tags: Uint8Array; readonly proof?: Uint8Array };
 }
 
-export class PointsParty implements Party<PsiTask, PsiTaskResult> {
+export class PointsParty {
 	list: number[] | undefined;
 	readonly #keys: readonly number[];
 	readonly #options: Pick<PsiOptions, "self" | "parties" | "commits">;

@@ -59,31 +59,29 @@ interface Answer {
 
 const answersTo = (file: string) => nodes.answersTo(file) as Promise<(Answer | undefined)[]>;
 
-it.each(["x25519", "oblivious_transfer"])(
-	"lists the common records at both organizations, in one order, and nowhere else: %s",
-	{ tags: "slow" },
-	async (protocol) => {
-		const answers = await answersTo(`${between}protocol: ${protocol}\n`);
-		expect(answers).toMatchObject([
-			{ matches: 3, records: 4, unreadable: 0 },
-			{ matches: 3, records: 3 },
-			undefined,
-		]);
-		const lists = await Promise.all(
-			answers.slice(0, 2).map(async (answer) => (await readFile(answer!.file, "utf8")).trim().split("\n")),
-		);
-		const rows = lists.map((lines) => lines.slice(1).map((line) => line.split(",")));
-		expect(lists[0]?.[0]).toBe("match,record,key");
-		const matchOf = (place: number, key: string) => rows[place]?.find((row) => row[2] === key)?.[0];
-		expect(matchOf(0, "Zoë Müller")).toBe(matchOf(1, "zoe  muller"));
-		expect(matchOf(0, "Núñez")).toBe(matchOf(1, "nunez"));
-		// Two records here with one key.
-		expect(matchOf(0, "Weiß")).toBe(matchOf(0, "weiss"));
-		expect(rows[1]?.map(([, record]) => Number(record)).sort()).toEqual([2, 3, 4]);
-		expect((await stat(answers[0]!.file)).mode & 0o777).toBe(0o600);
-		expect(nodes.fatal).toEqual([]);
-	},
-);
+it("lists the common records at both organizations, in one order, and nowhere else", {
+	tags: "slow",
+}, async () => {
+	const answers = await answersTo(between);
+	expect(answers).toMatchObject([
+		{ matches: 3, records: 4, unreadable: 0 },
+		{ matches: 3, records: 3 },
+		undefined,
+	]);
+	const lists = await Promise.all(
+		answers.slice(0, 2).map(async (answer) => (await readFile(answer!.file, "utf8")).trim().split("\n")),
+	);
+	const rows = lists.map((lines) => lines.slice(1).map((line) => line.split(",")));
+	expect(lists[0]?.[0]).toBe("match,record,key");
+	const matchOf = (place: number, key: string) => rows[place]?.find((row) => row[2] === key)?.[0];
+	expect(matchOf(0, "Zoë Müller")).toBe(matchOf(1, "zoe  muller"));
+	expect(matchOf(0, "Núñez")).toBe(matchOf(1, "nunez"));
+	// Two records here with one key.
+	expect(matchOf(0, "Weiß")).toBe(matchOf(0, "weiss"));
+	expect(rows[1]?.map(([, record]) => Number(record)).sort()).toEqual([2, 3, 4]);
+	expect((await stat(answers[0]!.file)).mode & 0o777).toBe(0o600);
+	expect(nodes.fatal).toEqual([]);
+});
 
 it("asks about a list that is sent once, however often it is asked", async () => {
 	const file = `${between.replace("from:", `publishedBy: ${first}, from:`)}protocol: published_set\n`;
@@ -114,7 +112,7 @@ it("asks about a list that is sent once, however often it is asked", async () =>
 });
 
 it("tells one organization alone where the job says so", { tags: "slow" }, async () => {
-	const answers = await answersTo(`${between}results: { to: [${second}] }\nprotocol: oblivious_transfer\n`);
+	const answers = await answersTo(`${between}results: { to: [${second}] }\n`);
 	expect(answers).toEqual([undefined, expect.objectContaining({ matches: 3 }), undefined]);
 	expect(nodes.fatal).toEqual([]);
 });
@@ -214,8 +212,6 @@ it("refuses a job that does not name two of three, and one that tells a third th
 	expect(() => parseAnyJob(`${between}results: { to: [${third}] }\n`, "job.yaml")).toThrow(
 		"only organizations",
 	);
-	for (const protocol of ["oblivious_transfer", "ristretto255"]) {
-		const count = `${between}results: { kind: count }\nprotocol: ${protocol}\n`;
-		expect(() => parseAnyJob(count, "job.yaml")).toThrow("a count or sum requires x25519");
-	}
+	const count = `${between}results: { kind: count }\nprotocol: ristretto255\n`;
+	expect(() => parseAnyJob(count, "job.yaml")).toThrow("a count or sum requires x25519");
 });

@@ -44,7 +44,7 @@ async function federation(registryPlace: 0 | 1, policy: Partial<JobPolicy>) {
 	return { nodes, registry: registry!, asker: asker!, file, waiting, ended };
 }
 
-const PROTOCOLS = ["x25519", "ristretto255", "oblivious_transfer", "shares_of_zero", "published_set"];
+const PROTOCOLS = ["x25519", "ristretto255", "shares_of_zero", "published_set"];
 /** By who submits, and by the order of their ids, the two take different roles. */
 const CASES = PROTOCOLS.flatMap((protocol) => ([0, 1] as const).map((place) => [protocol, place] as const));
 

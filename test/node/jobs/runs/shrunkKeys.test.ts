@@ -61,7 +61,7 @@ async function runWithReplacement(protocol: string, rows: number) {
 	return { shown, passes };
 }
 
-it.for(["x25519", "oblivious_transfer", "published_set", "shares_of_zero"])(
+it.for(["x25519", "published_set", "shares_of_zero"])(
 	"reads no key of a shrunk dataset: %s",
 	{ tags: "slow" },
 	async (protocol) => {

@@ -22,7 +22,7 @@ const job = (data: object, rest: object = {}) =>
 	});
 const queried = (spec: ReturnType<typeof job>) => [a, b, c].map((peer) => traitsOf(spec).keysQueried?.(peer));
 
-it.each(["x25519", "oblivious_transfer", "ristretto255", "shares_of_zero"])(
+it.each(["x25519", "ristretto255", "shares_of_zero"])(
 	"states that %s reveals the exact intersection to its recipients only",
 	(protocol) => {
 		const spec = job({ from: [a, b], maximumKeysQueried: 2500 }, { protocol, results: { to: [a] } });
@@ -79,10 +79,10 @@ it("states that two noised results cost more than the job's epsilon together", (
 it("states repeated answers unless the job is answered once", () => {
 	const repeats = (rest: object, data = {}) =>
 		disclosureOf(job(data, rest)).items[0]?.assumes.join().includes("answered again");
-	const protocols = ["x25519", "ristretto255", "oblivious_transfer", "shares_of_zero"];
-	expect(protocols.map((protocol) => repeats({ protocol }))).toEqual([true, true, true, true]);
+	const protocols = ["x25519", "ristretto255", "shares_of_zero"];
+	expect(protocols.map((protocol) => repeats({ protocol }))).toEqual([true, true, true]);
 	const bounded = { maximumKeysQueried: 100 };
-	expect(protocols.map((protocol) => repeats({ protocol }, bounded))).toEqual([false, false, true, true]);
+	expect(protocols.map((protocol) => repeats({ protocol }, bounded))).toEqual([false, false, true]);
 	expect(repeats({ results: { kind: "count" } })).toBe(false);
 	expect(repeats({ results: { kind: "count" }, privacy: NOISE })).toBe(false);
 });

@@ -6,17 +6,10 @@ import { TAG_BYTES, tagsOf } from "#crypto/psi/commonTags.ts";
 import { VALUE_BYTES } from "#crypto/psi/keyedValues.ts";
 import { hashKey } from "#crypto/psi/keyHash.ts";
 import { encodeTable, namesIn, tableBytes } from "#crypto/psi/keyValueStore.ts";
-import { HASH_WORDS } from "#crypto/psi/transfer/bins.ts";
 import { multiplyPoints, POINT_BYTES, pointsOfHashes } from "#crypto/psi/x25519Points.ts";
 import { drawDummies, planCountNoise } from "#src/techniques/psi/countNoise.ts";
 import { psiDisclosure } from "#src/techniques/psi/disclosure.ts";
 import { psiJobSchema } from "#src/techniques/psi/specification.ts";
-import {
-	ReceiverExchange,
-	SenderExchange,
-	type TransferWorkers,
-} from "#src/techniques/psi/transfer/exchange.ts";
-import { transferWorkerTasks } from "#src/techniques/psi/transfer/workerTasks.ts";
 import { keysForTests } from "#test/protocols/aggregation/cohortSimulation.ts";
 
 function assumed(job: object): string | undefined {
@@ -61,24 +54,6 @@ it.each([
 	{ protocol: "published_set", data: { set: "patients", publishedBy: keysForTests(1)[0]?.peer } },
 ])("states that one counted key of $protocol can stand for the sum of several", (job) => {
 	expect(assumed(job)).toMatch(/one counted key.*all of a few keys/);
-});
-
-it("tests 10,000 keys by oblivious transfer after declaring one", async () => {
-	const workers = (async (name: keyof typeof transferWorkerTasks, task: never) =>
-		(await transferWorkerTasks[name](undefined, task)).result) as TransferWorkers;
-	const [id, hashes] = [randomBytes(32), new Uint32Array(randomBytes(4 * HASH_WORDS * 10_000).buffer)];
-	const receiver = await ReceiverExchange.open(id, hashes, workers);
-	const sender = await SenderExchange.open(id, hashes.slice(0, 50 * HASH_WORDS), workers);
-	const offer = await receiver.give("offer", 0);
-	offer.set([1, 0, 0, 0]);
-	expect(await sender.take("offer", 0, offer)).toBe(1);
-	await receiver.take("answer", 0, await sender.give("answer", 0));
-	await sender.take("bins", 0, await receiver.give("bins", 0));
-	await receiver.take("tags", 0, await sender.give("tags", 0));
-	expect(await receiver.match()).toBe(50);
-	expect(assumed({ protocol: "oblivious_transfer" })).toMatch(
-		/semi-honest.*result wrong.*the key quota does not count.*hash bins/,
-	);
 });
 
 it("has a quarter more places in a multi-party table than keys are counted for it, plus 128", () => {

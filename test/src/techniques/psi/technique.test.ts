@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { parseAnyJob } from "#src/catalog/specification.ts";
 import { psiJobSchema } from "#src/techniques/psi/specification.ts";
 import { setIntersection } from "#src/techniques/psi/technique.ts";
 
@@ -20,6 +21,21 @@ it("takes so many organizations for enough as can be told apart among those that
 		expect(() => requireSafe?.(participants)).toThrow("results.atLeast must be");
 	expect(() => enough(2, { protocol: "x25519" })).toThrow("requires protocol multi_party");
 	expect(setIntersection.plan(enough(3), { participants: 5, corruption: 1 } as never)).toBeNull();
+});
+
+it("refuses oblivious_transfer in a job file and in a peer's proposal, and names x25519", () => {
+	const job = {
+		name: "common",
+		technique: "psi",
+		protocol: "oblivious_transfer",
+		data: { set: "patients" },
+		privacy: { mechanism: "none" },
+	};
+	const refusal = /protocol oblivious_transfer is no longer supported.*Use protocol x25519/;
+	expect(() => parseAnyJob(JSON.stringify(job), "job.yaml")).toThrow(refusal);
+	// A member checks a proposal's traits before it accepts.
+	expect(() => setIntersection.traits(psiJobSchema.parse(job)).requireSafe?.(2)).toThrow(refusal);
+	expect(setIntersection.protocols?.names).not.toContain("oblivious_transfer");
 });
 
 it("stores protocol multi_party as shares_of_zero, so that both spellings have one hash", () => {
@@ -54,10 +70,8 @@ it("compares keys with organizations that may cheat by protocols that withstand 
 		);
 	const refused = (advice: string) =>
 		expect.objectContaining({ code: "job.too_many_corrupt", message: expect.stringContaining(advice) });
-	for (const protocol of ["x25519", "oblivious_transfer"]) {
-		expect(plan({ protocol }, 0)()).toBeNull();
-		expect(plan({ protocol }, 1)).toThrow(refused("Use protocol ristretto255"));
-	}
+	expect(plan({ protocol: "x25519" }, 0)()).toBeNull();
+	expect(plan({ protocol: "x25519" }, 1)).toThrow(refused("Use protocol ristretto255"));
 	expect(plan({ protocol: "ristretto255" }, 1)()).toBeNull();
 	expect(plan({ results: { kind: "count" } }, 1)).toThrow(refused("Counts and sums have no proofs"));
 });
