@@ -25,7 +25,7 @@ const BUNDLED: Component = {
 function writeSbomFile(folder: string): string {
 	const components = [
 		BUNDLED,
-		...embeddedIn("@jsquash/jpeg", "2.2.0", join(ROOT, "node_modules/@jsquash/jpeg")),
+		...embeddedIn("@jsquash/jpeg", "2.3.0", join(ROOT, "node_modules/@jsquash/jpeg")),
 		...embeddedIn("node-seal", "7.0.0", "").slice(0, 1),
 		...embeddedIn("yauzl", "3.4.0", ""),
 	];

@@ -1,45 +1,25 @@
 /**
- * Decides which files Git ignores, by the rules of gitignore(5), and without Git. Patterns and paths are compared as
- * bytes. The Python and R packages do the same; test/node/cli/codeReaders.test.ts compares all three with Git.
+ * Decides which files Git ignores, without Git. The Python and R packages do the same;
+ * test/node/cli/codeReaders.test.ts compares all three with Git.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join, relative, resolve, sep } from "node:path";
+import ignore, { type Ignore } from "ignore";
 
-const SET = String.raw`\[[!^]?(?:\]|(?![\]!^])|(?<=[!^])(?!\]))(?:\[:\w+:\]|\\.|[^\]\\])*\]`;
-const TOKEN = new RegExp(String.raw`(?<![^/])\*\*+(?:/|$)|\*+|${SET}|\\.|.`, "gs");
-const SET_ITEM = /\[:(\w+):\]|\\?(.)(?:-\\?(.))?/gs;
-const CLASSES: Readonly<Record<string, string>> = {
-	alnum: "0-9A-Za-z",
-	alpha: "A-Za-z",
-	blank: " \\t",
-	cntrl: "\\x00-\\x1f\\x7f",
-	digit: "0-9",
-	graph: "!-~",
-	lower: "a-z",
-	print: " -~",
-	punct: "!-/:-@\\[-`{-~",
-	space: " \\t-\\r",
-	upper: "A-Z",
-	xdigit: "0-9A-Fa-f",
-};
-
-interface Rule {
-	/** Matches a path from the repository's root. */
-	readonly pattern: RegExp;
-	readonly isNegated: boolean;
-	readonly isForFolders: boolean;
+interface RuleFile {
+	readonly patterns: Ignore;
+	/** The folders that lead from where its patterns start to the current one. */
+	readonly below: readonly string[];
 }
 
 /** The rules that hold in one folder. */
 export interface IgnoreRules {
 	readonly folder: string;
-	/** The folder's path from the repository's root, with a final slash unless it is empty. */
-	readonly prefix: string;
-	readonly ignoresCase: boolean;
-	/** A later rule overrides an earlier one. */
-	readonly rules: readonly Rule[];
+	readonly ignoreCase: boolean;
+	/** A later file overrides an earlier one. */
+	readonly files: readonly RuleFile[];
 }
 
 /** Reads the user's own rules, and those from the repository's root down. A folder outside any repository is its own root. */
@@ -49,37 +29,46 @@ export function readIgnoreRules(given: string): IgnoreRules {
 	while (!existsSync(join(root, ".git")) && root !== dirname(root)) root = dirname(root);
 	if (!existsSync(join(root, ".git"))) root = folder;
 
-	const ignoresCase = readSetting(root, "bool", "core.ignoreCase") === "true";
+	const ignoreCase = readSetting(root, "bool", "core.ignoreCase") === "true";
 	const usual = join(process.env.XDG_CONFIG_HOME || join(homedir(), ".config"), "git/ignore");
-	const top = { folder: root, prefix: "", ignoresCase, rules: [] };
-	const own = readRules(resolve(root, readSetting(root, "path", "core.excludesFile") || usual), top);
+	const own = resolve(root, readSetting(root, "path", "core.excludesFile") || usual);
+	const top = addFile({ folder: root, ignoreCase, files: [] }, own);
 
 	const names = relative(root, folder).split(sep).filter(Boolean);
-	return names.reduce(enterFolder, addFolderRules({ ...top, rules: own }));
+	return names.reduce(enterFolder, addFolderRules(top));
 }
 
-export function enterFolder(outer: IgnoreRules, name: string): IgnoreRules {
-	return addFolderRules({ ...outer, folder: join(outer.folder, name), prefix: `${outer.prefix}${name}/` });
+export function enterFolder({ folder, ignoreCase, files: outer }: IgnoreRules, name: string): IgnoreRules {
+	// The library ignores everything in an ignored folder. The caller has chosen to enter this one, so it is let in.
+	const files = outer.map(({ patterns, below }) => ({
+		patterns: ignore({ ignoreCase }).add([patterns, `!/${"*/".repeat(below.length + 1)}`]),
+		below: [...below, name],
+	}));
+	return addFolderRules({ folder: join(folder, name), ignoreCase, files });
 }
 
-export function isIgnored({ prefix, rules }: IgnoreRules, name: string, isFolder: boolean): boolean {
-	const path = asBytes(prefix + name);
-	const last = rules.findLast(
-		({ pattern, isForFolders }) => (isFolder || !isForFolders) && pattern.test(path),
-	);
-	return last !== undefined && !last.isNegated;
+export function isIgnored({ files }: IgnoreRules, name: string, isFolder: boolean): boolean {
+	for (const { patterns, below } of files.toReversed()) {
+		const { ignored, unignored } = patterns.test([...below, isFolder ? `${name}/` : name].join("/"));
+		if (ignored || unignored) return ignored;
+	}
+	return false;
 }
 
 function addFolderRules(at: IgnoreRules): IgnoreRules {
-	const files = [join(findRepository(at.folder), "info/exclude"), join(at.folder, ".gitignore")];
-	return { ...at, rules: [...at.rules, ...files.flatMap((file) => readRules(file, at))] };
+	return [join(findRepository(at.folder), "info/exclude"), join(at.folder, ".gitignore")].reduce(addFile, at);
+}
+
+function addFile(at: IgnoreRules, path: string): IgnoreRules {
+	const patterns = ignore({ ignoreCase: at.ignoreCase }).add(readIfFile(path));
+	return { ...at, files: [...at.files, { patterns, below: [] }] };
 }
 
 /** In a submodule or a linked worktree, `.git` is a file that names the repository. */
 function findRepository(folder: string): string {
-	const named = readIfFile(join(folder, ".git"), "utf8").replace(/^gitdir: /, "");
+	const named = readIfFile(join(folder, ".git")).replace(/^gitdir: /, "");
 	const own = resolve(folder, named.trim() || ".git");
-	return resolve(own, readIfFile(join(own, "commondir"), "utf8").trim());
+	return resolve(own, readIfFile(join(own, "commondir")).trim());
 }
 
 /** Returns an empty text if the setting is absent, or Git is. */
@@ -88,48 +77,6 @@ function readSetting(root: string, type: string, key: string): string {
 	return stdout?.trim() ?? "";
 }
 
-function readRules(file: string, { prefix, ignoresCase }: IgnoreRules): Rule[] {
-	const text = readIfFile(file, "latin1").replace(/^\xef\xbb\xbf/, "");
-	return text.split(/\r?\n|\r$/).flatMap((whole) => {
-		const line = whole.replace(/(\\.)| +$/gs, "$1");
-		const glob = line.replace(/^!|\/$/g, "");
-		const tokens = glob.replace(/^\//, "").match(TOKEN);
-		// Git matches nothing with an open bracket or a final backslash.
-		if (line.startsWith("#") || tokens === null || tokens.some((token) => token === "[" || token === "\\"))
-			return [];
-
-		const source =
-			literal(asBytes(prefix)) + (glob.includes("/") ? "" : "(?:.*/)?") + tokens.map(translate).join("");
-		const pattern = new RegExp(`^${source}$`, ignoresCase ? "si" : "s");
-		return [{ pattern, isNegated: line.startsWith("!"), isForFolders: line.endsWith("/") }];
-	});
-}
-
-function translate(token: string, index: number, tokens: readonly string[]): string {
-	if (token.startsWith("*")) {
-		if (token.endsWith("/")) return "(?:.*/)?";
-		const isWholeName = index === 0 || tokens[index - 1]?.endsWith("/");
-		return token !== "*" && isWholeName && index === tokens.length - 1 ? ".*" : "[^/]*";
-	}
-	if (token === "?") return "[^/]";
-	if (!token.startsWith("[")) return literal(token.slice(-1));
-
-	const isNegated = /^.[!^]/.test(token);
-	const items = token.slice(isNegated ? 2 : 1, -1).replace(SET_ITEM, (_, name, first, last = "") => {
-		if (name !== undefined) return Object.hasOwn(CLASSES, name) ? `${CLASSES[name]}` : "/";
-		return last > first ? `${literal(first)}-${literal(last)}` : literal(first);
-	});
-	return `(?!/)[${isNegated ? "^" : ""}${items}]`;
-}
-
-function literal(bytes: string): string {
-	return Buffer.from(bytes, "latin1").toString("hex").replace(/../g, "\\x$&");
-}
-
-function asBytes(path: string): string {
-	return Buffer.from(path).toString("latin1");
-}
-
-function readIfFile(path: string, encoding: BufferEncoding): string {
-	return existsSync(path) && statSync(path).isFile() ? readFileSync(path, encoding) : "";
+function readIfFile(path: string): string {
+	return existsSync(path) && statSync(path).isFile() ? readFileSync(path, "utf8") : "";
 }
