@@ -1,5 +1,5 @@
 /** The testnet's output: text, or one JSON object per line. */
-import { createColors } from "picocolors";
+import { createColors } from "../node/logging/colors.ts";
 
 type Tone = "plain" | "good" | "bad" | "notable" | "faint";
 
@@ -15,8 +15,7 @@ export function createReporter(
 	json: boolean,
 	stdout: { write(text: string): unknown; readonly isTTY?: boolean },
 ): Reporter {
-	const mayColor = !json && stdout.isTTY === true && process.env.NO_COLOR === undefined;
-	const { green, red, yellow, dim } = createColors(mayColor);
+	const { green, red, yellow, dim } = createColors(!json && stdout.isTTY);
 	const toned: Record<Tone, (text: string) => string> = {
 		plain: (text) => text,
 		good: green,

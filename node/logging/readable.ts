@@ -1,7 +1,7 @@
 /** Formats log lines for a terminal. Other destinations receive JSON (logger.ts). */
-import { createColors } from "picocolors";
+import { createColors } from "./colors.ts";
 
-const colors = createColors(process.env.NO_COLOR === undefined && process.env.TERM !== "dumb");
+const colors = createColors(true);
 const LEVELS: Readonly<Record<string, string>> = {
 	fatal: colors.red("fatal: "),
 	error: colors.red("error: "),

@@ -1,9 +1,8 @@
 /** Command output: tables by default, JSON with `--json`. */
-import { createColors } from "picocolors";
-import { AlthingError } from "#crypto/error.ts";
-import { printable } from "./text.ts";
 
-type Colors = ReturnType<typeof createColors>;
+import { AlthingError } from "#crypto/error.ts";
+import { type Colors, createColors } from "../../logging/colors.ts";
+import { printable } from "./text.ts";
 
 export interface Output {
 	readonly json: boolean;
@@ -41,9 +40,8 @@ export function createOutput(
 	{ stdout, stderr }: Streams,
 	explain?: (message: string) => string | undefined,
 ): Output {
-	const mayColor = process.env.NO_COLOR === undefined && process.env.TERM !== "dumb";
-	const colors = createColors(!json && mayColor && stdout.isTTY === true);
-	const errorColors = createColors(mayColor && stderr.isTTY === true);
+	const colors = createColors(!json && stdout.isTTY);
+	const errorColors = createColors(stderr.isTTY);
 	let isExplained = false;
 	/** @param isLast whether to repeat the note, which may have scrolled out of sight */
 	const print = (stream: Streams["stderr"], message: string, isLast = false) => {
