@@ -1,4 +1,6 @@
 /** Love plots: the absolute standardized mean difference of each covariate, before and after weighting. */
+
+import { scaleLinear } from "d3-scale";
 import { GRID, MUTED, SERIES } from "./colors.ts";
 import {
 	AXIS_PX,
@@ -13,7 +15,7 @@ import {
 	segment,
 	sumHeightsPx,
 } from "./figure.ts";
-import { linearScale, numberTicks } from "./scales.ts";
+import { numberTicks } from "./scales.ts";
 import { element, svgDocument, text } from "./svg.ts";
 
 export interface BalanceRow {
@@ -35,7 +37,7 @@ export function balancePlots(rows: readonly BalanceRow[]): string[] {
 		.sort((a, b) => b.before - a.before);
 	const largest =
 		1.05 * Math.max(2 * BALANCE_THRESHOLD, ...sorted.flatMap(({ before, after }) => [before, after]));
-	const x = linearScale([0, largest], [LEFT_PX, RIGHT_PX]);
+	const x = scaleLinear([0, largest], [LEFT_PX, RIGHT_PX]);
 	return pagesOf(sorted, ROWS_PER_PAGE).map((page) => {
 		const layout = layOutRows(
 			page.map(({ label }) => label),

@@ -1,4 +1,6 @@
 /** A decision curve (Vickers and Elkin 2006): the net benefit of a model beside that of treating everyone or nobody. */
+
+import { scaleLinear } from "d3-scale";
 import { MUTED, SERIES } from "./colors.ts";
 import {
 	AXIS_PX,
@@ -10,7 +12,7 @@ import {
 	segment,
 	verticalAxis,
 } from "./figure.ts";
-import { type Interval, linearScale, numberTicks } from "./scales.ts";
+import { type Interval, numberTicks } from "./scales.ts";
 import { element, line, svgDocument, text } from "./svg.ts";
 
 export interface NetBenefit {
@@ -34,8 +36,8 @@ export function drawDecisionCurve(points: readonly NetBenefit[]): string {
 		Math.max(1e-4, ...points.flatMap(({ interval, treatAll, other = 0 }) => [interval[1], treatAll, other]));
 	const bottom = -DEPTH * top;
 	const last = points.at(-1)!.threshold;
-	const x = linearScale([0, last], [PLOT.x, PLOT.x + PLOT.width]);
-	const y = linearScale([bottom, top], [PLOT.y + PLOT.height, PLOT.y]);
+	const x = scaleLinear([0, last], [PLOT.x, PLOT.x + PLOT.width]);
+	const y = scaleLinear([bottom, top], [PLOT.y + PLOT.height, PLOT.y]);
 	const place = ([threshold, benefit]: Point): Point => [x(threshold), y(Math.max(bottom, benefit))];
 	const trace = (pick: (point: NetBenefit) => number) =>
 		points.map((point): Point => [point.threshold, pick(point)]);

@@ -1,4 +1,6 @@
 /** Forest plots: one row for each estimate, with its interval drawn and written out. */
+
+import { scaleLinear } from "d3-scale";
 import { GRID, INK, MUTED, SERIES } from "./colors.ts";
 import {
 	AXIS_PX,
@@ -17,7 +19,7 @@ import {
 	shrinkToFit,
 	sumHeightsPx,
 } from "./figure.ts";
-import { type Interval, linearScale, numberText, numberTicks, type Scale, type Tick } from "./scales.ts";
+import { type Interval, numberText, numberTicks, type Scale, type Tick } from "./scales.ts";
 import { element, rectangle, svgDocument, text } from "./svg.ts";
 
 export interface ForestRow {
@@ -72,7 +74,7 @@ export function forestPlots({
 }: Forest): string[] {
 	const { labelsPx, leftPx } = countTitle === undefined ? PLAIN : COUNTED;
 	const range = rangeOf(rows, isRatio, neutral);
-	const x = linearScale(range, [leftPx, RIGHT_PX]);
+	const x = scaleLinear(range, [leftPx, RIGHT_PX]);
 	const ticks = isRatio ? ratioTicks(range) : numberTicks(range);
 	const bold = { ...LABEL, isBold: true };
 	const [lastTitle] = layOutRows([titles[1]], LAST_TITLE_PX, HEAD_PX);

@@ -1,7 +1,9 @@
 /** A model's metric over the rounds of its training, with a band if the metric is noisy. */
+
+import { scaleLinear } from "d3-scale";
 import { SERIES } from "./colors.ts";
 import { AXIS_PX, band, FIGURE_WIDTH_PX, horizontalAxis, type Point, verticalAxis } from "./figure.ts";
-import { type Interval, linearScale, numberTicks } from "./scales.ts";
+import { type Interval, numberTicks } from "./scales.ts";
 import { element, line, svgDocument } from "./svg.ts";
 
 export interface Measurement {
@@ -21,8 +23,8 @@ export function learningCurve(metric: string, measurements: readonly Measurement
 	const room = 0.05 * (largest - least || Math.abs(largest) || 1);
 	const range: Interval = [least - room, largest + room];
 	const rounds: Interval = [0, Math.max(1, measurements.at(-1)!.rounds)];
-	const x = linearScale(rounds, [PLOT.x, PLOT.x + PLOT.width]);
-	const y = linearScale(range, [PLOT.y + PLOT.height, PLOT.y]);
+	const x = scaleLinear(rounds, [PLOT.x, PLOT.x + PLOT.width]);
+	const y = scaleLinear(range, [PLOT.y + PLOT.height, PLOT.y]);
 	const points = measurements.map((one): Point => [x(one.rounds), y(one.value)]);
 	const edge = (side: 0 | 1) =>
 		measurements.flatMap((one): Point[] => (one.interval ? [[x(one.rounds), y(one.interval[side])]] : []));

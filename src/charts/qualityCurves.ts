@@ -1,4 +1,6 @@
 /** A classifier's ROC curve and calibration curve, side by side. */
+
+import { scaleLinear } from "d3-scale";
 import { MUTED, SERIES } from "./colors.ts";
 import {
 	AXIS_PX,
@@ -11,7 +13,7 @@ import {
 	segment,
 	verticalAxis,
 } from "./figure.ts";
-import { type Interval, linearScale, numberTicks, type Tick } from "./scales.ts";
+import { type Interval, numberTicks, type Tick } from "./scales.ts";
 import { type Box, element, line, svgDocument, text } from "./svg.ts";
 
 export interface QualityCurves {
@@ -120,8 +122,8 @@ function square(
 	{ range, ticks }: Axis,
 	[title, across, upward]: readonly [string, string, string],
 ) {
-	const x = linearScale(range, [plot.x, plot.x + plot.width]);
-	const y = linearScale(range, [plot.y + plot.height, plot.y]);
+	const x = scaleLinear(range, [plot.x, plot.x + plot.width]);
+	const y = scaleLinear(range, [plot.y + plot.height, plot.y]);
 	const place = ([a, b]: Point): Point => [x(a), y(b)];
 	const frame = [
 		text(plot.x, plot.y - 14, title, { sizePx: 13, isBold: true, widthPx: plot.width }),

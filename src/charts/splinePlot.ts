@@ -1,4 +1,6 @@
 /** The effect of a number as a curve with its band, and marks at the knots of its spline. */
+
+import { scaleLinear } from "d3-scale";
 import { MUTED, SERIES } from "./colors.ts";
 import {
 	AXIS_PX,
@@ -11,7 +13,7 @@ import {
 	verticalAxis,
 } from "./figure.ts";
 import { ratioTicks } from "./forestPlot.ts";
-import { dateTicks, type Interval, linearScale, numberTicks } from "./scales.ts";
+import { dateTicks, type Interval, numberTicks } from "./scales.ts";
 import { element, line, svgDocument, text } from "./svg.ts";
 
 type Level = "estimate" | "lower" | "upper";
@@ -38,8 +40,8 @@ export function splinePlot({ variable, isDate, effect, isRatio, points, knots, n
 	const bottom = plot.y + plot.height;
 	const values: Interval = [points[0]!.value, points.at(-1)!.value];
 	const effects = rangeOf(points, isRatio ? MAX_LOG_RATIO : Number.POSITIVE_INFINITY);
-	const x = linearScale(values, [plot.x, plot.x + plot.width]);
-	const y = linearScale(effects, [bottom, plot.y]);
+	const x = scaleLinear(values, [plot.x, plot.x + plot.width]);
+	const y = scaleLinear(effects, [bottom, plot.y]);
 
 	const trace = (level: Level, shown = points) =>
 		shown.flatMap(({ value, [level]: height }): Point[] =>

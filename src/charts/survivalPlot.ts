@@ -1,4 +1,6 @@
 /** Survival or incidence curves with bands and censor marks, above a table of the numbers at risk. */
+
+import { scaleLinear } from "d3-scale";
 import { MUTED, SERIES } from "./colors.ts";
 import {
 	AXIS_PX,
@@ -16,7 +18,7 @@ import {
 	sumHeightsPx,
 	verticalAxis,
 } from "./figure.ts";
-import { linearScale, numberTicks, type Scale, type Tick } from "./scales.ts";
+import { numberTicks, type Scale, type Tick } from "./scales.ts";
 import { element, line, svgDocument, text, textWidthPx } from "./svg.ts";
 
 interface CurvePoint {
@@ -91,8 +93,8 @@ function pageOf(
 	const left = Math.max(80, labelPx + 50);
 	const plot = { x: left, y: 12, width: FIGURE_WIDTH_PX - left - 24, height: PLOT_HEIGHT_PX };
 	const bottom = plot.y + plot.height;
-	const x = linearScale([0, lastTime || 1], [plot.x, plot.x + plot.width]);
-	const y = linearScale([floor, top], [bottom, plot.y]);
+	const x = scaleLinear([0, lastTime || 1], [plot.x, plot.x + plot.width]);
+	const y = scaleLinear([floor, top], [bottom, plot.y]);
 	const shapes = curves.map((curve) => shapesOf(curve, x, y, hasSteps, isIncidence ? 0 : 1));
 	const tableTop = bottom + AXIS_PX + 8;
 	const layout = layOutRows(

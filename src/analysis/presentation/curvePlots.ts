@@ -1,7 +1,9 @@
 /** Plots score against epsilon, for one job's Pareto frontier or for several jobs. */
+
+import { scaleLinear, scaleLog } from "d3-scale";
 import { bottomAxis, leftAxis } from "../../charts/axes.ts";
 import { INK, MUTED, SERIES, SHADE } from "../../charts/colors.ts";
-import { linearScale, logarithmicScale, numberTicks, type Scale } from "../../charts/scales.ts";
+import { numberTicks, type Scale } from "../../charts/scales.ts";
 import { type Box, element, line, text } from "../../charts/svg.ts";
 import type { Curve } from "../sweeps/curve.ts";
 import type { Pareto } from "../sweeps/pareto.ts";
@@ -83,8 +85,8 @@ function subtitleOf(conditions: Conditions, { score }: Estimate): string {
 function frameFor({ score }: Conditions, main: readonly Estimate[], others: readonly Estimate[]): Frame {
 	const epsilons = [...new Set(main.map(({ setting }) => setting.epsilon!))].sort((a, b) => a - b);
 	const scores = scoreRange([...main.flatMap(bandOf), ...others.map((other) => other.score.mean)]);
-	const x = logarithmicScale([epsilons[0]! / 1.15, epsilons.at(-1)! * 1.15], [PLOT.x, RIGHT]);
-	const y = linearScale(scores, [BOTTOM, PLOT.y]);
+	const x = scaleLog([epsilons[0]! / 1.15, epsilons.at(-1)! * 1.15], [PLOT.x, RIGHT]);
+	const y = scaleLinear(scores, [BOTTOM, PLOT.y]);
 	const caption = { anchor: "middle", color: MUTED } as const;
 	const axes = [
 		...leftAxis(

@@ -1,7 +1,9 @@
 /** Plots Sobol indices as bars, with each parameter's main effect below them. */
+
+import { scaleLinear, scaleLog } from "d3-scale";
 import { bottomAxis, leftAxis } from "../../charts/axes.ts";
 import { INK, SERIES, SHADE } from "../../charts/colors.ts";
-import { linearScale, logarithmicScale, numberTicks } from "../../charts/scales.ts";
+import { numberTicks } from "../../charts/scales.ts";
 import { type Box, line, rectangle, text } from "../../charts/svg.ts";
 import type { Sensitivity } from "../sweeps/sensitivity.ts";
 import type { Share } from "../sweeps/sobol.ts";
@@ -41,7 +43,7 @@ export function sensitivityPlot(conditions: Conditions, found: Sensitivity): str
 function bars(box: Box, { parameters, unexplained }: Sensitivity): string[] {
 	const shares = [unexplained, ...parameters.flatMap(({ total, firstOrder }) => [total, firstOrder])];
 	const largest = Math.max(0.1, ...shares.flatMap(({ estimate, interval }) => [estimate, interval[1]]));
-	const x = linearScale([0, largest], [box.x, box.x + box.width]);
+	const x = scaleLinear([0, largest], [box.x, box.x + box.width]);
 	const middleOf = (row: number) => box.y + (row + 0.5) * ROW_PX;
 	const name = (row: number, label: string) =>
 		text(box.x - 8, middleOf(row) + 4, label, { anchor: "end", sizePx: 12 });
@@ -70,15 +72,12 @@ function bars(box: Box, { parameters, unexplained }: Sensitivity): string[] {
 
 function mainEffects(box: Box, { parameters }: Sensitivity): string[] {
 	const scores = scoreRange(parameters.flatMap(({ mainEffect }) => mainEffect.map(({ score }) => score)));
-	const y = linearScale(scores, [box.y + box.height, box.y]);
+	const y = scaleLinear(scores, [box.y + box.height, box.y]);
 	const width = (box.width + PANEL_GAP_PX) / parameters.length - PANEL_GAP_PX;
 	return parameters.flatMap(({ parameter, mainEffect }, i) => {
 		const panel = { ...box, x: box.x + i * (width + PANEL_GAP_PX), width };
 		const values = mainEffect.map(({ value }) => value);
-		const x = logarithmicScale(
-			[values[0]! / 1.01, values.at(-1)! * 1.01],
-			[panel.x + 12, panel.x + width - 12],
-		);
+		const x = scaleLog([values[0]! / 1.01, values.at(-1)! * 1.01], [panel.x + 12, panel.x + width - 12]);
 		const positions = mainEffect.map(({ value, score }): Position => [x(value), y(score)]);
 		return [
 			...leftAxis(

@@ -1,8 +1,8 @@
 /** Lays out a column's cells along one axis of a plot. */
+import { scaleLinear } from "d3-scale";
 import {
 	dateTicks,
 	type Interval,
-	linearScale,
 	numberTicks,
 	squareRootScale,
 	squareRootTicks,
@@ -60,7 +60,7 @@ function listedAxis({ column, cells }: EffectAxis, captions: Captions, pixels: I
 		? possible.toSorted((a, b) => cells[b]!.share - cells[a]!.share).slice(0, MAX_CATEGORIES)
 		: possible;
 	const chosen = captions.model.kind === "unmeasured_network" ? "first" : "most common";
-	const scale = linearScale([0, shown.length], pixels);
+	const scale = scaleLinear([0, shown.length], pixels);
 	return {
 		spans: shown.map((cell, i) => ({ cell, fromPx: scale(i), toPx: scale(i + 1) })),
 		ticks: shown.map((cell, i) => ({
@@ -86,11 +86,11 @@ function scaledAxis(
 	);
 	const isStretched = !isDate && !captions.isNetwork && low > CROWDED.records * (1 - shares.at(-1)!);
 	const mayBeMissing = captions.isPossible(column, cells.at(-1)!);
-	const along = linearScale([0, 1], pixels);
+	const along = scaleLinear([0, 1], pixels);
 	const end = mayBeMissing ? BESIDE_MISSING[0] : 1;
 	const overhang = captions.isNetwork ? 0 : OVERHANG;
 	const valuePixels: Interval = [along(overhang), along(end - overhang)];
-	const scale = (isStretched ? squareRootScale : linearScale)(bounds, valuePixels);
+	const scale = (isStretched ? squareRootScale : scaleLinear)(bounds, valuePixels);
 	const round = isDate ? dateTicks(bounds) : isStretched ? squareRootTicks(bounds) : numberTicks(bounds);
 	const missing = { cell: cells.length - 1, fromPx: along(BESIDE_MISSING[1]), toPx: along(1) };
 	return {

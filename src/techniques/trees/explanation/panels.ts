@@ -1,7 +1,9 @@
 /** Plots one effect: a curve for a number or date, bars for categories, or a heat map for a pair. */
+
+import { scaleLinear } from "d3-scale";
 import { bottomAxis, leftAxis, legend, SMALL_PRINT } from "#src/charts/axes.ts";
 import { divergingColor, SERIES, SHADE } from "#src/charts/colors.ts";
-import { type Interval, linearScale, numberTicks, type Tick } from "#src/charts/scales.ts";
+import { type Interval, numberTicks, type Tick } from "#src/charts/scales.ts";
 import { type Box, element, line, rectangle, text } from "#src/charts/svg.ts";
 import { type Captions, percentText, type Stretch, signedText } from "./captions.ts";
 import { type ColumnAxis, columnAxis, middleOf, type Span } from "./columnAxis.ts";
@@ -52,7 +54,7 @@ function steps(axis: EffectAxis, series: readonly Series[], captions: Captions, 
 	const top = series.length > 1 ? 42 : 28;
 	const bottom = 206;
 	const plot = { x: 38, y: top, width: 274, height: bottom - top };
-	const y = linearScale(range, [
+	const y = scaleLinear(range, [
 		bottom - (captions.isNetwork ? MISSING_LABEL_PX : DENSITY.heightPx) - 6,
 		top,
 	]);
@@ -113,7 +115,7 @@ function bars(axis: EffectAxis, series: readonly Series[], captions: Captions, r
 		y: 42,
 		height: 164,
 	};
-	const x = linearScale(range, [plot.x, plot.x + plot.width]);
+	const x = scaleLinear(range, [plot.x, plot.x + plot.width]);
 	const { spans, ticks, note } = columnAxis(axis, captions, [plot.y, plot.y + plot.height]);
 	const height = Math.min(18, (0.75 * plot.height) / spans.length / series.length);
 	const rows = spans.flatMap((span, row) => [

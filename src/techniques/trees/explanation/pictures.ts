@@ -1,8 +1,10 @@
 /** Renders a model's importances and curves as SVG files, with notes on how to read them. */
+
+import { scaleLinear } from "d3-scale";
 import { bottomAxis, SMALL_PRINT } from "#src/charts/axes.ts";
 import { MUTED, SERIES } from "#src/charts/colors.ts";
 import { FIGURE_WIDTH_PX, type Figure, pagedFigures, pagesOf } from "#src/charts/figure.ts";
-import { type Interval, linearScale, numberText, numberTicks } from "#src/charts/scales.ts";
+import { type Interval, numberText, numberTicks } from "#src/charts/scales.ts";
 import { element, rectangle, svgDocument, text } from "#src/charts/svg.ts";
 import { hasUnnamedCategory, nameCodesPart, OWN_MARK } from "#src/data/features/codeNames.ts";
 import type { Captions, ExplainedModel } from "./captions.ts";
@@ -126,7 +128,7 @@ function importancesSvg(effects: readonly Effect[], captions: Captions): string 
 	]);
 	const plot = { x: 270, y: head.heightPx, width: 420, height: shown.length * rowPx };
 	const range: Interval = [0, shown[0]!.importance || 1];
-	const x = linearScale(range, [plot.x, plot.x + plot.width]);
+	const x = scaleLinear(range, [plot.x, plot.x + plot.width]);
 	const rows = shown.flatMap((effect, row) => {
 		const [y, end] = [plot.y + row * rowPx, x(effect.importance)];
 		return [
