@@ -41,11 +41,10 @@ export interface TestnetJob {
  */
 export async function testnetJob(
 	options: Pick<TestnetOptions, "job" | "nodes" | "rounds" | "epsilon" | "drop" | "attack">,
-	onNote?: (note: string) => void,
 ): Promise<TestnetJob> {
 	const { job: file, nodes } = options;
 	const text = await readFile(file, "utf8");
-	const written = parseAnyJob(text, file, onNote);
+	const written = parseAnyJob(text, file);
 	const description = catalog.get(written.data.set)?.description;
 	const isKeyed = written.data.set === PATIENTS;
 	if (description === undefined && !isKeyed)

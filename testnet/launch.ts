@@ -183,9 +183,7 @@ class Testnet {
 	/** Runs a job on a bundled dataset. */
 	async #runShipped(): Promise<boolean> {
 		const options = this.#options;
-		const job = await testnetJob(options, (notice) =>
-			this.#reporter.say("notice", notice, { notice }, "notable"),
-		);
+		const job = await testnetJob(options);
 		const { set } = job.spec.data;
 		if (set === PATIENTS) return await this.#runKeyed(job);
 		const slices = poisonedSlices(await sliceDataset(set, options.nodes), options);

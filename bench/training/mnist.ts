@@ -11,7 +11,6 @@ import {
 	type ResolvedJobSpec,
 	resolveJobSpec,
 } from "../../src/techniques/training/job/jobSpec.ts";
-import { withTightNoise } from "../../src/techniques/training/job/privacyChoice.ts";
 import { HELD_OUT_FRACTION, type LocalData } from "../../src/techniques/training/local/localData.ts";
 import { planTraining } from "../../src/techniques/training/plan/plan.ts";
 import { splitShareOf, widestFastSet } from "../../src/techniques/training/plan/trainingPlan.ts";
@@ -43,7 +42,7 @@ export const mnist: Bench<Options> = {
 	notes: [
 		"The job runs on the testnet's non-IID split. Accuracy is measured without noise on 2,000 records that no organization holds.",
 		"The organizations run in one process, with the node's own plan, sampling, clipping, noise and release. Their vectors are added without masks, which gives the same sum. Nobody drops out.",
-		"Only the row with tight noise has `privacy.tightNoise`. Its rounds after the first are fast ones, and its noise multiplier is theirs.",
+		"With the default tolerance, the rounds after the first are fast ones, and the noise multiplier is theirs.",
 		"Opacus trains on the same records from the same initial parameters, with the same sampling rate, steps, clipping, optimizer and delta. Its PRV accountant calibrates the noise.",
 		"The noise multiplier is the standard deviation of all noise on a step's sum, in clipping norms. Althing draws its samples and noise from the system's generator, so its runs do not repeat.",
 	],
@@ -70,14 +69,12 @@ async function compared(spec: ResolvedJobSpec, records: Records, seeds: readonly
 	const runs: Run[] = [];
 	const strict: Outcome[] = [];
 	const tolerant: Outcome[] = [];
-	const tight: Outcome[] = [];
 	for (const seed of seeds) {
 		const { outcome, ...initial } = await trainWithAlthing(spec, NO_TOLERANCE, records, seed);
 		runs.push({ spec, seed, ...initial });
 		strict.push(outcome);
 		tolerant.push((await trainWithAlthing(spec, DEFAULT_TOLERANCE, records, seed)).outcome);
-		tight.push((await trainWithAlthing(withTightNoise(spec), DEFAULT_TOLERANCE, records, seed)).outcome);
-		console.error(`Althing, seed ${seed}: ${JSON.stringify([outcome, tolerant.at(-1), tight.at(-1)])}`);
+		console.error(`Althing, seed ${seed}: ${JSON.stringify([outcome, tolerant.at(-1)])}`);
 	}
 	const train = records.sites.map((site) => site.train as Dataset);
 	const { versions, outcomes } = await trainWithOpacus(python, runs, train, records.test);
@@ -88,7 +85,6 @@ async function compared(spec: ResolvedJobSpec, records: Records, seeds: readonly
 			Opacus: outcomes,
 			"Althing, no tolerance": strict,
 			"Althing, default tolerance": tolerant,
-			"Althing, tight noise": tight,
 		},
 	};
 }

@@ -146,10 +146,7 @@ export class TrainAccounts implements TrainService {
 				"usage.invalid",
 				`These records are registered as dataset ${dataset}, which has since been extended. Repeat its last training with \`althing train --again ${dataset}\`, or train with different options using \`althing train --data ${dataset}\`.`,
 			);
-		const spec = resolveSpecification(
-			asProposed(checkAnyJob(given, () => {})),
-			datasets.get(dataset)?.description,
-		);
+		const spec = resolveSpecification(asProposed(checkAnyJob(given)), datasets.get(dataset)?.description);
 		if (techniqueOf(spec).alone !== true || spec.data.set !== dataset)
 			throw new AlthingError(
 				"job.invalid",

@@ -7,7 +7,6 @@ import {
 	markNotFinite,
 	uncappedMetrics,
 } from "../../src/techniques/training/evaluation/uncappedEvaluation.ts";
-import { isUncapped } from "../../src/techniques/training/evaluation/uncappedJobs.ts";
 import { isForApp, loopOf } from "../../src/techniques/training/job/loopChoice.ts";
 import { readUncappedAnswer } from "../../src/techniques/training/local/uncappedAnswers.ts";
 import { errorOf } from "../../src/techniques/training/release/labelUnit.ts";
@@ -38,7 +37,8 @@ function isCurveEvaluation({ spec, facts }: Request): boolean {
 /** Returns the means over the node's test set. */
 function testFigures(request: Request, answer: Facts): SiteFigures | undefined {
 	const { spec, requested } = request;
-	const metrics = isUncapped(spec) ? readUncappedMeans(request, answer) : readCappedMeans(request, answer);
+	const isExact = spec.privacy.mechanism === "none";
+	const metrics = isExact ? readUncappedMeans(request, answer) : readCappedMeans(request, answer);
 	if (requested === 0 || metrics === undefined) return undefined;
 
 	const reported = selectReportable(spec, metrics, readScoreKind(answer));
@@ -89,10 +89,10 @@ function readCappedMeans({ spec, requested }: Request, answer: Facts): Means | u
 /** Returns the metrics that a Flower app or a FLARE script reported, as the federation's sum counts them. */
 function reportedFigures({ spec, facts }: Request, answer: Facts): SiteFigures | undefined {
 	const { weight, examples = weight } = answer;
-	const namedMetrics = namedMetricsOf(spec.training).flatMap(({ name, low, high }) => {
+	const namedMetrics = namedMetricsOf(spec.training).flatMap(({ name }) => {
 		const value = answer[`metric:${name}`];
 		if (typeof value !== "number") return [];
-		const counted = isUncapped(spec) ? markNotFinite(value) : Math.min(high, Math.max(low, value));
+		const counted = markNotFinite(value);
 		return Number.isNaN(counted) ? [] : [{ name, value: counted }];
 	});
 	if (!isPositive(weight) || namedMetrics.length === 0) return undefined;

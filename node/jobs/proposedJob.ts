@@ -25,7 +25,7 @@ export function proposedJob(
 	const notices: string[] = [];
 	const job = dropSamplingOfPair(named, charter, (notice) => notices.push(notice));
 	const descriptionOf = (name: string) => datasets.get(name)?.description;
-	const checked = checkAnyJob(job, (notice) => notices.push(notice), descriptionOf);
+	const checked = checkAnyJob(job);
 	const floor = charter.rules.privacyFloor;
 	const chosen = withChosenPrivacy(checked, job, descriptionOf(checked.data.set), floor);
 	const proposed = asProposed(chosen, floor.smallestCell);

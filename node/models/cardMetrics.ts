@@ -1,6 +1,5 @@
 /** The test set metrics on a model card, and their caveats. */
 
-import { isEdition5 } from "../../src/jobs/edition.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import { type Interval, roundedInterval } from "../../src/statistics/presentation/digits.ts";
 import {
@@ -43,8 +42,8 @@ export function cardMetrics(
 		add(`held-out ${label.column}: mean error`, shown.meanError, shown.meanErrorInterval);
 		add("standard error of it, by noise", shown.meanErrorMargin);
 	}
-	// A built-in regression's loss is on scaled labels, and would mean nothing to a reader. Earlier versions did not mark a cap.
-	if (!hasError || (model.kind === "trainer" && (isEdition5(spec) || shown.lossCap !== undefined)))
+	// A built-in regression's loss is on scaled labels, and would mean nothing to a reader.
+	if (!hasError || model.kind === "trainer")
 		add(
 			shown.lossAtCap ? "held-out loss, capped" : "held-out loss",
 			shown.evaluationLoss,
@@ -82,7 +81,7 @@ export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number
 		return ["This model has no metrics, because it was fitted to all records, including the test set."];
 	const { evaluatedRounds } = shown;
 	// `model evaluate` cannot run a trainer's model.
-	const isUnmeasurable = spec.model.kind === "trainer" && isEdition5(spec) && rounds >= training.rounds;
+	const isUnmeasurable = spec.model.kind === "trainer" && rounds >= training.rounds;
 	if (evaluatedRounds === undefined && isUnmeasurable)
 		return ["This model has no metrics, because its trainer reported none for it."];
 	if (evaluatedRounds === undefined)

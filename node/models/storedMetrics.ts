@@ -2,8 +2,8 @@
  * Applies `selectReportable` to stored metrics that have not been through it: those that earlier versions stored, and those
  * that were rebuilt from the journal. A job then shows the same metrics before and after an upgrade or a restore.
  */
+import { hasCappedMetrics } from "../../src/jobs/stored/trainings.ts";
 import { metricEntries } from "../../src/techniques/training/evaluation/namedMetrics.ts";
-import { isUncapped } from "../../src/techniques/training/evaluation/uncappedJobs.ts";
 import {
 	type ReportingJob,
 	selectReportable,
@@ -17,7 +17,7 @@ type Metrics = Readonly<Record<string, number | undefined>>;
 export function selectStoredMetrics(spec: object, metrics: Metrics): Metrics {
 	// A selection marks a trainer's loss with its cap. It must not be repeated, because it may have used the trainer's statement.
 	if (metrics.loss === undefined || metrics.lossCap !== undefined) return metrics;
-	if (isUncapped(spec as Parameters<typeof isUncapped>[0])) return metrics;
+	if (!hasCappedMetrics(spec as Parameters<typeof hasCappedMetrics>[0])) return metrics;
 
 	const present = Object.entries(metrics).filter(([, value]) => value !== undefined);
 	return selectReportable(spec as ReportingJob, Object.fromEntries(present) as Record<string, number>);

@@ -84,7 +84,6 @@ export const LONG_TESTS = [
 	"src/techniques/training/{clear,drift,persons,tightNoise}",
 	"src/techniques/training/additive/{cells,survival}",
 	"src/techniques/training/evaluation/qualityMetrics",
-	"src/techniques/training/job/retiredOptions",
 	"src/techniques/training/local/{attachedTrainer,rehearsal}",
 	"src/techniques/training/narrow/narrowRing",
 	"src/techniques/training/plan/{adaptiveNoise,boundedWeight,sharedRounds}",

@@ -116,7 +116,6 @@ function withoutLoopKeys<Spec extends Specification>(spec: Spec): Spec {
 
 /**
  * Parses a job file that may leave its model, its protocol, privacy defaults and the details of its trainer to the submitting node.
- * Retired options stay as written, because their replacement depends on that node's schema of the dataset.
  * @throws AlthingError `job.invalid_file` with the file, line, column and key; `job.invalid`
  */
 export function parseOpenJob(text: string, file: string): OpenJob {

@@ -44,55 +44,33 @@ const headKeys = namesTechnique.extend({
 export const jobHeadSchema = z.preprocess(withTechnique, headKeys);
 
 /**
- * Parses a job file of any technique, written for this version or an earlier one.
- * @param onNote receives a notice if a retired option was replaced
+ * Parses a job file of any technique.
  * @throws AlthingError `job.invalid_file` with the file, line, column and key; `job.invalid`
  */
-export function parseAnyJob(text: string, file: string, onNote?: (note: string) => void): Specification {
+export function parseAnyJob(text: string, file: string): Specification {
 	const technique = techniqueOf(readSpecification(text, file, jobHeadSchema));
-	return inThisVersion(
-		technique.validated(readSpecification(text, file, technique.schema), file),
-		file,
-		onNote,
-	);
+	const spec = technique.validated(readSpecification(text, file, technique.schema), file);
+	technique.refuseRemovedOptions?.(spec, file);
+	return spec;
 }
 
 /**
  * Checks a job that was submitted over RPC, as {@link parseAnyJob} checks a file.
- * @param schemaOf this organization's schema of a dataset, on which the replacement of a retired option can depend
  * @throws AlthingError `job.invalid`
  */
-export function checkAnyJob(
-	value: unknown,
-	onNote?: (note: string) => void,
-	schemaOf?: (dataset: string) => DatasetSchema | undefined,
-): Specification {
+export function checkAnyJob(value: unknown): Specification {
 	const spec = checkSignedJob(withMiddles(value));
-	return inThisVersion(spec, "job", onNote, schemaOf?.(spec.data.set));
+	techniqueOf(spec).refuseRemovedOptions?.(spec, "job");
+	return spec;
 }
 
 /**
- * Checks a signed job, which may come from an earlier version. Retired options are not replaced, because that
- * would change its hash.
+ * Checks a signed job. It may be a stored one, so removed options are not refused.
  * @throws AlthingError `job.invalid`
  */
 export function checkSignedJob(value: unknown): Specification {
 	const technique = techniqueOf(checkSpecification(value, techniqueSchema));
 	return technique.validated(checkSpecification(value, technique.schema), "job");
-}
-
-/** Replaces a valid job's retired options. @throws AlthingError `job.invalid` if one has no replacement */
-function inThisVersion(
-	spec: Specification,
-	where: string,
-	onNote?: (note: string) => void,
-	own?: DatasetSchema,
-): Specification {
-	const technique = techniqueOf(spec);
-	const replaced = technique.replaced?.(spec, where, own);
-	if (replaced === undefined) return spec;
-	onNote?.(replaced.note);
-	return technique.validated(replaced.spec, where);
 }
 
 /**

@@ -11,7 +11,6 @@ import { AlthingError } from "../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../data/derivation/derivationText.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import { type Disclosure, withCorruption, withRecipientNamed } from "../jobs/disclosure.ts";
-import { isEdition5, type WithEdition } from "../jobs/edition.ts";
 import { statusOf } from "../jobs/featureStatus.ts";
 import { choiceFacts } from "../jobs/keys/columnChoices.ts";
 import { withBucketsNote } from "../jobs/results/bucketNames.ts";
@@ -96,9 +95,7 @@ export function disclosureOf(spec: Specification): Disclosure {
 		...statusOf([mayRunFastRounds(traits) && !isPair && "fastRounds"], declared),
 	};
 	// Under a *hard limit*, even a round that is computed twice stays within the job's epsilon (hardLimit.ts).
-	// A job without the edition may have members whose software lacks that limit, so it keeps the statement
-	// that they approve.
-	const isHeld = isEdition5(spec as WithEdition) && isHeldToPlan(spec, traits);
+	const isHeld = isHeldToPlan(spec, traits);
 	const noised = isPrivateWithoutMasks(spec, traits) ? withOwnNoise(labeled, isHeld) : labeled;
 	const stated = isOfTwo ? withPartner(noised) : noised;
 	const own = choices ? withTestedKeys(stated) : stated;

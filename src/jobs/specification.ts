@@ -5,13 +5,12 @@ import { withMiddles } from "../data/features/middles.ts";
 import type { DatasetSchema } from "../data/schema.ts";
 import { checkValue } from "../yaml/issues.ts";
 import { readYaml } from "../yaml/read.ts";
-import type { WithEdition } from "./edition.ts";
 
 /** Whom a job's start waits for. A list holds peer ids. */
 export type WaitFor = "all" | "quorum" | string[];
 
 /** A job of any technique. */
-export interface Specification extends WithEdition {
+export interface Specification {
 	readonly name: string;
 	readonly technique: string;
 	readonly description?: string | undefined;

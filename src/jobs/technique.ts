@@ -85,12 +85,11 @@ export interface Technique<
 	 */
 	validated(spec: Submitted, where: string): Submitted;
 	/**
-	 * Maps retired options to their replacements. Returns undefined if the job uses none.
+	 * Refuses a new job with an option that {@link schema} reads only because stored jobs may have it.
 	 * @param where the name of the job in error messages
-	 * @param own this organization's schema of the dataset, if it is known
-	 * @throws AlthingError `job.invalid` if an option has no replacement
+	 * @throws AlthingError `job.invalid`
 	 */
-	replaced?(spec: Submitted, where: string, own?: DatasetSchema): Replaced<Submitted> | undefined;
+	refuseRemovedOptions?(spec: Submitted, where: string): void;
 	/**
 	 * Fills in the defaults that only new jobs get. A signed job is resolved again whenever it is loaded, so a
 	 * new default in {@link resolved} would change jobs that are already signed.
@@ -190,11 +189,4 @@ export interface Protocols<Resolved> {
 	 * @param records the number of records in the largest dataset
 	 */
 	effort(spec: Resolved, who: Participation, records: number): Promise<Effort>;
-}
-
-/** A job whose retired options have been replaced. */
-export interface Replaced<Submitted> {
-	readonly spec: Submitted;
-	/** A notice for the submitter. */
-	readonly note: string;
 }

@@ -105,9 +105,8 @@ it("measures and trains after one approval each, across restarts, and only once"
 	expect(details[2]!.fileWarnings!.join("\n")).toMatch(/^(?=.*"weight")(?=.*"sex")/s);
 	expect(details[0]!.finalEvaluation?.auc).toBeGreaterThan(0.75);
 
-	// Under the edition, the acceptances state their budgets' limits in fields, which outlast the restarts.
+	// The acceptances state their budgets' limits in fields, which outlast the restarts.
 	const measured = await a.call("job.show", { job });
-	expect(measured.spec.edition).toBe(5);
 	expect(measured.participants.map(({ reason }) => reason)).toEqual(
 		fleet.nodes.map(() => expect.stringMatching(/budget of epsilon [\d.]+ at delta \S+$/)),
 	);

@@ -123,11 +123,22 @@ describe.each(RELEASED_COMMITS)("the example files of %s", (commit) => {
 		expect(writtenFiles[kind].safeParse(parse(text)).error).toBeUndefined();
 	});
 
-	it.each(jobs)("$from is planned, and keeps its hash", ({ from, kind, text, specificationHash: hash }) => {
-		expect(toHex(specificationHash(resolveSpecification(checkSignedJob(asSigned(parse(text))))))).toBe(hash);
-		const spec = resolveSpecification(parseAnyJob(text, from));
-		const isForTwo = ["psi job", "encrypted regression job"].includes(kind) || /protocol: garbled/.test(text);
-		const plan = planJob(spec, isForTwo ? TWO_PARTIES : TEN_PARTIES);
-		expect(plan.rounds).toBeGreaterThan(0);
-	});
+	it.each(jobs)(
+		"$from keeps its hash, and is planned unless its mode was removed",
+		({ from, kind, text, specificationHash: hash }) => {
+			expect(toHex(specificationHash(resolveSpecification(checkSignedJob(asSigned(parse(text))))))).toBe(
+				hash,
+			);
+			if (/mode: (bucketed|strict)/.test(text)) {
+				expect(() => parseAnyJob(text, from)).toThrow("is no longer supported");
+				return;
+			}
+
+			const spec = resolveSpecification(parseAnyJob(text, from));
+			const isForTwo =
+				["psi job", "encrypted regression job"].includes(kind) || /protocol: garbled/.test(text);
+			const plan = planJob(spec, isForTwo ? TWO_PARTIES : TEN_PARTIES);
+			expect(plan.rounds).toBeGreaterThan(0);
+		},
+	);
 });

@@ -53,7 +53,6 @@ function planJob(layout: Resnet["layout"], rounds: number, narrowRing: boolean) 
 	const spec = resolveJobSpec(
 		checkJobSpec({
 			name: "resnet",
-			edition: 5,
 			data: { set: "mnist", description: { name: "mnist", label, features: { heldBy: "trainer" } } },
 			model: { kind: "trainer", name: "resnet", code: hash, base: hash, start: hash, layout, loop: "flare" },
 			training: { algorithm: "fedavg", rounds },

@@ -16,8 +16,7 @@ import { PARTITIONS } from "#src/privacy/budget/records.ts";
 import { partitionsOf, withUnit } from "#src/privacy/budget/units.ts";
 import type { Strategy } from "#src/privacy/planning/allocation.ts";
 import type { BudgetState } from "#src/privacy/planning/forecast.ts";
-import { isAutomatic } from "#src/techniques/training/job/automaticChoice.ts";
-import { fillFittingDefaults } from "#src/techniques/training/job/fittingDefaults.ts";
+import { isAutomatic, withDefaultCalibration } from "#src/techniques/training/job/automaticChoice.ts";
 import { type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import type { LocalData } from "#src/techniques/training/local/localData.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
@@ -215,7 +214,7 @@ export class Privacy implements PrivacyService {
 		);
 		// Applies the job's settings to the local dataset, whichever dataset the job names.
 		const data = { ...spec.data, set: dataset.name, description: dataset.description };
-		const proposed = fillFittingDefaults({ ...spec, data });
+		const proposed = withDefaultCalibration({ ...spec, data });
 		const resolved = isAlone ? described(proposed) : resolveJobSpec(proposed);
 		// The automatic optimizer's last rounds run other code than its first.
 		const { rounds = isAutomatic(spec) ? spec.training.rounds : MAX_AUDITED_ROUNDS } = params;

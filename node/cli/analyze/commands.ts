@@ -44,13 +44,13 @@ import { progressOf } from "./progress.ts";
 import { readStudy, type Study } from "./study.ts";
 
 export async function pareto(out: Output, paths: string[], options: SearchOptions): Promise<void> {
-	const study = await readStudy(out, paths, options, levelsIn(options));
+	const study = await readStudy(paths, options, levelsIn(options));
 	const found = await sweeping(out, study, options, ([sweep]) => paretoOf(sweep!, options));
 	await publish(out, join(folderOf(study, options), "pareto"), found, paretoReport(study.conditions, found));
 }
 
 export async function sensitivity(out: Output, paths: string[], options: SensitivityOptions): Promise<void> {
-	const study = await readStudy(out, paths, options, levelsIn(options));
+	const study = await readStudy(paths, options, levelsIn(options));
 	const found = await sweeping(out, study, options, ([sweep]) => sensitivityOf(sweep!, options.samples));
 	await publish(
 		out,
@@ -66,7 +66,7 @@ export async function benchmark(out: Output, paths: string[], options: SearchOpt
 			"usage.invalid",
 			`A benchmark compares up to ${SERIES.length} jobs. Split them across several benchmarks.`,
 		);
-	const study = await readStudy(out, paths, options, levelsIn(options));
+	const study = await readStudy(paths, options, levelsIn(options));
 	const curves: (Curve & { job: string })[] = [];
 	await sweeping(out, study, options, async (sweeps) => {
 		for (const sweep of sweeps) curves.push({ job: sweep.job.name, ...(await curveOf(sweep, options)) });
@@ -81,7 +81,6 @@ export async function benchmark(out: Output, paths: string[], options: SearchOpt
 
 export async function target(out: Output, paths: string[], options: TargetOptions): Promise<Outcome> {
 	const study = await readStudy(
-		out,
 		paths,
 		options,
 		options.epsilon === undefined ? {} : { epsilon: [options.epsilon] },

@@ -36,7 +36,6 @@ import { readSpecification } from "#src/jobs/specification.ts";
 import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
 import { loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
-import type { Output } from "../common/output.ts";
 import type { StudyOptions } from "./options.ts";
 
 export interface Study {
@@ -61,12 +60,11 @@ const SYNTHETIC_TEST_RECORDS = 2000;
  * @throws AlthingError `usage.*`, `job.*`, `data.*`, `analysis.*`
  */
 export async function readStudy(
-	out: Pick<Output, "alwaysNote">,
 	paths: readonly string[],
 	options: StudyOptions,
 	levels: Space,
 ): Promise<Study> {
-	const files = await readJobs(out, paths, options.description);
+	const files = await readJobs(paths, options.description);
 	const jobs = files.map(({ job }) => ({
 		job,
 		delta: privacyOf(job).delta,
@@ -93,7 +91,6 @@ export async function readStudy(
 }
 
 async function readJobs(
-	out: Pick<Output, "alwaysNote">,
 	paths: readonly string[],
 	descriptionPath: string | undefined,
 ): Promise<Study["files"]> {
@@ -106,7 +103,7 @@ async function readJobs(
 	const files: Study["files"][number][] = [];
 	for (const path of paths) {
 		const text = await readInput(path);
-		const written = parseAnyJob(text, path, (note) => out.alwaysNote(`warning: ${path}: ${note}`));
+		const written = parseAnyJob(text, path);
 		const key = unsimulatedKey(written);
 		if (key !== undefined) throw unsimulated(key);
 		if ((written.data.description ?? own ?? catalog.get(written.data.set)) === undefined)

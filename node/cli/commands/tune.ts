@@ -49,7 +49,7 @@ export function registerTune(program: Command, bind: Bind): void {
 async function run(session: Session, [job = "", tuning = ""]: string[]): Promise<Outcome> {
 	const { out } = session;
 	const { readJobFile, readTuningFile } = await import("../jobs/jobFile.ts");
-	const spec = await readJobFile(job, (note) => session.out.alwaysNote(`warning: ${note}`));
+	const spec = await readJobFile(job);
 	const request = { spec, tuning: await readTuningFile(tuning) };
 	const client = await session.client();
 	let view = await client.call("tuning.start", request);

@@ -39,14 +39,10 @@ export async function readOpenJobFile(
 
 /**
  * Reads a job file of any technique.
- * @param onNote receives a notice if a retired option was replaced
  * @throws AlthingError `usage.unreadable_file`, `job.invalid_file`, `job.invalid`
  */
-export async function readJobFile(
-	path: string,
-	onNote?: (note: string) => void,
-): Promise<Record<string, unknown>> {
-	return { ...parseAnyJob(await readInput(path), path, onNote) };
+export async function readJobFile(path: string): Promise<Record<string, unknown>> {
+	return { ...parseAnyJob(await readInput(path), path) };
 }
 
 /** Returns a warning if the job's schema identifies columns by position. Built-in datasets get none. */

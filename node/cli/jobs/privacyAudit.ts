@@ -45,8 +45,7 @@ export async function auditJob(
 }
 
 async function readSpec({ client, out }: Session, id: string | undefined, file: string | undefined) {
-	if (id === undefined && file !== undefined)
-		return readJobFile(file, (note) => out.alwaysNote(`warning: ${note}`));
+	if (id === undefined && file !== undefined) return readJobFile(file);
 	if (id !== undefined && file === undefined) {
 		const job = await jobIdOf({ client, out }, id, { list: namedJobs });
 		return (await (await client()).call("job.show", { job })).spec;

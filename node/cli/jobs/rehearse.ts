@@ -181,10 +181,7 @@ function resolved(written: OpenJob, schema: DatasetSchema, members: number): Spe
 	const spec =
 		protocolOf(job) === AUTOMATIC
 			? anyReading(job, schema, members)
-			: resolveSpecification(
-					checkAnyJob(job, undefined, () => schema),
-					schema,
-				);
+			: resolveSpecification(checkAnyJob(job), schema);
 	const { start, evaluates, validates, alignment } = traitsOf(spec);
 	if ((start ?? evaluates ?? validates) !== undefined)
 		throw cannotRehearse("it needs a trained model, which mock nodes lack");

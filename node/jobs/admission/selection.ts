@@ -17,7 +17,6 @@ import type { TrainingJobOptions } from "#protocols/training/index.ts";
 import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
 import { howToAmend } from "#src/jobs/charterRule.ts";
-import { isEdition5, type WithEdition } from "#src/jobs/edition.ts";
 import {
 	type Characteristics,
 	characteristicOf,
@@ -36,7 +35,7 @@ import {
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
 import { deriveStartElectorate, listAskedMembers } from "./recipient.ts";
-import { corruptionIn, isPair, runsSumsOfTwo, runsWithTwo } from "./sumProtection.ts";
+import { corruptionIn, isPair, runsSumsOfTwo } from "./sumProtection.ts";
 
 /** Returns only the declared characteristic that the job's selection uses, so that no other is revealed. */
 export function declaredFor(
@@ -59,17 +58,16 @@ export function charterMinimumOf(
 
 /** Returns the minimum number of participants that the charter and the job's aggregation require. */
 export function minParticipantsOf(spec: ResolvedSpecification, charter: Charter): number {
-	const { sums, fixedSet, selection, alignment } = traitsOf(spec);
-	// Version 0.4.0 starts other jobs with fewer participants than their sums need, and they then fail.
-	const stated = fixedSet || isEdition5(spec as WithEdition) ? (spec.aggregation.minimumSurvivors ?? 0) : 0;
+	const { sums, selection, alignment } = traitsOf(spec);
+	const { minimumSurvivors = 0 } = spec.aggregation;
 	const suitsPair = sums === "synchronous" && (selection ?? alignment) === undefined;
-	const adding = isPair(spec, charter) || (suitsPair && runsWithTwo(spec, charter)) ? PAIR : MIN_ADDING;
-	return Math.max(charter.rules.minimumCohort, sums === "none" ? 0 : adding, stated);
+	const adding = isPair(spec, charter) || (suitsPair && runsSumsOfTwo(spec, charter)) ? PAIR : MIN_ADDING;
+	return Math.max(charter.rules.minimumCohort, sums === "none" ? 0 : adding, minimumSurvivors);
 }
 
 /** Returns how many members must accept a job, so that it starts and its rounds have enough participants. */
 export function countNeededToStart(spec: ResolvedSpecification, charter: Charter): number {
-	const minimumCohort = Math.max(minParticipantsOf(spec, charter), spec.aggregation.minimumSurvivors ?? 0);
+	const minimumCohort = minParticipantsOf(spec, charter);
 	return acceptancesNeeded({ electorate: deriveStartElectorate(spec, charter), minimumCohort });
 }
 

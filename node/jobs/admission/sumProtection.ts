@@ -17,7 +17,6 @@ import {
 import { thresholdOf } from "#protocols/threshold/plan.ts";
 import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
-import { isEdition5, type WithEdition } from "#src/jobs/edition.ts";
 import { hasSumsOfTwo } from "#src/jobs/smallSums.ts";
 import { MIN_ADDING } from "#src/techniques/training/selection/cohort.ts";
 import { listAskedMembers } from "./recipient.ts";
@@ -78,11 +77,6 @@ export function runsSumsOfTwo(spec: ResolvedSpecification, charter: Charter): bo
 	return corruptionOf(charter) === 0 && hasSumsOfTwo(spec, traitsOf(spec));
 }
 
-/** Whether two participants of a larger federation can run a job's rounds. Version 0.4.0 refuses a roster of two. */
-export function runsWithTwo(spec: ResolvedSpecification, charter: Charter): boolean {
-	return runsSumsOfTwo(spec, charter) && isEdition5(spec as WithEdition);
-}
-
 /** Returns the terms of a job's sums among these participants. */
 export function deriveSumTerms(
 	spec: ResolvedSpecification,
@@ -91,7 +85,9 @@ export function deriveSumTerms(
 	minimumSurvivors: number,
 ): SumTerms {
 	const electorate = { members, corruption: corruptionIn(spec, charter, members.length) };
-	return { electorate, minimumSurvivors, ...limitRoster(members.length, runsWithTwo(spec, charter)) };
+	if (runsSumsOfTwo(spec, charter) && traitsOf(spec).alignment === undefined)
+		return { electorate, minimumSurvivors };
+	return { electorate, minimumSurvivors, minimumRoster: Math.min(MIN_ADDING, members.length) };
 }
 
 /** Returns how many members with records a round needs if all take part in a new job that sets no key of its aggregation. */
@@ -106,10 +102,6 @@ export function countUsuallyNeeded(charter: Charter): number {
 	// A job does not use the key if too few of its holders are asked.
 	const key = threshold <= members.length && { key: { holders: members, threshold } };
 	return countNeeded({ electorate: { members, corruption }, minimumSurvivors, ...key }).members;
-}
-
-function limitRoster(participants: number, mayHaveTwo: boolean): Pick<SumTerms, "minimumRoster"> {
-	return mayHaveTwo ? {} : { minimumRoster: Math.min(MIN_ADDING, participants) };
 }
 
 function needsProtection(spec: ResolvedSpecification, charter: Charter): boolean {

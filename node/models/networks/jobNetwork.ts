@@ -17,7 +17,7 @@ import type { PortableModel } from "#src/techniques/evaluation/predictor.ts";
 import { planAdditive } from "#src/techniques/training/additive/additiveRound.ts";
 import { readSurvivalForm } from "#src/techniques/training/additive/survival/survivalModel.ts";
 import { findAdapter } from "#src/techniques/training/job/adapterChoice.ts";
-import { isCompact } from "#src/techniques/training/job/additiveChoice.ts";
+import { isAdditive } from "#src/techniques/training/job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import { clustersOf } from "#src/techniques/training/job/personalizationChoice.ts";
 import { modelOf } from "#src/techniques/training/plan/plan.ts";
@@ -176,7 +176,7 @@ export class JobNetwork implements JobModel {
 	async #state(): Promise<GlobalState> {
 		const { spec } = this.#source;
 		const state = await this.#storedState();
-		return isCompact(spec)
+		return isAdditive(spec)
 			? withNetwork({ model: modelOf(spec), additive: planAdditive(spec) }, state)
 			: state;
 	}

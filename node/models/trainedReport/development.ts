@@ -1,6 +1,8 @@
 /** How a trained model was developed, as far as its job tells. */
+
 import { traitsOf } from "#src/catalog/techniques.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
+import { hasNeutralGaps } from "#src/jobs/stored/trainings.ts";
 import type { CardReporting } from "#src/learning/formats/modelCard.ts";
 import { usesAllRecords } from "#src/techniques/training/job/statisticsChoice.ts";
 import type { ModelSpec } from "../jobModel.ts";
@@ -101,11 +103,12 @@ function listSettings({ model, training, privacy }: ModelSpec): string | undefin
 	return `The job's main settings were: ${settings.join(", ")}. Some of these are defaults that the training method does not use. Run \`althing job show --json\` to see the full job definition.`;
 }
 
-function describePreparation({ model }: ModelSpec): string[] {
+function describePreparation(spec: ModelSpec): string[] {
+	const { model } = spec;
 	if (model.kind === "trainer") return [];
 	return [
 		"Every organization read its records with the same schema, which fixes the type of each column.",
-		`Where the schema allows a missing value, ${describeGaps(model)}.`,
+		`Where the schema allows a missing value, ${describeGaps(spec)}.`,
 		model.kind === "boosted_splines" || model.kind in TREES
 			? "Missing values were not imputed, and the model does not use the schema's replacement values."
 			: "The schema defines one fixed replacement value for each such column, and no imputation model was used.",
@@ -113,11 +116,12 @@ function describePreparation({ model }: ModelSpec): string[] {
 	];
 }
 
-function describeGaps(model: ModelSpec["model"]): string {
+function describeGaps(spec: ModelSpec): string {
+	const { model } = spec;
 	if (model.kind === "boosted_splines")
 		return "missing values have their own effect if they occurred in enough training records";
 	if (model.kind in TREES) return "missing values have a separate bin";
-	if ("neutralGaps" in model && model.neutralGaps)
+	if (hasNeutralGaps(spec))
 		return "missing values have their own effect if they were frequent enough to stand out from the noise, and otherwise get the column's mean effect";
 	return "the model receives a fixed placeholder and a missing-value indicator in its place";
 }

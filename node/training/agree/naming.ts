@@ -123,8 +123,7 @@ function startRun({ jobId, spec }: JobRuntime, { trainedOn }: Proposal): Partial
 
 function stampProposal({ spec, charter, proposal }: JobRuntime, { schema }: Proposal) {
 	const member = organizationOf(charter, proposal.submitter);
-	// Under version 0.4.0, a proposer read the kinds of its columns without noise.
-	const kind = isMeasuring(spec) && allowsFileNotices(spec) ? "measured" : "exact";
+	const kind = isMeasuring(spec) ? "measured" : "exact";
 	// A private proposal leaves the bounds open unless they were declared.
 	const declared = columnsOf(schema.features).filter(
 		(one) => isMeasuring(spec) && "bounds" in one && !isOpen(one),

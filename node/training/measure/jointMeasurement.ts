@@ -4,7 +4,6 @@ import { AlthingError } from "#crypto/error.ts";
 import type { JobAgreement } from "#protocols/agreement/index.ts";
 import { stampRefinedSchema } from "#src/data/fieldSources.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
-import { isEdition5 } from "#src/jobs/edition.ts";
 import { MAX_NAMED } from "#src/jobs/keys/waitingKeys.ts";
 import type { ColumnsAnswer } from "#src/techniques/queries/columnGrids.ts";
 import type { Measuring } from "#src/techniques/queries/followedBy.ts";
@@ -95,7 +94,7 @@ async function adoptSchema(
 ): Promise<void> {
 	const { runs, datasets } = parts;
 	const { data, followedBy } = job.spec;
-	const schema = settleSchema(data.description, followedBy, answer, isEdition5(job.spec));
+	const schema = settleSchema(data.description, followedBy, answer);
 	const dataset = datasets.require(run.dataset);
 	if (run.warnings === undefined) await compareFile(parts, dataset, schema, job, answer);
 	const refined = listSettledColumns(data.description);

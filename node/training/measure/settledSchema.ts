@@ -1,10 +1,8 @@
 /**
  * Closes an open schema with the members' noisy histograms, by the rules that one organization's measurement follows. This
- * is post-processing. Every member must get the same schema from the same answer, so a change of its results, also through
- * those rules, needs a new job capability.
+ * is post-processing. Every member must get the same schema from the same answer.
  */
 import { AlthingError } from "#crypto/error.ts";
-import { bucketName } from "#src/data/features/bucketName.ts";
 import { bucketOfText } from "#src/data/features/buckets.ts";
 import {
 	type CategoryColumn,
@@ -14,7 +12,6 @@ import {
 	isDated,
 } from "#src/data/features/featureColumns.ts";
 import type { CycleName } from "#src/data/features/timestamps.ts";
-import { keepsNa } from "#src/data/features/valueWords.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { formatOption } from "#src/shell.ts";
 import type { ColumnCounts, ColumnsAnswer } from "#src/techniques/queries/columnGrids.ts";
@@ -35,8 +32,6 @@ import { isOpen } from "../agree/openSchema.ts";
 
 type NumberColumn = Extract<FeatureColumn, { kind: "number" }>;
 
-/** Further categories of a column are learned as codes. */
-const MAX_LISTED = 100;
 /** If a histogram shows a smaller share of a column's values, bounds from it could clamp many. */
 const MIN_SEEN_SHARE = 0.75;
 /** Beside zeros, this many unseen values are neither noise nor the ones of a flag, which would fill their cell. */
@@ -69,16 +64,14 @@ interface Evidence {
 }
 
 /**
- * A column whose histogram shows too little stays open.
- * @param keepsNames whether the job has edition 5, in which a category lists only the proposer's names, and codes serve all
- *   other values. Version 0.4.0 lists the buckets of a category without names, and takes the codes from one with names.
+ * A column whose histogram shows too little stays open. A category lists only the proposer's names, and codes serve all
+ * other values.
  * @throws AlthingError `train.too_few_records` if that column is the label
  */
 export function settleSchema(
 	open: DatasetSchema,
 	{ label, epsilon }: TrainingTerms,
 	answer: ColumnsAnswer,
-	keepsNames = false,
 ): DatasetSchema {
 	const counted = new Map(answer.columns.map((one) => [one.column, one]));
 	const sigma = answer.standardError;
@@ -90,16 +83,8 @@ export function settleSchema(
 		if (counts === undefined) return { column };
 
 		const evidence = { sigma, present: units - Math.max(0, counts.missing), signal };
-		if (
-			keepsNames &&
-			counts.grid === "buckets" &&
-			column.kind === "category" &&
-			column.codes &&
-			!column.hashed
-		)
-			return weighUnnamed(column, counts.buckets, evidence);
+		if (counts.grid === "buckets") return weighUnnamed(column as CategoryColumn, counts.buckets, evidence);
 		if (!isOpen(column)) return { column };
-		if (counts.grid === "buckets") return settleCategory(column as CategoryColumn, counts.buckets, evidence);
 		const cells = { counts: counts.counts, sigma };
 		if (isDated(column)) return { column: settleDate(column, cells, evidence) };
 		if (column.name === label) return { column: settleLabel(column as NumberColumn, cells) };
@@ -135,6 +120,8 @@ function withoutCodes(column: FeatureColumn): FeatureColumn {
 
 /** Finds out how many of the members' records hold categories that the proposal does not name. */
 function weighUnnamed(column: CategoryColumn, buckets: Buckets, evidence: Evidence): Settled {
+	if (!column.codes || column.hashed) return { column };
+
 	const named = new Set(column.values.map(bucketOfText));
 	const listed = buckets.filter(({ bucket }) => named.has(bucket));
 	const needsCodes = buckets.some(
@@ -149,19 +136,6 @@ function countUnlisted(listed: Buckets, { sigma, present }: Evidence): Pick<Sett
 	const isClear =
 		unlisted > Math.max(REPEATED_SHARE.texts * present, 2.5 * sigma * Math.sqrt(listed.length + 4));
 	return isClear ? { codeRecords: unlisted } : {};
-}
-
-/** Lists the frequent buckets of a category, as version 0.4.0 does. */
-function settleCategory(column: CategoryColumn, buckets: Buckets, evidence: Evidence): Settled {
-	const listed = buckets.slice(0, MAX_LISTED);
-	const values = listed.map(({ bucket }) => bucketName(bucket)).sort();
-	const { hashed: _, missingValues: __, ...plain } = column;
-	// Without its bucket in the list, `NA` is missing anyway.
-	const kept = keepsNa(column) && !values.includes(bucketName(bucketOfText("Na"))) ? plain : column;
-	return {
-		column: { ...kept, values, ...(values.length > 0 && { hashed: true }) },
-		...countUnlisted(listed, evidence),
-	};
 }
 
 function settleDate(column: DatedColumn, cells: NoisyCells, { present, signal }: Evidence): DatedColumn {

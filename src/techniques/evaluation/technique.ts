@@ -95,7 +95,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	modelKinds: ["trained"],
 	schema: evaluationJobSchema,
 	validated: (spec, where) => unlessContradicted(spec, unitContradiction(spec.evaluation.privacy), where),
-	proposed: ({ evaluation: { comparisons, ...evaluation }, edition: _, ...spec }) => {
+	proposed: ({ evaluation: { comparisons, ...evaluation }, ...spec }) => {
 		const compares = (evaluation.against ?? evaluation.by ?? evaluation.sites[0]) !== undefined;
 		const isFull = compares && comparisons !== "basic";
 		// `basic` is signed as the absence of the key, as stored jobs have it.

@@ -48,7 +48,7 @@ export const setIntersection: Technique<PsiJob, PsiJob, PsiPlan> = {
 		requireValidChoices(spec.data);
 		return spec;
 	},
-	replaced: refuseRemovedProtocol,
+	refuseRemovedOptions: refuseRemovedProtocol,
 	resolved: withDerivedPasses,
 	hash: psiJobHash,
 	disclosure: psiDisclosure,

@@ -2,7 +2,6 @@
 import { columnsOf } from "../../data/features/featureColumns.ts";
 import { listAbsentColumns, type Mapping } from "../../data/mapping/keys.ts";
 import type { Disclosure } from "../../jobs/disclosure.ts";
-import { isEdition5, type WithEdition } from "../../jobs/edition.ts";
 import type { Specification } from "../../jobs/specification.ts";
 import { isMeasuring } from "./followedBy.ts";
 import { readProposal } from "./proposal.ts";
@@ -16,9 +15,7 @@ const STRICT_SCHEMA =
 
 /** Whether a job's disclosure statement names these notices. None may be sent for any other job. */
 export function allowsFileNotices(spec: Specification): boolean {
-	const proposal = readProposal(spec);
-	// A study has no edition, but no earlier release reads a validation.
-	return proposal !== undefined && (proposal.trainedOn !== undefined || isEdition5(spec as WithEdition));
+	return readProposal(spec) !== undefined;
 }
 
 export function addFileNotices(spec: Specification, statement: Disclosure): Disclosure {

@@ -10,7 +10,6 @@ import type { DatasetSchema } from "../../data/schema.ts";
 import { isSameValue } from "../../data/schemaDifferences.ts";
 import { aggregated, type StatedPrivacy } from "../../jobs/commonDisclosures.ts";
 import type { DisclosedItem } from "../../jobs/disclosure.ts";
-import type { WithEdition } from "../../jobs/edition.ts";
 import { MAX_ROWS_PER_PERSON } from "../../jobs/keys/personLimits.ts";
 import { proposedRangesSchema } from "../../jobs/keys/proposedRanges.ts";
 import type { Specification } from "../../jobs/specification.ts";
@@ -44,12 +43,11 @@ export const followedBySchema = z
 export type TrainingTerms = z.infer<typeof followedBySchema>;
 
 /** A resolved query with the key `followedBy`. */
-export type Measuring = Specification &
-	WithEdition & {
-		readonly data: { readonly description: DatasetSchema };
-		readonly query: Extract<FederatedQuery, { kind: "columns" }>;
-		readonly followedBy: TrainingTerms;
-	};
+export type Measuring = Specification & {
+	readonly data: { readonly description: DatasetSchema };
+	readonly query: Extract<FederatedQuery, { kind: "columns" }>;
+	readonly followedBy: TrainingTerms;
+};
 
 export function isMeasuring(spec: Specification): spec is Measuring {
 	return spec.technique === "query" && (spec as Partial<Measuring>).followedBy !== undefined;
@@ -62,15 +60,6 @@ export function buildTargetKeys({
 	horizons,
 }: Pick<TrainingTerms, "label" | "event" | "horizons">) {
 	return event === undefined ? { label } : { time: label, event, ...(horizons && { horizons }) };
-}
-
-/** Returns a new query without the ranges, unless it has the edition from which every member reads them. */
-export function dropUnreadRanges<
-	Spec extends WithEdition & { readonly followedBy?: TrainingTerms | undefined },
->(spec: Spec): Spec {
-	if (spec.edition !== undefined || spec.followedBy === undefined) return spec;
-	const { ranges: _, ...followedBy } = spec.followedBy;
-	return { ...spec, followedBy };
 }
 
 /** Returns the columns of an open schema that are measured, with their grids. */
@@ -142,7 +131,7 @@ export function followingItems(spec: Measuring): DisclosedItem[] {
 	return [
 		{
 			id: "open_schema",
-			what: "the names and kinds of the columns of the submitter's file, the classes of its label, its frequent categories and coarse ranges of its numbers, as the submitter has declared them or, from version 0.5, measured them with noise; by approving, you reveal that your file fits them, and the limits of its privacy budget",
+			what: "the names and kinds of the columns of the submitter's file, the classes of its label, its frequent categories and coarse ranges of its numbers, as the submitter has declared them or measured them with noise; by approving, you reveal that your file fits them, and the limits of its privacy budget",
 			to: { kind: "members" },
 			protection: { kind: "declared" },
 			assumes: [],

@@ -14,7 +14,7 @@ export interface Proposal {
 	readonly schema: DatasetSchema;
 	/** The label, or the time column and the event column. A file must have them. */
 	readonly targets: readonly string[];
-	/** Empty if a member runs version 0.4.0, and without the columns whose histograms showed too little. */
+	/** Without the columns whose histograms showed too little. */
 	readonly ranges: readonly ProposedRange[];
 	/** Set if the job validates a model: the dataset that the model was trained on. */
 	readonly trainedOn?: string | undefined;

@@ -1,7 +1,6 @@
 /** The job file of a federated query. */
 import { z } from "zod";
 import type { DatasetSchema } from "../../data/schema.ts";
-import { editionField } from "../../jobs/edition.ts";
 import {
 	assumedCorrupt,
 	cohortSize,
@@ -11,6 +10,7 @@ import {
 	phaseTimeoutMs,
 } from "../../jobs/keys/commonKeys.ts";
 import { statisticsData } from "../../jobs/keys/describedRecords.ts";
+import { editionField } from "../../jobs/keys/editionTag.ts";
 import { recipientKey } from "../../jobs/keys/recipientKey.ts";
 import { sumBits } from "../../jobs/keys/sumBits.ts";
 import { waitingKeys } from "../../jobs/keys/waitingKeys.ts";

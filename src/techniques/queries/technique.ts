@@ -27,7 +27,6 @@ import {
 	statementOf,
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
-import { stampEdition } from "../../jobs/edition.ts";
 import { type ContributionChoice, contributionBoundsOf } from "../../jobs/keys/contributionBounds.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import type { PersonBounds } from "../../jobs/keys/privacyUnit.ts";
@@ -41,13 +40,7 @@ import { slackDelta } from "../../privacy/noiseShares.ts";
 import { slackEpsilon } from "../../privacy/slack.ts";
 import { requireAnswerable } from "./answerable.ts";
 import { withCaveats } from "./caveats.ts";
-import {
-	dropUnreadRanges,
-	followingItems,
-	isMeasuring,
-	measuringContradiction,
-	wholePrivacyOf,
-} from "./followedBy.ts";
+import { followingItems, isMeasuring, measuringContradiction, wholePrivacyOf } from "./followedBy.ts";
 import { namedColumns } from "./namedColumns.ts";
 import { queryPasses } from "./passes.ts";
 import { planQuery, type QueryPlan, withPlannedCap } from "./plan.ts";
@@ -82,8 +75,6 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 	name: "query",
 	schema: queryJobSchema,
 	validated: (spec, where) => unlessContradicted(spec, queryContradiction(spec.query), where),
-	proposed: ({ edition: _, ...spec }) =>
-		dropUnreadRanges(isMeasuring(spec) ? stampEdition<QueryJob>(spec) : spec),
 	resolved: (spec, own) => {
 		const resolved = described(spec, own, "statistics");
 		requireAnswerable(resolved.query, resolved.data.description);

@@ -20,7 +20,6 @@ import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionCh
 import { MAX_RANKED_CLASSES } from "../../learning/measures/quality/qualityTally.ts";
 import { qualityShapeOf } from "./evaluation/finalEvaluation.ts";
 import { namedMetricsOf } from "./evaluation/namedMetrics.ts";
-import { describeUncappedSums, isUncapped } from "./evaluation/uncappedJobs.ts";
 import { cellsOf, isAdditive } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
@@ -145,21 +144,19 @@ export function lossReports(privacy: StatedPrivacy, selection: SelectionChoice |
 	return [assuming(individual(privacy, "reported_loss", what), ASSUMPTIONS.oneDraw)];
 }
 
-/**
- * Names what a final evaluation reveals beyond loss and accuracy (evaluation/finalEvaluation.ts): its quality tally or,
- * without noise, its coarse totals.
- */
-export function finalTotals(spec: Parameters<typeof qualityShapeOf>[0], hasNamedMetrics = false): string {
-	const isExact = spec.privacy.mechanism === "none";
+/** What the test set metrics of a job without noise also reveal (evaluation/uncappedEvaluation.ts). */
+const UNCAPPED =
+	"; no record's value is capped, so an extreme one can stand out; these sums are added in pieces, whose totals depend on how the sums are split among the participants; also the number of participants at which a metric is missing or not finite and, for the final model, the sums of the values' squares";
+
+/** Names what the quality tally of a final evaluation reveals beyond loss and accuracy. Empty if the job has none. */
+export function describeTally(spec: Parameters<typeof qualityShapeOf>[0]): string {
 	const quality = qualityShapeOf(spec);
-	if (quality !== undefined) {
-		if (quality.survival !== undefined) return describeSurvivalTally(isExact);
-		const singles = isExact ? ", in which a bin with one record reveals its label and prediction" : "";
-		return `; for the final model, also ${tallyText(quality.classes)}${singles}`;
-	}
-	const hasCoarseSums = spec.training.finalEvaluationShare !== undefined && !hasNamedMetrics;
-	if (!isExact || !hasCoarseSums) return "";
-	return "; for the final model, also the totals of each participant's coarsely rounded sums, which depend on how the sums are split among the participants";
+	if (quality === undefined) return "";
+
+	const isExact = spec.privacy.mechanism === "none";
+	if (quality.survival !== undefined) return describeSurvivalTally(isExact);
+	const singles = isExact ? ", in which a bin with one record reveals its label and prediction" : "";
+	return `; for the final model, also ${tallyText(quality.classes)}${singles}`;
 }
 
 function describeSurvivalTally(isExact: boolean): string {
@@ -259,7 +256,7 @@ function loopItems(spec: ResolvedJobSpec, loop: Loop): DisclosedItem[] {
 	if (loop === "epoch") {
 		const units = spec.data.description.person === undefined ? "records" : "persons";
 		const own = named === "" ? "" : `, and the sums of the trainer's own metrics ${named}`;
-		const metrics = `in each round, the loss, accuracy and number of held-out ${units}${own}, ${summed}${OWN_COUNT}${describeUncappedSums(spec)}`;
+		const metrics = `in each round, the loss, accuracy and number of held-out ${units}${own}, ${summed}${OWN_COUNT}${UNCAPPED}`;
 		return [
 			aggregated("aggregate", update, privacy),
 			aggregated("held_out_metrics", metrics, privacy),
@@ -268,7 +265,7 @@ function loopItems(spec: ResolvedJobSpec, loop: Loop): DisclosedItem[] {
 	}
 
 	const weight = APP_WEIGHTS[loop];
-	const metrics = `the app's metrics ${named} in each round, weighted by ${weight} and ${summed}; if only one of them reports a metric, that organization's exact value and ${weight} are revealed${describeUncappedSums(spec)}`;
+	const metrics = `the app's metrics ${named} in each round, weighted by ${weight} and ${summed}; if only one of them reports a metric, that organization's exact value and ${weight} are revealed${UNCAPPED}`;
 	const counts = `the ${weight} that the app reports for training and for each metric, ${summed}${OWN_COUNT}`;
 	const steps = training.serverStep === undefined ? "" : SERVER_STEPS;
 	return [
@@ -307,7 +304,7 @@ function aggregateItems(spec: ResolvedJobSpec): DisclosedItem[] {
 			: [
 					aggregated(
 						"held_out_metrics",
-						`the ${spec.data.time === undefined ? "loss, accuracy and " : ""}number of held-out ${heldOut}, ${figures}${ownCount}${finalTotals(spec, namedText(spec) !== "" || isUncapped(spec))}${namedText(spec)}${carries}${describeUncappedSums(spec)}`,
+						`the ${spec.data.time === undefined ? "loss, accuracy and " : ""}number of held-out ${heldOut}, ${figures}${ownCount}${describeTally(spec)}${namedText(spec)}${carries}${isExact ? UNCAPPED : ""}`,
 						privacy,
 					),
 				]),

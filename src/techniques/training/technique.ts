@@ -5,9 +5,9 @@
 
 import { AlthingError } from "#crypto/error.ts";
 import { packedSize } from "#crypto/masking/ringPacking.ts";
-import { stampEdition } from "../../jobs/edition.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
 import { schemaMismatch } from "../../jobs/keys/describedRecords.ts";
+import { addEditionTag } from "../../jobs/keys/editionTag.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { Participation } from "../../jobs/participation.ts";
@@ -22,20 +22,18 @@ import { calibrationRounds } from "./automatic/calibratedNetwork.ts";
 import { trainingDisclosure } from "./disclosure.ts";
 import { isFinalEvaluation, protocolRounds, withFinalEvaluation } from "./evaluation/evaluationBudget.ts";
 import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
-import { isAdditive, isCompact, scheduleOf } from "./job/additiveChoice.ts";
-import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
-import { unfitForCycles, withFilledVoidRounds } from "./job/correlationChoice.ts";
+import { isAdditive, scheduleOf } from "./job/additiveChoice.ts";
+import { isAutomatic, MEASURING_ROUNDS, withDefaultCalibration } from "./job/automaticChoice.ts";
+import { unfitForCycles } from "./job/correlationChoice.ts";
 import { withSingleMomentum } from "./job/defaultRobustness.ts";
-import { fillFittingDefaults } from "./job/fittingDefaults.ts";
 import { type JobSpec, jobFileSchema } from "./job/jobSchema.ts";
 import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./job/jobSpec.ts";
 import { isForApp, loopGuarantee, loopOf } from "./job/loopChoice.ts";
 import { requireTokens, withErrorReports } from "./job/modelChoice.ts";
 import { monitoredMetric } from "./job/monitoredMetric.ts";
-import { dropUnsupportedNarrowRing } from "./job/narrowChoice.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
 import { personBounds, recordRate } from "./job/privacyChoice.ts";
-import { requireNoRetiredOptions, withoutRetiredOptions } from "./job/retiredOptions.ts";
+import { refuseRemovedOptions } from "./job/removedOptions.ts";
 import { argumentsText } from "./job/scriptArguments.ts";
 import { startingModelOf } from "./job/startingModel.ts";
 import { usesAllRecords } from "./job/statisticsChoice.ts";
@@ -71,10 +69,10 @@ export const training: TrainingTechnique = {
 	tracked: true,
 	schema: jobFileSchema,
 	validated,
-	replaced: withoutRetiredOptions,
+	refuseRemovedOptions,
 	proposed: (spec) => {
-		const evaluated = withSingleMomentum(withFinalEvaluation(dropUnsupportedNarrowRing(stampEdition(spec))));
-		return withErrorReports(fillFittingDefaults(withFilledVoidRounds(evaluated)));
+		const evaluated = withSingleMomentum(withFinalEvaluation(addEditionTag(spec)));
+		return withErrorReports(withDefaultCalibration(evaluated));
 	},
 	resolved: resolveJobSpec,
 	hash: jobSpecHash,
@@ -189,7 +187,7 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 				},
 			}),
 		requireSafe: () => {
-			requireNoRetiredOptions(spec);
+			refuseRemovedOptions(spec);
 			requireTokens(spec);
 			requireProjectionRoom(spec);
 		},
@@ -207,11 +205,7 @@ function traits(spec: ResolvedJobSpec): JobTraits {
  */
 function isJoinable({ training, aggregation, privacy, robustness }: ResolvedJobSpec): boolean {
 	const isCorrelated = privacy.mechanism === "distributed_gaussian" && privacy.correlation !== "none";
-	const isByPlace =
-		robustness?.mode === "reputation" ||
-		robustness?.mode === "bucketed" ||
-		robustness?.mode === "strict" ||
-		robustness?.mode === "secret_sharing";
+	const isByPlace = robustness?.mode === "reputation" || robustness?.mode === "secret_sharing";
 	return (
 		training.schedule === "synchronous" &&
 		training.algorithm !== "scaffold" &&
@@ -282,7 +276,7 @@ function sumPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan):
 		...(plan.narrow?.kind === "scaled" && {
 			narrowFrom: (state: Uint8Array) => describeNarrowRound({ spec, plan }, stateOf(state)),
 		}),
-		...(isCompact(spec) && { lengthIn: (round: number) => findRoundLength(plan, round) }),
+		...(isAdditive(spec) && { lengthIn: (round: number) => findRoundLength(plan, round) }),
 		publicBytes: publicBytesOf(plan),
 		evaluationRing: plan.final && finalRing(plan.final),
 		...(validatesInputs(spec)

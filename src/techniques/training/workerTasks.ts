@@ -30,7 +30,7 @@ import { seal, unseal } from "../../privacy/kernel/sealing.ts";
 import { isFinalEvaluation } from "./evaluation/evaluationBudget.ts";
 import { finalContribution, tallyContribution } from "./evaluation/finalContribution.ts";
 import { isTallyRound, releasedMetrics } from "./evaluation/finalEvaluation.ts";
-import { isCompact } from "./job/additiveChoice.ts";
+import { isAdditive } from "./job/additiveChoice.ts";
 import { chooseBackend } from "./job/backendChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { isRecordedAfter } from "./job/keepChoice.ts";
@@ -371,13 +371,13 @@ async function contributeLoop(
 /** Adds the hashes of a large state or network, which would hold up the node's event loop. */
 function withHashes({ spec, plan }: Job, round: number, applied: AppliedSum): AppliedSum {
 	const { state } = applied;
-	const isWanted = isCompact(spec)
+	const isWanted = isAdditive(spec)
 		? round < spec.training.rounds && isRecordedAfter(spec, round + 1)
 		: state.length >= LARGE_BYTES;
 	if (!isWanted) return applied;
 
 	const count = globalParameterCount(plan);
-	const parameters = isCompact(spec)
+	const parameters = isAdditive(spec)
 		? withNetwork(plan, decodeGlobalState(state, count)).parameters
 		: parametersInState(state, count);
 	return { ...applied, hashes: { state: sha256(state), model: canonicalHash(spec, plan.model, parameters) } };

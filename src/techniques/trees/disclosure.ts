@@ -8,7 +8,7 @@ import {
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
 import type { Disclosure } from "../../jobs/disclosure.ts";
-import { finalTotals, lossReports } from "../training/disclosure.ts";
+import { describeTally, lossReports } from "../training/disclosure.ts";
 import { DECLARED_CAP, type ResolvedTreeJob } from "./job/treeJob.ts";
 
 export function treesDisclosure(spec: ResolvedTreeJob): Disclosure {
@@ -25,7 +25,7 @@ export function treesDisclosure(spec: ResolvedTreeJob): Disclosure {
 			aggregated("aggregate", `the global model and each round's histograms, ${summed}${singles}`, privacy),
 			aggregated(
 				"held_out_metrics",
-				`the loss, accuracy and number of held-out ${heldOut}, ${summed}${isExact ? OWN_COUNT : ""}${finalTotals(spec)}`,
+				`the loss, accuracy and number of held-out ${heldOut}, ${summed}${isExact ? OWN_COUNT : ""}${describeFinalSums(spec)}`,
 				privacy,
 			),
 			...lossReports(privacy, selection),
@@ -33,4 +33,11 @@ export function treesDisclosure(spec: ResolvedTreeJob): Disclosure {
 		],
 		[isExact ? "exactTrees" : "privateTrees", aggregation.cohortSize !== undefined && "cohortTrees"],
 	);
+}
+
+/** Names what the final evaluation reveals beyond loss and accuracy: its quality tally or, without noise, its coarse totals. */
+function describeFinalSums(spec: ResolvedTreeJob): string {
+	const tally = describeTally(spec);
+	if (tally !== "" || spec.privacy.mechanism !== "none") return tally;
+	return "; for the final model, also the totals of each participant's coarsely rounded sums, which depend on how the sums are split among the participants";
 }

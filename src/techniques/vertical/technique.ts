@@ -38,7 +38,6 @@ export const verticalLearning: Technique<VerticalJob, VerticalJob, VerticalPlan>
 	name: "vertical_learning",
 	schema: verticalJobSchema,
 	validated: requireConsistent,
-	proposed: (spec) => ({ ...spec, training: { ...spec.training, metricIntervals: true } }),
 	resolved: (spec) => spec,
 	hash: verticalJobHash,
 	traits: (spec) => {

@@ -4,7 +4,7 @@
  */
 
 import { decode, fromRing } from "../../privacy/fixedPoint.ts";
-import { LOSS_BOUND, metricsOf, type RoundMetrics } from "../training/evaluation/metrics.ts";
+import { metricsOf, type RoundMetrics } from "../training/evaluation/metrics.ts";
 import { requireAligned } from "./alignment.ts";
 import { purposeOf, recordsOf } from "./schedule.ts";
 import { SCORE, type VerticalPlan } from "./verticalPlan.ts";
@@ -50,25 +50,12 @@ export function applyVerticalRelease(input: {
 			return { state: { seed, activations: [], errors: { step: step.step, values: errors } }, metrics: {} };
 		}
 		case "score":
-			return { state: { seed, activations: [], ...kept }, metrics: scoreIn(values, spec, plan, survivors) };
+			return { state: { seed, activations: [], ...kept }, metrics: scoreIn(values, plan, survivors) };
 	}
 }
 
-function scoreIn(
-	values: Float64Array,
-	{ training }: VerticalJob,
-	plan: VerticalPlan,
-	survivors: number,
-): RoundMetrics {
+function scoreIn(values: Float64Array, plan: VerticalPlan, survivors: number): RoundMetrics {
 	const [loss = 0, score = 0, count = 0] = values.subarray(plan.score, plan.score + SCORE);
-	if (training.metricIntervals === undefined) {
-		// Metrics are part of certified results, so a job that an older version started keeps their format.
-		if (count < plan.scoreUnit) return {};
-		return {
-			loss: Math.max(0, (loss / count) * LOSS_BOUND),
-			accuracy: Math.min(1, Math.max(0, score / count)),
-		};
-	}
 	const deviation = plan.sigmaLocal / plan.encoding.scale;
 	// Without the label holder the sums are zeros or noise, so there is nothing to report.
 	return metricsOf({ loss, score, count, noiseVariance: survivors * deviation * deviation }, undefined);

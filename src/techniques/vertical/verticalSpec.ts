@@ -89,9 +89,7 @@ export const verticalJobSchema = z.strictObject({
 		metricIntervals: z
 			.literal(true)
 			.optional()
-			.describe(
-				"Adds 95% intervals to the metrics. It is set on every new job, and absent from jobs of older versions.",
-			),
+			.meta({ deprecated: true, description: "Has no effect. The metrics always have 95% intervals." }),
 	}),
 	privacy: z.discriminatedUnion("mechanism", [
 		z.strictObject({

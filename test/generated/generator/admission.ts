@@ -53,7 +53,7 @@ export interface Admitted {
  */
 export function admit(file: Mapping, datasets: readonly OwnRecords[]): Admitted {
 	const { description } = datasets[0]!;
-	const checked = checkAnyJob(file, undefined, () => description);
+	const checked = checkAnyJob(file);
 	const charter = charterFor(checked, datasets.length);
 	const chosen = withChosenPrivacy(checked, file, description, charter.rules.privacyFloor);
 	const spec = resolveSpecification(asProposed(chosen), description);

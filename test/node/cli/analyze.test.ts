@@ -90,9 +90,7 @@ describe("althing analyze", () => {
 		["Cannot read", [JOB], { public: join(folder, "absent.csv") }],
 		["--batch must be from 1", [JOB], { batch: [0.5] }],
 	] as const)("refuses before any trial: %s", async (message, paths, options) => {
-		await expect(readStudy({ alwaysNote: () => {} }, paths, { sites: 5, ...options }, {})).rejects.toThrow(
-			message,
-		);
+		await expect(readStudy(paths, { sites: 5, ...options }, {})).rejects.toThrow(message);
 	});
 
 	it("ranks by AUC on a rare label, where all settings have one accuracy", { tags: "slow" }, async () => {

@@ -77,15 +77,14 @@ it.for([
 	{ model: { kind: "logistic_regression" }, keys: PLAIN },
 	{ model: { kind: "softmax_regression" }, keys: AUTOMATIC },
 	{ model: { kind: "additive" }, keys: AUTOMATIC },
-	{ model: { kind: "additive", cells: 512 }, keys: AUTOMATIC, edition: 5 as const },
+	{ model: { kind: "additive", cells: 512 }, keys: AUTOMATIC },
 	{ model: { kind: "multilayer_perceptron", hidden: [4] }, keys: AUTOMATIC },
 	{ model: { kind: "layers", layers: LAYERS }, keys: PLAIN },
 	{ model: { kind: "recurrent", inputShape: [2, 2], units: 2 }, keys: PLAIN },
 	{ model: { kind: "convolutional", inputShape: [2, 2, 1], filters: [2] }, keys: PLAIN },
-])("$model.kind", { tags: "slow" }, async ({ model, keys, edition }) => {
+])("$model.kind", { tags: "slow" }, async ({ model, keys }) => {
 	const spec = {
 		...digitsJob({ data: { set: "table", description }, model, ...keys }),
-		...(edition && { edition }),
 	};
 	const federation = await TestFederation.create(spec, sites, WHO);
 	for (let round = 0; round < spec.training.rounds; round++) await federation.round();

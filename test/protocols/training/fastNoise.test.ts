@@ -7,7 +7,6 @@ import type { OpenedSum, RoundOutput } from "#src/jobs/sumRounds.ts";
 import { createTrainer } from "#src/learning/trainer.ts";
 import { fromRing } from "#src/privacy/fixedPoint.ts";
 import { seal } from "#src/privacy/kernel/sealing.ts";
-import { withTightNoise } from "#src/techniques/training/job/privacyChoice.ts";
 import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
 import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import { initialState } from "#src/techniques/training/release/globalState.ts";
@@ -148,7 +147,7 @@ test.each([
 
 // Spec: ADV-5
 test("opened sums have 5/4 of the charged variance in a fast round, and 5/3 in a full one", async () => {
-	const spec = withTightNoise(digitsJob({ model: { kind: "multilayer_perceptron", hidden: [256] } }));
+	const spec = digitsJob({ model: { kind: "multilayer_perceptron", hidden: [256] } });
 	const plan = planTraining(spec, WHO);
 	const { length, layout, encoding } = plan;
 	const trainer = await createTrainer({ model: plan.model });

@@ -10,7 +10,7 @@ const plans = new Map<string, TrainingPlan>();
 
 function planFor(who: Participation): TrainingPlan {
 	const key = JSON.stringify(who);
-	const privacy = { epsilon: 8, samplingRate: 1, tightNoise: true };
+	const privacy = { epsilon: 8, samplingRate: 1 };
 	const plan = plans.get(key) ?? planTraining(digitsJob({ privacy }), who);
 	plans.set(key, plan);
 	return plan;

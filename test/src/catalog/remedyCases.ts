@@ -62,10 +62,7 @@ export function applyChange(draft: Draft, change: Change): Draft {
 
 export function resolveDraft({ schema, who: _, isSigned, ...job }: Draft) {
 	const own = schema === undefined ? undefined : datasetSchemaShape.parse(schema);
-	return resolveSpecification(
-		isSigned ? checkSignedJob(job) : asProposed(checkAnyJob(job, undefined, () => own)),
-		own,
-	);
+	return resolveSpecification(isSigned ? checkSignedJob(job) : asProposed(checkAnyJob(job)), own);
 }
 
 /** Parses, resolves and plans a job, as a node does before it accepts one. */

@@ -224,7 +224,7 @@ describe("a statement of sums without noise", () => {
 		expect(itemOf(job("digits-8x8"), "held_out_metrics")?.what).not.toContain("own number");
 	});
 
-	it("names the sums of buckets in a stored job with the retired robustness mode", () => {
+	it("names the sums of buckets in a stored job with the removed robustness mode", () => {
 		const robustness = { mode: "bucketed", attackers: 1, bucketSize: 2, rule: "trimmed_mean" };
 		const stored = { ...job("digits-norm-bound"), robustness };
 		expect(itemOf(stored, "aggregate")?.what).toContain("each bucket of about 2 participants");
@@ -315,23 +315,24 @@ function hasBasicMetrics(spec: Specification): boolean {
 	return text.includes("finalEvaluationShare") && !text.includes("finalMetrics");
 }
 
-it("names the coarse totals of exact 32-bit studies and exact final evaluations, and of no other job", () => {
+it("names the coarse totals of exact 32-bit studies and exact final evaluations of trees, and of no other job", () => {
 	const names = (spec: Specification) =>
 		disclosureOf(spec).items.some(({ what }) => what.includes("coarsely rounded"));
 	const named = new Set<unknown>();
 	for (const stored of ALL) {
-		const { edition: _, ...proposed } = proposeBasic(stored) as Specification & { edition?: 5 };
+		const proposed = proposeBasic(stored);
 		if (stored.technique === "study") expect(names(proposed)).toBe(false);
 		const spec = stored.technique === "study" ? stored : proposed;
-		const hasTotals = spec.technique === "study" || hasBasicMetrics(spec);
+		const hasTotals =
+			spec.technique === "study" || (hasBasicMetrics(spec) && traitsOf(spec).model?.family === "trees");
 		expect(names(spec), spec.name).toBe(hasTotals && traitsOf(spec).promise === undefined);
 		if (names(spec)) named.add(techniqueOf(spec));
 	}
-	// Studies, networks and trees.
-	expect(named.size).toBe(3);
+	// Studies and trees.
+	expect(named.size).toBe(2);
 });
 
-it("says that the exact final evaluation of edition 5 depends on how its sums are split", () => {
+it("says that an exact final evaluation depends on how its sums are split", () => {
 	const exact = ALL.filter((stored) => stored.technique !== "study")
 		.map(proposeBasic)
 		.filter((spec) => hasBasicMetrics(spec) && !traitsOf(spec).promise);

@@ -55,12 +55,5 @@ export function explainShortfall(
 		return { away, needed, reason };
 	}
 
-	const reach = describeReach(connected, participants.length, needed);
-	const withoutRosterLimit = sums.map((sum) => ({ ...sum, minimumRoster: undefined }));
-	// Split learning has no edition, so an upgrade would not help it.
-	const canHaveTwo = spec.technique !== "vertical_learning";
-	if (!canHaveTwo || findShortfall(withoutRosterLimit, away) !== undefined)
-		return { away, needed, reason: reach };
-	const reason = `${reach}. The job allows sums of two contributions, but it was submitted for version 0.4.0, whose key exchange needs three participants. A job that is submitted after all members have upgraded can continue with two`;
-	return { away, needed, reason };
+	return { away, needed, reason: describeReach(connected, participants.length, needed) };
 }

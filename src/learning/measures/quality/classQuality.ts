@@ -6,7 +6,6 @@ import { rankedClasses } from "../ranking.ts";
 import { type Estimated, estimated, mapped, meanOverClasses, withBias, withinUnit } from "../shares.ts";
 import { SCORE_KNOTS, SCORE_WAVES } from "./knots.ts";
 import { LOSS_BOUND, negativeWeight, type QualityTally } from "./qualityTally.ts";
-import { rankAsReleased } from "./released/binnedArea.ts";
 import { estimateRanking } from "./scoreArea.ts";
 import {
 	type CalibrationPoint,
@@ -76,22 +75,19 @@ export function classQualityOf(tally: QualityTally, noiseVariance: number): Clas
 	const confidence = tally.parts("confidence", SCORE_KNOTS.length, noiseVariance) as [NoisySums, NoisySums];
 	const stated = isBinary ? curves[0]! : new ScoreCurves(confidence, outcomes);
 	const observedRate = isBinary ? stated.rate() : accuracy;
-	const rank = tally.shape.edition === undefined ? rankAsReleased : estimateRanking;
 	const shares = sizes.map(({ value }) => value / (wrong.value + correct.value));
 
 	const quality = {
 		accuracy,
 		logLoss: isBinary && noiseVariance > 0 ? stated.logLoss() : summedLoss(tally, noiseVariance),
-		...averageRankings(curves.map(rank), noiseVariance > 0),
+		...averageRankings(curves.map(estimateRanking), noiseVariance > 0),
 		meanPredicted: stated.meanScore(),
 		observedRate,
 		calibration: stated.calibration(),
 		scores: stated,
 		...baselinesOf(isBinary && observedRate ? [1 - observedRate.value, observedRate.value] : shares),
 	};
-	return tally.shape.edition === undefined
-		? quality
-		: allowForFewRecords(quality, wrong.value + correct.value);
+	return allowForFewRecords(quality, wrong.value + correct.value);
 }
 
 /**

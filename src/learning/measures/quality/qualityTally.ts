@@ -23,8 +23,6 @@ export interface QualityShape {
 	readonly classes: number;
 	/** The width of a regression's label bounds, which caps an error. 1 for classification. */
 	readonly width: number;
-	/** The job's edition. Without it, the metrics are derived as in version 0.4.0, and the fields below are absent. */
-	readonly edition?: 5 | undefined;
 	/** The lower bound of a regression's labels. */
 	readonly lowestLabel?: number;
 	/** The cap on a record's log loss, if it is not {@link LOSS_BOUND}. */
@@ -56,15 +54,14 @@ interface Section {
 	readonly squaredNorm: number;
 }
 
-function sectionsOf({ classes, edition }: QualityShape) {
+function sectionsOf({ classes }: QualityShape) {
 	const section = (isUsed: boolean, length: number, weight: number, squaredNorm = 1): Section =>
 		isUsed ? { length, weight, squaredNorm } : { length: 0, weight: 1, squaredNorm: 0 };
 	const [isValue, isBinary, isMany] = [classes === 0, classes === 2, classes > 2];
-	const isCurrent = edition !== undefined;
 	const histograms = 2 * SCORE_KNOTS.length;
 	return {
 		/** Wrong and correct predictions; with two classes, for each label. */
-		outcomes: isBinary ? section(true, 4, isCurrent ? 0.625 : 0.75) : section(isMany, 2, 1),
+		outcomes: isBinary ? section(true, 4, 0.625) : section(isMany, 2, 1),
 		/** The records of each class. */
 		labels: section(isMany, classes, 0.5),
 		/** The share of the loss in its cap. With two classes and noise, the scores tell the loss better. */
@@ -84,9 +81,9 @@ function sectionsOf({ classes, edition }: QualityShape) {
 		/** The distances of the labels from the centre: below it, and above it. */
 		deviations: section(isValue, 2 * SIZE_SUMS, 0.5),
 		/** For each label, the sums of {@link SCORE_WAVES} at the scores. */
-		waves: section(isCurrent && isBinary, 2 * SCORE_WAVES.length, 1),
+		waves: section(isBinary, 2 * SCORE_WAVES.length, 1),
 		/** The absolute error that the model saves over the centre: where it loses, and where it saves. */
-		savings: section(isCurrent && isValue, 2 * SIZE_KNOTS.length, 0.5),
+		savings: section(isValue, 2 * SIZE_KNOTS.length, 0.5),
 	};
 }
 
@@ -169,7 +166,6 @@ export class QualityTally extends RecordSums<QualityRecords> {
 		this.#addSigned(signs.first, error, outputs[row]! > labels[row]! ? 1 : -1);
 		this.#addSize(gains.first + Number(gain > 0) * SIZE_SUMS, Math.sqrt(Math.abs(gain)));
 		this.#addSize(deviations.first + Number(deviation > 0) * SIZE_SUMS, Math.abs(deviation));
-		if (savings.length === 0) return;
 
 		const saved = Math.abs(deviation) - error;
 		this.#addSigned(savings.first + Number(saved > 0) * SIZE_KNOTS.length, Math.abs(saved), 1);

@@ -27,14 +27,12 @@ import type { TailLimits } from "./sizeTail.ts";
 
 /** Errors and labels are in the label's unit. */
 export interface ValueQuality {
-	/** Only version 0.4.0's method has caps: on a record's error, and on the root of the squared error that it saves. */
-	readonly caps?: { readonly error: number; readonly gain: number } | undefined;
 	readonly meanAbsoluteError: Estimated;
 	/** The standard error of it that is due to noise. */
 	readonly errorNoise: number;
 	readonly meanSquaredError: Estimated;
 	/** Whether records that the noise hides decide the sums of squares. */
-	readonly isTailDecisive?: boolean;
+	readonly isTailDecisive: boolean;
 	/** Absent if the tail is decisive, or if the labels' variance does not stand out from the noise. */
 	readonly r2: Estimated | undefined;
 	/** The size of errors far beyond all others, if some seem to exist and would lower a positive R² by a third or more. */

@@ -66,7 +66,7 @@ export function* measureNoisedRegression(): NoisedStatistic<SizedPerformance | u
 }
 
 function createTally(width: number): QualityTally {
-	return new QualityTally({ classes: 0, width, edition: 5 });
+	return new QualityTally({ classes: 0, width });
 }
 
 /** @param centre a guess of the mean label */

@@ -2,7 +2,6 @@
 
 import { z } from "zod";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import { editionField } from "#src/jobs/edition.ts";
 import {
 	assumedCorrupt,
 	jobDescription,
@@ -11,6 +10,7 @@ import {
 	trainingName,
 } from "#src/jobs/keys/commonKeys.ts";
 import { describedData } from "#src/jobs/keys/describedRecords.ts";
+import { editionField } from "#src/jobs/keys/editionTag.ts";
 import { recipientKey } from "#src/jobs/keys/recipientKey.ts";
 import { waitingKeys } from "#src/jobs/keys/waitingKeys.ts";
 import { leaveSitesOut, SPLINE_KIND, takesFile } from "../../training/job/exactTraining.ts";

@@ -1,6 +1,5 @@
 /** A round of an additive model: a participant's sum, and the public step from the total to the next state. */
 
-import { isEdition5 } from "#src/jobs/edition.ts";
 import type { RowStatistic } from "#src/jobs/kernel/statistic.ts";
 import { countsAfter, exampleNorm, examplesIn, type Total } from "../automatic/counts.ts";
 import { type AdditiveKeys, PHASES, type Phase, phaseOf, scheduleOf } from "../job/additiveChoice.ts";
@@ -49,9 +48,7 @@ function findRules({ task }: Terms, phase: Phase): PhaseRules {
 export type AdditiveJob = AdditivePlan & Pick<PhaseRound, "spec">;
 
 export function planAdditive(spec: AdditiveKeys): AdditivePlan {
-	const { cells, neutralGaps } = spec.model;
-	const terms = termsOf(spec.data.description, cells, neutralGaps, isEdition5(spec));
-	return { terms, schedule: scheduleOf(spec) };
+	return { terms: termsOf(spec.data.description, spec.model.cells), schedule: scheduleOf(spec) };
 }
 
 /** Names the work of a round. Rounds of one name take equally long. */

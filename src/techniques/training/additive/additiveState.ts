@@ -58,7 +58,7 @@ export const additiveStateSchema = z.strictObject({
 	average: finiteVector,
 	averaged: count,
 	calibration: calibrationSchema,
-	/** With `model.neutralGaps`: the gaps that get their column's mean effect (gaps.ts). */
+	/** The gaps that get their column's mean effect (gaps.ts). */
 	rareGaps: z.array(count).optional(),
 	/** With `model.cells`: the groups of cells that are being tested, and those of the model (cells/). */
 	cells: z.strictObject({ tested: z.array(groupSchema), kept: z.array(groupSchema) }).optional(),

@@ -39,7 +39,7 @@ function reachesOf({ label }: Terms): number[] {
  */
 function measureSpread(terms: Terms, state: AdditiveState): number {
 	const [lowest, highest] = [state.quantiles.at(-KNOTS)!, state.quantiles.at(-1)!];
-	if (!terms.isEdition5 || state.sums === 0) return highest - lowest;
+	if (state.sums === 0) return highest - lowest;
 
 	const outerShare = findLabelOuterShare(terms, state.noise) * STATISTICS_NORM;
 	let beyond = 0;

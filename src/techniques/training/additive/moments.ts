@@ -87,7 +87,7 @@ export const covariancesPhase: PhaseRules = {
 		}
 
 		// Unmeasured zeros would make the descent diverge. No direction has more than the total variance.
-		if (state.sums === 0 && terms.hasNeutralGaps)
+		if (state.sums === 0)
 			for (const block of terms.blocks)
 				for (let term = block.first; term < block.first + block.size; term++)
 					covariances[diagonalAt(block, term)] = state.variance;

@@ -7,7 +7,7 @@
  * second has relu(s) and relu(-s) of each whole signal. Their difference is s, and their sum is |s|. The units of
  * cells follow in both layers (cellUnits.ts).
  *
- * A stored model of edition 5 is only its state, and is known by the hash of this network. So its bits must never change.
+ * A stored model is only its state, and is known by the hash of this network. So its bits must never change.
  */
 import { type Model, parameterCount, parameterLayout } from "#src/learning/model.ts";
 import { dot } from "#src/statistics/matrices.ts";

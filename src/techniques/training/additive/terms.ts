@@ -86,14 +86,7 @@ export interface Terms extends Blocks, CurveRule {
 	/** For each column; undefined for an embedding, or a number without a curve. */
 	readonly levels: readonly (Levels | undefined)[];
 	readonly codeColumns: readonly CodeColumn[];
-	/** `model.neutralGaps`, without which `gaps` is empty, and the fit keeps the steps of earlier builds. */
-	readonly hasNeutralGaps: boolean;
 	readonly gaps: readonly Gap[];
-	/**
-	 * From edition 5 on, a group of codes keeps the counts of its buckets and loses the empty ones, and the label's scale
-	 * limits quantiles that lie beyond the rows.
-	 */
-	readonly isEdition5: boolean;
 	/** `model.cells`, or 0. */
 	readonly cells: number;
 	readonly label: Measured | undefined;
@@ -119,12 +112,7 @@ const VECTOR_NORM = 2;
 const CYCLE_HEIGHT = 1;
 const VARIANCE = { curve: 0.48, yesNo: 0.4, category: 0.9, vector: VECTOR_NORM * VECTOR_NORM };
 
-export function termsOf(
-	{ features, label }: DatasetSchema,
-	cells = 0,
-	hasNeutralGaps = false,
-	isEdition5 = false,
-): Terms {
+export function termsOf({ features, label }: DatasetSchema, cells = 0): Terms {
 	const encoder = new FeatureEncoder(features);
 	const { columns, layout, scale, width: inputs } = encoder;
 	const [curves, direct, columnStarts]: [Curve[], Direct[], number[]] = [[], [], []];
@@ -191,9 +179,7 @@ export function termsOf(
 		direct,
 		levels,
 		codeColumns,
-		hasNeutralGaps,
-		isEdition5,
-		gaps: hasNeutralGaps ? gapsOf(encoder, direct) : [],
+		gaps: gapsOf(encoder, direct),
 		cells,
 		label: least === undefined ? undefined : { least, largest: largest!, input: undefined, hasFlag: false },
 		horizons: (label.kind === "survival" && label.horizons) || [],

@@ -73,11 +73,7 @@ export function centralForm<Submitted extends Federated, Resolved extends Submit
 			together.validated(federated(spec), where);
 			return spec;
 		},
-		replaced: (spec, where, own) => {
-			// Every option that has a replacement needs other participants, so this can only refuse.
-			together.replaced?.(federated(spec), where, own);
-			return undefined;
-		},
+		refuseRemovedOptions: (spec, where) => together.refuseRemovedOptions?.(federated(spec), where),
 		proposed: (spec) => ({
 			...(together.proposed?.(federated(spec)) ?? spec),
 			technique: name,

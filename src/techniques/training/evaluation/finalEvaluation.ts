@@ -17,15 +17,13 @@
  * Each of k `training.metrics` appends one sum modulo 2^64. A record adds its value's place between the bounds, from -1/2
  * to 1/2, so the L2 sensitivity is sqrt(2 + k / 4). The noise grows with it, and the charge stays the same.
  *
- * A network's job without noise sends the sums of uncappedEvaluation.ts in place of the three, unless it is of an earlier
- * edition.
+ * A network's job without noise sends the sums of uncappedEvaluation.ts in place of the three.
  */
 
 import { AlthingError } from "#crypto/error.ts";
 import { fromWide, WIDE_BITS } from "#crypto/masking/wideRing.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import type { RoundCharge } from "#src/jobs/charges.ts";
-import { isEdition5, type WithEdition } from "#src/jobs/edition.ts";
 import { knownShares, type Participation } from "#src/jobs/participation.ts";
 import { unitOf } from "#src/learning/formats/describedRecords.ts";
 import { type QualityShape, QualityTally } from "#src/learning/measures/quality/qualityTally.ts";
@@ -35,7 +33,6 @@ import { organizationCosts } from "#src/privacy/budget/units.ts";
 import { planNoiseShares, slackDelta } from "#src/privacy/noiseShares.ts";
 import { releaseEvent, releasesPerPerson, type SitesChoice } from "#src/privacy/planning/severalSites.ts";
 import { slackEpsilon } from "#src/privacy/slack.ts";
-import { describeEdition } from "./editionShape.ts";
 import { type EvaluationKeys, hasFullMetrics, isFinalEvaluation, MAXIMUM_ROOM } from "./evaluationBudget.ts";
 import { MAX_TEST_RECORDS, STEPS, WIDE_MARGIN } from "./exactEvaluation.ts";
 import { metricsOf, namedMean, type RoundMetrics } from "./metrics.ts";
@@ -59,8 +56,8 @@ const MODULUS = 2 ** FINAL_RING.modulusBits;
 const FINEST_SCALE = 2 ** 10;
 /** The same for a quality tally without noise. */
 const EXACT_SCALE = STEPS;
-/** The same for named metrics without noise, whose bounds may be wide. A trainer holds fewer than 2^27 records. */
-const NAMED_EXACT_SCALE = 2 ** 24;
+/** The log loss of a probability of 2^-52, to which scikit-learn also raises smaller ones. */
+const MAX_EXACT_LOG_LOSS = 52 * Math.LN2;
 /** Fine units per coarse unit. */
 export const COARSE_STEP = 2 ** 8;
 /**
@@ -116,18 +113,25 @@ type Described = { readonly data: { readonly description: DatasetSchema } };
 export function qualityShapeOf(
 	spec: Parameters<typeof hasFullMetrics>[0] & Described,
 ): QualityShape | undefined {
-	const { label } = spec.data.description;
+	const { label, person } = spec.data.description;
 	if (!hasFullMetrics(spec) || label.kind === "none") return undefined;
-	if (label.kind === "survival") {
-		const survival = spec.privacy.mechanism === "none" ? "exact" : "noised";
-		// Survival jobs have only ever had the newest edition, whether or not they state it.
-		return { classes: 0, width: 1, survival, ...describeEdition({ ...spec, edition: 5 }) };
-	}
-	const shape =
-		label.kind === "class"
-			? { classes: label.classes.length, width: 1 }
-			: { classes: 0, width: label.bounds[1] - label.bounds[0] };
-	return { ...shape, ...describeEdition(spec) };
+
+	const isExact = spec.privacy.mechanism === "none";
+	// A person's rows resemble each other, so intervals that counted rows would be too narrow even without noise.
+	const isByPerson = isExact ? person !== undefined : spec.privacy.unit === "person";
+	const unit = isByPerson && { isByPerson };
+	if (label.kind === "survival")
+		return { classes: 0, width: 1, survival: isExact ? "exact" : "noised", ...unit };
+	if (label.kind === "class")
+		return {
+			classes: label.classes.length,
+			width: 1,
+			...(isExact && { maxLogLoss: MAX_EXACT_LOG_LOSS }),
+			...unit,
+		};
+
+	const [lowestLabel, highestLabel] = label.bounds;
+	return { classes: 0, width: highestLabel - lowestLabel, lowestLabel, ...unit };
 }
 
 function createTally(shape: QualityShape): QualityTally | SurvivalTally {
@@ -206,10 +210,6 @@ export function planFinalEvaluation(
 	quality?: QualityShape,
 	named: readonly NamedMetric[] = [],
 ): FinalEvaluationPlan {
-	if (named.length > 0 && noiseMultiplier === 0) {
-		const sensitivity = reachAt(NAMED_EXACT_SCALE, named.length);
-		return { scale: NAMED_EXACT_SCALE, sensitivity, noiseMultiplier, sigmaLocal: 0, isWide: true, named };
-	}
 	if (quality && noiseMultiplier === 0)
 		return {
 			scale: EXACT_SCALE,
@@ -253,8 +253,7 @@ export function planFinalEvaluation(
 	);
 }
 
-type SampledJob = WithEdition &
-	Described & { readonly privacy: Privacy; readonly model: { readonly kind: string } };
+type SampledJob = Described & { readonly privacy: Privacy; readonly model: { readonly kind: string } };
 
 /**
  * Whether the sums count units that are a sample of new ones. Organizations are too few. Without noise, a built-in model
@@ -278,7 +277,7 @@ export function planUncappedEvaluation(
 
 /** Adds sampling error to the intervals of a job's three sums, where it can be estimated. */
 export function addSamplingError(spec: SampledJob, plan: FinalEvaluationPlan): FinalEvaluationPlan {
-	const isSampled = isEdition5(spec) && plan.quality === undefined && countsIndependentUnits(spec);
+	const isSampled = plan.quality === undefined && countsIndependentUnits(spec);
 	return isSampled ? { ...plan, coversSampling: true } : plan;
 }
 

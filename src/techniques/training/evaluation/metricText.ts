@@ -27,7 +27,7 @@ export interface ShownMetrics {
 	readonly lossAtCap?: boolean | undefined;
 	readonly notFinite?: readonly string[] | undefined;
 	readonly notMeasured?: readonly string[] | undefined;
-	/** Present if the intervals include sampling error. Full metrics of earlier editions include it too. */
+	/** Present if the intervals include sampling error. Stored full metrics may lack it, and include that error too. */
 	readonly coversSampling?: boolean | undefined;
 	/** Present if the metrics are full, and their intervals include sampling error. */
 	readonly testRecords?: number | undefined;
@@ -295,13 +295,13 @@ function describeLossCap(evaluations: readonly ShownMetrics[], hasNoise: boolean
 	if (cap === undefined) return "";
 	const reason = hasNoise
 		? "Differential privacy requires bounded values"
-		: "This job computes its metrics in the same way as version 0.4.0";
+		: "An earlier version computed these metrics";
 	const rule = `${reason}, so each test record's loss is clamped to between 0 and ${cap}, and each named metric is clamped to its bounds.`;
 	if (!evaluations.some(({ lossAtCap }) => lossAtCap)) return rule;
 
 	const remedy = hasNoise
 		? "Scale the labels or the loss so that a record's loss is about 1."
-		: "This loss is unreliable for selecting the best model or for early stopping. Upgrade all nodes, and submit the job again.";
+		: "This loss is unreliable for selecting the best model or for early stopping. Submit the job again.";
 	return `Warning: the loss is at or near its cap, and the true loss may be far higher. ${rule} ${remedy}`;
 }
 

@@ -1,10 +1,6 @@
-/**
- * Converts the summed quality tally of a final evaluation to a round's metrics. They are certified, so a change to these
- * numbers needs a new edition (src/jobs/edition.ts).
- */
+/** Converts the summed quality tally of a final evaluation to a round's metrics, which the participants certify. */
 import { classQualityOf, outcomesOf } from "#src/learning/measures/quality/classQuality.ts";
 import type { QualityTally } from "#src/learning/measures/quality/qualityTally.ts";
-import { deriveCappedQuality } from "#src/learning/measures/quality/released/cappedQuality.ts";
 import type { ScoreCurves } from "#src/learning/measures/quality/scoreCurves.ts";
 import { countValueRecords, estimateValueQuality } from "#src/learning/measures/quality/valueQuality.ts";
 import { type Estimated, mapped, Z_95 } from "#src/learning/measures/shares.ts";
@@ -31,7 +27,7 @@ export function qualityMetrics(
 			? valueMetrics(tally, noiseVariance, labelUnit, centre)
 			: classMetrics(tally, noiseVariance);
 	if (metrics === undefined) return noiseVariance > 0 ? { tooNoisy: 1 } : {};
-	if (tally.shape.edition !== undefined) metrics.coversSampling = 1;
+	metrics.coversSampling = 1;
 	if (tally.shape.isByPerson) metrics.countsPersons = 1;
 	return keepFinite(metrics);
 }
@@ -51,7 +47,7 @@ function classMetrics(tally: QualityTally, noiseVariance: number): Metrics | und
 	const [wrong, correct] = outcomesOf(tally, noiseVariance);
 	const records = wrong.value + correct.value;
 	const { roc = [], calibration } = quality;
-	const hasDecisions = tally.shape.edition !== undefined && tally.shape.classes === 2 && noiseVariance > 0;
+	const hasDecisions = tally.shape.classes === 2 && noiseVariance > 0;
 	return {
 		records: Math.round(records),
 		...withBounds("accuracy", quality.accuracy),
@@ -116,8 +112,7 @@ function valueMetrics(
 	labelUnit: number,
 	centre: number | undefined,
 ): Metrics | undefined {
-	const derive = tally.shape.edition === undefined ? deriveCappedQuality : estimateValueQuality;
-	const quality = derive(tally, noiseVariance);
+	const quality = estimateValueQuality(tally, noiseVariance);
 	if (quality === undefined) return undefined;
 
 	const { meanSquaredError, baselineError } = quality;
@@ -133,8 +128,6 @@ function valueMetrics(
 		...(quality.isTailDecisive && { lossTooNoisy: 1 }),
 		...withBounds("r2", quality.r2),
 		baselineError,
-		errorCap: quality.caps?.error,
-		gainCap: quality.caps?.gain,
 		extremeError: quality.extremeError,
 		...withBounds("bias", quality.bias),
 		...(centre !== undefined && {

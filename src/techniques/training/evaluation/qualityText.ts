@@ -229,7 +229,7 @@ function explainHidden(metrics: ShownMetrics, label: ShownLabel | undefined): st
 
 	const { auc, lossTooNoisy, coversSampling, calibrationIntercept, calibrationSlope } = informative(metrics);
 	const classes = label?.classes?.length ?? 0;
-	// Jobs with a member on version 0.4.0 do not measure the calibration.
+	// Stored metrics of version 0.4.0 have no calibration.
 	const hasCalibration = classes === 2 && coversSampling;
 	const hidden = [
 		classes >= 2 && classes <= MAX_RANKED_CLASSES && auc === undefined && "the AUC",

@@ -3,7 +3,6 @@
 import { BUCKET_BITS } from "#src/data/features/buckets.ts";
 import { FeatureEncoder } from "#src/data/features/featureEncoder.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import { isEdition5, type WithEdition } from "#src/jobs/edition.ts";
 
 /** The quantiles between which a numeric column's curve is straight. */
 export const KNOTS = 7;
@@ -66,11 +65,10 @@ interface BoundedColumn {
 }
 
 /** The keys of a job that shape an additive model. */
-export interface AdditiveKeys extends WithEdition {
+export interface AdditiveKeys {
 	readonly model: {
 		readonly kind?: unknown;
 		readonly cells?: number | undefined;
-		readonly neutralGaps?: boolean | undefined;
 	};
 	readonly data: { readonly description: DatasetSchema };
 	readonly training: { readonly rounds: number };
@@ -80,21 +78,9 @@ export function isAdditive({ model }: { readonly model: { readonly kind?: unknow
 	return model.kind === "additive";
 }
 
-/** Whether a job's global state holds only the additive model, and not the much larger network that computes it. */
-export function isCompact(spec: Pick<AdditiveKeys, "model" | "edition">): boolean {
-	return isAdditive(spec) && isEdition5(spec);
-}
-
 /** Returns `model.cells`, which only an additive model has. */
 export function cellsOf({ model }: Pick<AdditiveKeys, "model">): number | undefined {
 	return isAdditive({ model }) ? model.cells : undefined;
-}
-
-/** Fills in `model.neutralGaps` for a new job. A signed job without the key keeps its states. */
-export function withNeutralGaps<Spec extends Pick<AdditiveKeys, "model">>(spec: Spec): Spec {
-	if (!isAdditive(spec)) return spec;
-	const { neutralGaps = true, ...model } = spec.model;
-	return { ...spec, model: neutralGaps ? { ...model, neutralGaps } : model };
 }
 
 /** Returns the `model.cells` for about this many training records or persons. */

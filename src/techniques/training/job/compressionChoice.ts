@@ -5,7 +5,7 @@ import type { Personalization } from "./personalizationChoice.ts";
 import type { PrivacyChoice } from "./privacyChoice.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
-/** Retired, like `coordinates: informed`: see retiredOptions.ts. */
+/** Only stored jobs have a sketch (removedOptions.ts). */
 const sketchSchema = z.strictObject({
 	rows: z.int().min(1).max(9).default(5),
 	columns: z
@@ -38,7 +38,7 @@ export const compressionSchema = z.strictObject({
 		.enum(["all", "random", "informed"])
 		.default("all")
 		.describe(
-			"Which coordinates are sent. `random` draws the same subset for all participants in each round, and requires `share` or `count`. `informed` is retired and means `random`.",
+			"Which coordinates are sent. `random` draws the same subset for all participants in each round, and requires `share` or `count`. `informed` is an alias of `random`.",
 		),
 	share: z
 		.number()
@@ -68,11 +68,7 @@ export const compressionSchema = z.strictObject({
 		.describe(
 			"Updates are weighted by the participant's record count, capped at this value. Use about the largest participant's count, or 1 for equal weights. Required with `bits` if the job has neither privacy nor robustness, and not allowed otherwise.",
 		),
-	sketch: sketchSchema.optional().meta({
-		deprecated: true,
-		description:
-			"Retired. It is mapped to `coordinates: random` with error feedback and a `count` of rows x columns, and its `momentum` to `training.momentum`.",
-	}),
+	sketch: sketchSchema.optional().meta({ deprecated: true }),
 });
 
 export type CompressionChoice = z.infer<typeof compressionSchema>;
@@ -96,9 +92,7 @@ export function compressionContradiction(
 }
 
 function coordinatesContradiction(choice: CompressionChoice): string | undefined {
-	const { coordinates, share, count, errorFeedback, sketch } = choice;
-	if (sketch !== undefined && coordinates !== "all")
-		return "compression.sketch is retired and cannot be combined with compression.coordinates. Remove the sketch.";
+	const { coordinates, share, count, errorFeedback } = choice;
 	if (share !== undefined && count !== undefined)
 		return "compression.share and compression.count both set how many coordinates are sent. Remove one of them.";
 	if (coordinates !== "all")
@@ -117,7 +111,7 @@ function privacyContradiction(
 	privacy: PrivacyChoice,
 	alike: boolean,
 ): string | undefined {
-	const { bits, largestWeight, errorFeedback, sketch } = choice;
+	const { bits, largestWeight, errorFeedback } = choice;
 	if (privacy.mechanism !== "none" && largestWeight !== undefined)
 		return "compression.largestWeight requires privacy.mechanism none, because differentially private updates have equal weights.";
 	if (privacy.mechanism === "none" && alike && largestWeight !== undefined)
@@ -136,7 +130,5 @@ function privacyContradiction(
 	if (privacy.unit === "client") return undefined;
 	if (errorFeedback)
 		return "compression.errorFeedback breaks record-level privacy, because it resends a record's gradient in rounds that did not sample the record. Remove it, or use privacy.unit client or site_gaussian.";
-	if (sketch !== undefined)
-		return "compression.sketch is retired and never supported record-level distributed_gaussian. Use compression.coordinates random.";
 	return undefined;
 }

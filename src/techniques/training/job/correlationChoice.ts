@@ -2,13 +2,6 @@
 import type { OwnRecords, Unfit } from "#src/jobs/ownRecords.ts";
 import type { JobSpec } from "./jobSchema.ts";
 
-/** Fills in `fillVoidRounds` for a new job. A signed job without the key keeps its states. */
-export function withFilledVoidRounds<Spec extends JobSpec>(spec: Spec): Spec {
-	if (spec.privacy.mechanism !== "distributed_gaussian") return spec;
-	const { fillVoidRounds = spec.privacy.correlation === "tree", ...privacy } = spec.privacy;
-	return { ...spec, privacy: fillVoidRounds ? { ...privacy, fillVoidRounds } : privacy };
-}
-
 /**
  * An oversized batch is rare only if the records' rounds are independent. If identical rows share a round, one more of them
  * can decide whether this node withdraws, so the batch must have room for all records.

@@ -1,7 +1,6 @@
 /** The keys of a training job's file, with their defaults. Unknown keys are refused. */
 
 import { z } from "zod";
-import { editionField } from "#src/jobs/edition.ts";
 import {
 	assumedCorrupt,
 	cohortSize,
@@ -11,6 +10,7 @@ import {
 	trainingName,
 } from "#src/jobs/keys/commonKeys.ts";
 import { describedData } from "#src/jobs/keys/describedRecords.ts";
+import { editionField } from "#src/jobs/keys/editionTag.ts";
 import { recipientKey } from "#src/jobs/keys/recipientKey.ts";
 import { selectionSchema } from "#src/jobs/keys/selectionChoice.ts";
 import { waitingKeys } from "#src/jobs/keys/waitingKeys.ts";

@@ -27,7 +27,7 @@ import { loopContradiction } from "./loopChoice.ts";
 import { sentCodeContradiction } from "./modelChoice.ts";
 import { personalizationContradiction } from "./personalizationChoice.ts";
 import { contradiction } from "./privacyChoice.ts";
-import { withoutRetiredOptions } from "./retiredOptions.ts";
+import { refuseRemovedOptions } from "./removedOptions.ts";
 import { contributionTimeContradiction, scheduleContradiction } from "./scheduleChoice.ts";
 import { statisticsContradiction } from "./statisticsChoice.ts";
 import { trainingContradiction } from "./trainingChoice.ts";
@@ -46,21 +46,13 @@ export function parseJobSpec(text: string, file: string): JobSpec {
 }
 
 /**
- * Validates a training job that arrived over RPC, and replaces retired options.
+ * Validates a new training job that arrived as an object.
  * @throws AlthingError `job.invalid`
  */
 export function checkJobSpec(value: unknown): JobSpec {
-	const spec = checkSignedJobSpec(withMiddles(value));
-	const replaced = withoutRetiredOptions(spec, "job");
-	return replaced === undefined ? spec : validated(replaced.spec, "job");
-}
-
-/**
- * Validates a signed job, possibly of an earlier version, without changing it.
- * @throws AlthingError `job.invalid`
- */
-function checkSignedJobSpec(value: unknown): JobSpec {
-	return validated(checkSpecification(value, jobFileSchema), "job");
+	const spec = validated(checkSpecification(withMiddles(value), jobFileSchema), "job");
+	refuseRemovedOptions(spec);
+	return spec;
 }
 
 /**

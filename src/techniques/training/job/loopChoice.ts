@@ -1,5 +1,3 @@
-/** Jobs whose trainer owns its training loop: PyTorch's `epoch=`, a Flower app, or a script for FLARE's Client API. */
-import { isEdition5 } from "#src/jobs/edition.ts";
 import { reportsLosses, selectionSchema } from "#src/jobs/keys/selectionChoice.ts";
 import { isMapping } from "#src/yaml/schemaForms.ts";
 import type { Keys } from "./automaticChoice.ts";
@@ -60,9 +58,9 @@ export function isForApp(spec: WithModel): boolean {
 	return ![undefined, "epoch"].includes(loopOf(spec));
 }
 
-/** Whether the global state has what the app's server code needs. Jobs of earlier editions must keep their states' hashes. */
+/** Whether the global state has what the app's server code needs. */
 export function keepsServerState(spec: JobSpec): boolean {
-	return spec.training.serverStep !== undefined || (loopOf(spec) === "flower" && isEdition5(spec));
+	return spec.training.serverStep !== undefined || loopOf(spec) === "flower";
 }
 
 export function loopSubject(loop: Loop): string {

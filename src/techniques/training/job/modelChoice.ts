@@ -4,6 +4,7 @@ import { z } from "zod";
 import { AlthingError } from "#crypto/error.ts";
 import { FeatureEncoder, inputCount, rangeOf } from "#src/data/features/featureEncoder.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
+import { retiredSwitch } from "#src/jobs/keys/retiredSwitch.ts";
 import { compactTanhNetwork, convolutionalNetwork, recurrentNetwork } from "#src/learning/architectures.ts";
 import { layerSchema, MODEL_LIMITS } from "#src/learning/layers.ts";
 import {
@@ -79,12 +80,7 @@ const networks = [
 			.describe(
 				`The maximum number of weights for high-cardinality code columns and for interaction tables of two columns. Interaction tables need at least ${MIN_CELLS_FOR_TABLES}. Without this key, the model has neither kind of term. \`althing train\` sets it from the number of records.`,
 			),
-		neutralGaps: z
-			.boolean()
-			.optional()
-			.describe(
-				"Assigns the column's mean effect to missing values and unlisted categories that were too rare in training to estimate. Without this, their estimated effect is mostly noise. The default for new jobs is true if every member supports it.",
-			),
+		neutralGaps: retiredSwitch,
 		start: start.describe("Not supported: an additive model cannot be initialized from an earlier model."),
 	}),
 	z.strictObject({

@@ -1,9 +1,7 @@
 /** `aggregation.narrowRing`: which jobs may sum their updates in a narrow ring. release/narrow/README.md describes it. */
 import { AlthingError } from "#crypto/error.ts";
-import { isEdition5 } from "#src/jobs/edition.ts";
 import { parameterCount } from "#src/learning/model.ts";
 import { isAdditive } from "./additiveChoice.ts";
-import type { JobSpec } from "./jobSchema.ts";
 import type { ResolvedJobSpec } from "./jobSpec.ts";
 import { modelFor } from "./modelChoice.ts";
 
@@ -32,7 +30,6 @@ export function findNarrowObstacle(spec: ResolvedJobSpec): string | undefined {
 	const mode = robustness?.mode ?? "none";
 	const isExact = privacy.mechanism === "none";
 	const obstacles = [
-		[!isEdition5(spec), "a member ran an earlier version when the job was submitted"],
 		[aggregation.narrowRing === false, "the job sets aggregation.narrowRing to false"],
 		[compression !== undefined, "the job sets its own compression"],
 		[training.schedule !== "synchronous", `training.schedule ${training.schedule} needs the full ring`],
@@ -52,10 +49,4 @@ export function findNarrowObstacle(spec: ResolvedJobSpec): string | undefined {
 		[isExact && spec.personalization?.method === "clustered", "the sums of clusters vary too much in size"],
 	] as const;
 	return obstacles.find(([applies]) => applies)?.[1];
-}
-
-/** Removes the key from a new job of an earlier edition, which has no narrow ring and whose members may not know the key. */
-export function dropUnsupportedNarrowRing<Spec extends JobSpec>(spec: Spec): Spec {
-	const { narrowRing, ...aggregation } = spec.aggregation;
-	return narrowRing === undefined || isEdition5(spec) ? spec : { ...spec, aggregation };
 }

@@ -9,6 +9,7 @@ import {
 	unitContradiction,
 	unitKeys,
 } from "#src/jobs/keys/privacyUnit.ts";
+import { retiredSwitch } from "#src/jobs/keys/retiredSwitch.ts";
 import { TRAINER_SAMPLING_RATE } from "./trainerDefaults.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
 
@@ -125,18 +126,8 @@ const distributedGaussianSchema = z.strictObject({
 		.describe(
 			"With banded noise, the number of rounds that each noise draw is spread over; up to 32 by default.",
 		),
-	fillVoidRounds: z
-		.boolean()
-		.optional()
-		.describe(
-			"With `correlation: tree`, treats a void round (one whose aggregate cannot be used) as a zero update. Otherwise, such a round can undo or repeat up to `minimumSeparation` rounds of training. True by default if every member supports it.",
-		),
-	tightNoise: z
-		.boolean()
-		.optional()
-		.describe(
-			"Reduces the noise needed for the same epsilon. Fast rounds, which every participant must complete, add no extra noise to cover dropouts, and aggregation uses up to 4 more bits per value for precision. True by default, except with correlated noise.",
-		),
+	fillVoidRounds: retiredSwitch,
+	tightNoise: retiredSwitch,
 });
 
 const siteGaussianSchema = z.strictObject({
@@ -190,13 +181,6 @@ export function personBounds(
 	privacy: UnitChoice & { readonly mechanism?: string },
 ): PersonBounds | undefined {
 	return personBoundsOf(privacy, DEFAULT_SAMPLED_ROWS);
-}
-
-/** Fills in `tightNoise` for a new job. A signed job without the key keeps its plan. */
-export function withTightNoise<Spec extends { readonly privacy: PrivacyChoice }>(spec: Spec): Spec {
-	if (spec.privacy.mechanism !== "distributed_gaussian") return spec;
-	const { tightNoise = spec.privacy.correlation === "none", ...privacy } = spec.privacy;
-	return { ...spec, privacy: tightNoise ? { ...privacy, tightNoise } : privacy };
 }
 
 /** Whether a job clips the gradient of each example, which is a record or a person. */
@@ -256,8 +240,6 @@ function contradictionInShares(privacy: SharedNoise, training: TrainingKeys): st
 		return "privacy.noiseSchedule adaptive may spend all of epsilon on training, but with privacy.sitesPerPerson above 1 the evaluation needs part of it. Use another schedule.";
 	if (correlation === "none" && (privacy.minimumSeparation ?? privacy.bands) !== undefined)
 		return "privacy.minimumSeparation and bands require privacy.correlation tree or banded.";
-	if (correlation !== "tree" && privacy.fillVoidRounds)
-		return "privacy.fillVoidRounds requires privacy.correlation tree.";
 	return unit === "client" ? clientContradiction(privacy, training) : recordContradiction(privacy, training);
 }
 

@@ -26,7 +26,6 @@ import type { ClippedGradientSum, GradientSum, Trainer } from "#src/learning/tra
 import { normOf, valuesOf } from "#src/privacy/values.ts";
 import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
 import { type NamedMetric, namedMetricsOf } from "../evaluation/namedMetrics.ts";
-import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clipsExamples, personBounds } from "../job/privacyChoice.ts";
@@ -114,7 +113,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		const { training, privacy, personalization, aggregation, model: choice } = spec;
 		this.#name = choice.kind === "trainer" ? choice.name : "NAME";
 		this.#model = model;
-		const unbounded = isUncapped(spec) && { low: -NO_LOSS_CAP, high: NO_LOSS_CAP };
+		const unbounded = privacy.mechanism === "none" && { low: -NO_LOSS_CAP, high: NO_LOSS_CAP };
 		this.#appMetrics = namedMetricsOf(training).map((metric) => ({ ...metric, ...unbounded }));
 		this.parameterCount = parameterCount(model);
 		this.#bufferCount = bufferCount({ model: choice });

@@ -50,7 +50,6 @@ import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
 import { collectSums, encodeUncapped } from "../evaluation/uncappedEvaluation.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { isClientLevel, type SharedNoise } from "../job/privacyChoice.ts";
-import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
 import { expectedBatchOf } from "../plan/declaredBatch.ts";
 import { localStepNoise } from "../plan/noise/localNoisePlan.ts";
 import { evaluatesCurve, noiseLevelOf } from "../plan/plan.ts";
@@ -234,7 +233,6 @@ export class LocalTrainer {
 		narrow?: ScaledRound,
 		length = this.#plan.length,
 	): Promise<Contribution> {
-		requireNoRetiredOptions(this.#spec);
 		const [spec, plan] = [this.#spec, this.#plan];
 		const level = noiseLevelOf(plan, round, spec.training.rounds, state);
 		const sizes = plan.noise[level]!;

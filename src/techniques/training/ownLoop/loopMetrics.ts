@@ -1,14 +1,10 @@
 /**
  * The metrics at the start of a loop's vector (loopRound.ts). They are the sums of uncappedEvaluation.ts. For an
  * app, one more coordinate for each metric counts the participants that have it from training (trainingMetrics.ts).
- *
- * In a job of an earlier edition, they are [ test set's sums | for each metric: weight x value, weight ], and all values are
- * clamped to their bounds. Only an `epoch=` loop has the node's test set.
+ * Only an `epoch=` loop has the node's test set.
  */
 import { fromWide } from "#crypto/masking/wideRing.ts";
 import type { NamedEvaluation } from "../evaluation/finalEvaluation.ts";
-import { metricsOf } from "../evaluation/metrics.ts";
-import { metricEntries, namedMetricsOf } from "../evaluation/namedMetrics.ts";
 import {
 	collectSums,
 	decodeUncapped,
@@ -19,11 +15,10 @@ import {
 	uncappedLength,
 	uncappedMetrics,
 } from "../evaluation/uncappedEvaluation.ts";
-import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { keepsServerState, loopOf } from "../job/loopChoice.ts";
 import type { AppReply } from "../local/appMessages.ts";
-import { countMetricSums, countTestSums, layOutSums, listAppMetrics } from "../plan/loopLayout.ts";
+import { countMetricSums, layOutSums, listAppMetrics } from "../plan/loopLayout.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { maxErrorOf } from "../release/labelUnit.ts";
 import type { LoggedMean } from "../release/serverState.ts";
@@ -36,7 +31,7 @@ export interface LoopReply extends AppReply {
 }
 
 /**
- * Returns a participant's coordinates in an uncapped job. Only the final evaluation reveals squares.
+ * Returns a participant's coordinates. Only the final evaluation reveals squares.
  * @param replies the round's evaluation and training; a metric of both comes from the first
  */
 export function encodeLoopSums(
@@ -65,23 +60,7 @@ export function encodeLoopSums(
 	return Float64Array.of(...sums, ...fromTraining);
 }
 
-/** Returns a participant's sums in a job of an earlier edition, in real units. */
-export function listCappedSums(
-	spec: ResolvedJobSpec,
-	{ lossBound }: TrainingPlan,
-	replies: readonly LoopReply[],
-): Float64Array {
-	const { lossSum = 0, correct = 0, examples = 0 } = replies[0]?.tested ?? {};
-	const tested = [lossSum / lossBound, correct, examples].slice(0, countTestSums(spec));
-	const named = namedMetricsOf(spec.training).flatMap(({ name, low, high }) => {
-		const reply = replies.find(({ metrics }) => metrics.has(name));
-		if (reply === undefined) return [0, 0];
-		return [reply.weight * Math.min(high, Math.max(low, reply.metrics.get(name)!)), reply.weight];
-	});
-	return Float64Array.of(...tested, ...named);
-}
-
-/** Returns the means of an app's metrics that any participant reported, in an uncapped job. */
+/** Returns the means of an app's metrics that any participant reported. */
 export function listLoggedMeans(spec: ResolvedJobSpec, sum: Uint32Array): LoggedMean[] {
 	const layout = layOutSums(spec);
 	const sums = fromWide(sum.subarray(0, 2 * countMetricSums(spec)));
@@ -101,23 +80,13 @@ export function loopMetrics(
 ): Record<string, number> {
 	const sums = fromWide(sum.subarray(0, 2 * countMetricSums(spec)));
 	const largestError = maxErrorOf(plan.model.task, spec.data.description);
-	if (isUncapped(spec)) {
-		const layout = layOutSums(spec);
-		const fromTraining = listAppMetrics(spec).filter((_, i) => sums[uncappedLength(layout) + i]! > 0);
-		// The final evaluation leaves the global state as it is, so the server code gets its weight from here.
-		const weights = isFinal && keepsServerState(spec) ? listLoggedMeans(spec, sum) : [];
-		return {
-			...(weights.length > 0 && { evaluatedWeight: Math.max(...weights.map(({ weight }) => weight)) }),
-			...uncappedMetrics(decodeUncapped(sums, layout), layout.named, largestError, isFinal),
-			...Object.fromEntries(fromTraining.map((name) => [markTrainingMetric(name), 1])),
-		};
-	}
-
-	const [loss = 0, score = 0, count = 0] = sums.subarray(0, countTestSums(spec));
-	const tested = metricsOf({ loss, score, count, noiseVariance: 0 }, largestError);
-	const named = namedMetricsOf(spec.training).flatMap(({ name }, i) => {
-		const [total = 0, weight = 0] = sums.subarray(countTestSums(spec) + 2 * i);
-		return weight > 0 ? metricEntries(name, total / weight) : [];
-	});
-	return { ...tested, ...Object.fromEntries(named) };
+	const layout = layOutSums(spec);
+	const fromTraining = listAppMetrics(spec).filter((_, i) => sums[uncappedLength(layout) + i]! > 0);
+	// The final evaluation leaves the global state as it is, so the server code gets its weight from here.
+	const weights = isFinal && keepsServerState(spec) ? listLoggedMeans(spec, sum) : [];
+	return {
+		...(weights.length > 0 && { evaluatedWeight: Math.max(...weights.map(({ weight }) => weight)) }),
+		...uncappedMetrics(decodeUncapped(sums, layout), layout.named, largestError, isFinal),
+		...Object.fromEntries(fromTraining.map((name) => [markTrainingMetric(name), 1])),
+	};
 }

@@ -21,7 +21,6 @@ import {
 	whole,
 } from "#src/privacy/values.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
-import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { rateFactorsOf } from "../job/learningRateFactors.ts";
@@ -35,13 +34,7 @@ import type { GlobalState } from "../release/globalState.ts";
 import { decodeScaled, encodeScaled, type ScaledRound } from "../release/narrow/scaledRing.ts";
 import { planScaledRound, updateNarrowState } from "../release/narrow/scales.ts";
 import { bestAfter, stopsEarly } from "./earlyStopping.ts";
-import {
-	encodeLoopSums,
-	type LoopReply,
-	listCappedSums,
-	listLoggedMeans,
-	loopMetrics,
-} from "./loopMetrics.ts";
+import { encodeLoopSums, type LoopReply, listLoggedMeans, loopMetrics } from "./loopMetrics.ts";
 import { mergeSegments, omitSegments } from "./narrowLoop.ts";
 import { applyServerRound, countStepSums, encodeStep } from "./serverStep.ts";
 import { selectModelMetrics } from "./trainingMetrics.ts";
@@ -88,16 +81,9 @@ export async function loopContribution(
 	const replies = [evaluated, trained].filter((reply) => reply !== undefined);
 	const length = narrow?.ring.exactValues ?? loopRing(spec, isFinal ? 0 : parameters.length).length;
 	const words = new Uint32Array(2 * length);
-	if (isUncapped(spec)) {
-		const sums = encodeLoopSums(spec, replies, isFinal);
-		toWide(sums, words);
-		encodeFixedPoint(update, plan.participants, words.subarray(2 * sums.length));
-	} else
-		encodeFixedPoint(
-			concatenated([valuesOf(listCappedSums(spec, plan, replies)), update]),
-			plan.participants,
-			words,
-		);
+	const sums = encodeLoopSums(spec, replies, isFinal);
+	toWide(sums, words);
+	encodeFixedPoint(update, plan.participants, words.subarray(2 * sums.length));
 
 	if (trained !== undefined && spec.training.serverStep !== undefined)
 		encodeStep(trained, parameters, words.subarray(2 * (countMetricSums(spec) + 1)));

@@ -21,9 +21,6 @@ export interface CompressionPlan {
 	 * the mean is unbiased.
 	 */
 	readonly errorFeedback: boolean;
-	/** Retired options, which only enter the plan's hash, so that stored jobs keep theirs. 0 and absent in new jobs. */
-	readonly informed: number;
-	readonly sketch?: NonNullable<CompressionChoice["sketch"]>;
 	/** The record count that corresponds to a weight of 1; undefined if weights are as without compression. */
 	readonly largestWeight?: number;
 }
@@ -52,22 +49,21 @@ const ROTATED_DEVIATIONS = 7;
 
 /** @throws AlthingError `job.invalid` for a model that is too large */
 export function planCompression(choice: CompressionChoice, parameters: number): CompressionPlan {
-	const { coordinates, share = 1, count, rotation, errorFeedback, sketch, largestWeight } = choice;
+	const { share = 1, count, rotation, errorFeedback, sketch, largestWeight } = choice;
 	if (parameters >= MAX_COORDINATES)
 		throw new AlthingError(
 			"job.invalid",
 			`compression supports models with fewer than ${MAX_COORDINATES} parameters.`,
 		);
-	const common = {
+	// A stored job with a sketch is planned only to be shown, and all its coordinates might not fit the ring.
+	const asked = sketch ? sketch.rows * sketch.columns : (count ?? Math.ceil(share * parameters));
+	return {
 		parameters,
+		values: Math.min(parameters, Math.max(1, asked)),
 		rotated: rotation === "hadamard",
 		errorFeedback,
 		...(largestWeight === undefined ? {} : { largestWeight }),
 	};
-	if (sketch !== undefined) return { ...common, values: sketch.rows * sketch.columns, informed: 0, sketch };
-	const values = Math.min(parameters, count ?? Math.max(1, Math.ceil(share * parameters)));
-	const informed = coordinates === "informed" ? Math.floor(values / 2) : 0;
-	return { ...common, values, informed };
 }
 
 /**
@@ -129,9 +125,9 @@ export function planLimbs(encoding: EncodingPlan, modulusBits: number, participa
 }
 
 /** Returns the part of the plan that enters the plan's hash. */
-export function hashedCompression({ sketch, ...compression }: CompressionPlan, figures: MetricPlan) {
+export function hashedCompression(compression: CompressionPlan, figures: MetricPlan) {
 	return {
-		compression: { ...compression, ...(sketch === undefined ? {} : { sketch: { ...sketch } }) },
+		compression: { ...compression },
 		figures: figures.kind === "copies" ? { ...figures } : { ...figures, encoding: { ...figures.encoding } },
 	};
 }

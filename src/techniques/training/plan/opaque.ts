@@ -1,7 +1,7 @@
 /** The values that the training technique supplies opaquely through the job contract, and their typed accessors. */
 import type { Passes } from "#src/jobs/passes.ts";
 import type { JobModel } from "#src/jobs/traits.ts";
-import { isCompact } from "../job/additiveChoice.ts";
+import { isAdditive } from "../job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { isRecordedAfter } from "../job/keepChoice.ts";
 import type { TrainingPlan } from "./trainingPlan.ts";
@@ -22,6 +22,6 @@ export function isRoundPasses(passes: Passes): passes is RoundPasses {
 }
 
 export function networkModel(spec: ResolvedJobSpec, parameters: () => number): JobModel {
-	const some = isCompact(spec) && { isRecordedAfter: (rounds: number) => isRecordedAfter(spec, rounds) };
+	const some = isAdditive(spec) && { isRecordedAfter: (rounds: number) => isRecordedAfter(spec, rounds) };
 	return { family: "network", spec, parameters, ...some };
 }

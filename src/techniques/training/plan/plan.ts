@@ -34,7 +34,6 @@ import { columnsOfSchema } from "../automatic/columns.ts";
 import { LOSS_BOUND } from "../evaluation/metrics.ts";
 import { planLimbBits } from "../evaluation/realSums.ts";
 import { uncappedLength } from "../evaluation/uncappedEvaluation.ts";
-import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import { isAdditive } from "../job/additiveChoice.ts";
 import { isAutomatic } from "../job/automaticChoice.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
@@ -119,7 +118,8 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 		update,
 		compression,
 		publicValues,
-		lossBound: isUncapped(spec) ? NO_LOSS_CAP : LOSS_BOUND,
+		// Only noise needs a bound on what one record adds to a metric.
+		lossBound: privacy.mechanism === "none" ? NO_LOSS_CAP : LOSS_BOUND,
 		correlation: privacy.mechanism === "distributed_gaussian" ? correlationOf(privacy, update) : undefined,
 		evaluations: Math.ceil(training.rounds / training.evaluateEveryRounds),
 		report: planReports(spec),
@@ -133,7 +133,7 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	// In gossip learning, neighbors average whole models, including their buffers, and no metrics are summed.
 	if (training.schedule === "gossip") return noised;
 
-	const plan = isUncapped(spec) && noised.evaluations > 0 ? addUncappedCurve(noised) : noised;
+	const plan = privacy.mechanism === "none" && noised.evaluations > 0 ? addUncappedCurve(noised) : noised;
 	// A large model may be summed in a *narrow ring*, with fewer bits per value (../release/narrow/README.md).
 	return withNarrowRing(spec, buffers > 0 ? withBufferSection(plan, buffers) : plan);
 }
@@ -163,11 +163,10 @@ function planNoise(outline: PlanOutline, spec: ResolvedJobSpec, who: Participati
 		case "site_gaussian":
 			return planLocalNoise(outline, privacy, spec, room);
 		case "distributed_gaussian": {
-			const isFine = privacy.tightNoise === true;
-			const plan = planSharedNoise(outline, privacy, spec, who, isFine);
-			if (!validatesInputs(spec)) return plan;
-			const isTooFine = isFine && !hasRoomForBound(spec, plan);
-			return withRoomForBound(spec, isTooFine ? planSharedNoise(outline, privacy, spec, who, false) : plan);
+			const fine = planSharedNoise(outline, privacy, spec, who, true);
+			if (!validatesInputs(spec)) return fine;
+			if (hasRoomForBound(spec, fine)) return withRoomForBound(spec, fine);
+			return withRoomForBound(spec, planSharedNoise(outline, privacy, spec, who, false));
 		}
 	}
 }

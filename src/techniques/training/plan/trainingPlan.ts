@@ -20,7 +20,6 @@ import {
 } from "../evaluation/finalEvaluation.ts";
 import { namedMetricsOf } from "../evaluation/namedMetrics.ts";
 import type { UncappedLayout } from "../evaluation/uncappedEvaluation.ts";
-import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { SharedParameters } from "../job/sharedParameters.ts";
 import type { NoiseAllocation } from "./adaptiveNoise.ts";
@@ -232,7 +231,7 @@ export function plannedEvaluations(
 	const { privacy, training } = spec;
 	const [quality, named] = [qualityShapeOf(spec), namedMetricsOf(training)];
 	const final =
-		isUncapped(spec) && quality === undefined
+		privacy.mechanism === "none" && quality === undefined
 			? planUncappedEvaluation(spec, who, named)
 			: addSamplingError(
 					spec,

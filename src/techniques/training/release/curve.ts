@@ -5,7 +5,7 @@ import { decodeUncapped, uncappedMetrics } from "../evaluation/uncappedEvaluatio
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { evaluatesCurve } from "../plan/plan.ts";
 import type { RoundNoise, TrainingPlan } from "../plan/trainingPlan.ts";
-import { errorOf, maxErrorOf } from "../release/labelUnit.ts";
+import { maxErrorOf } from "../release/labelUnit.ts";
 import { metricVariance } from "./metricPacking.ts";
 
 interface SummedMetrics {
@@ -35,29 +35,10 @@ export function curvePoint(
 		return { metrics: uncappedMetrics(sums, [], largestError) };
 	}
 
-	const bare = bareMetrics(spec, plan, noise, summed);
-	// Metrics are part of certified results, so a job that an older version started keeps their format.
-	if (plan.final === undefined) return { metrics: bare, loss: bare.loss };
 	const [loss = 0, score = 0, count = 0] = summed.figures;
 	const noiseVariance = summed.survivors * metricVariance(plan, noise.metricSigma);
-	return { metrics: metricsOf({ loss, score, count, noiseVariance }, largestError), loss: bare.loss };
-}
-
-/** Point estimates without intervals. */
-function bareMetrics(
-	{ data }: Pick<ResolvedJobSpec, "data">,
-	plan: TrainingPlan,
-	{ metricUnit, metricSigma }: RoundNoise,
-	{ figures: [loss = 0, score = 0, count = 0], survivors }: SummedMetrics,
-): RoundMetrics {
-	// Noise can make a tiny federation's count meaningless, in which case nothing is reported.
-	if (count < metricUnit) return {};
-	const mean = { loss: Math.max(0, (loss / count) * plan.lossBound) };
-	const ratio = Math.min(1, Math.max(0, score / count));
-	if (plan.model.task !== "regression") return { ...mean, accuracy: ratio };
-	const error = errorOf(data.description, ratio);
-	if (metricSigma === 0) return { ...mean, error };
-	const noise = (metricSigma * Math.sqrt(survivors)) / plan.encoding.scale;
-	const errorMargin = errorOf(data.description, 1 - Math.min(1, noise / count));
-	return { ...mean, error, errorMargin };
+	const metrics = metricsOf({ loss, score, count, noiseVariance }, largestError);
+	// Noise can make a tiny federation's count meaningless.
+	if (count < noise.metricUnit) return { metrics };
+	return { metrics, loss: Math.max(0, (loss / count) * plan.lossBound) };
 }

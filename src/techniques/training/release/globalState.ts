@@ -8,7 +8,6 @@ import { joined, sizeOf, writtenInto } from "#crypto/encoding/byteParts.ts";
 import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
-import { isEdition5 } from "#src/jobs/edition.ts";
 import { float32AsBytes, float32InBytes, float64ToBytes } from "#src/learning/littleEndian.ts";
 import { initialParameters, parameterCount } from "#src/learning/model.ts";
 import { decodeOptimizerState, initialOptimizerState, optimizerStateParts } from "#src/learning/optimizer.ts";
@@ -17,7 +16,7 @@ import { additiveStateSchema, encodeAdditiveState } from "../additive/additiveSt
 import { networkOf } from "../additive/network.ts";
 import { automaticStateSchema } from "../automatic/automaticState.ts";
 import { finiteVector } from "../automatic/storedVectors.ts";
-import { isCompact } from "../job/additiveChoice.ts";
+import { isAdditive } from "../job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import {
@@ -48,7 +47,7 @@ export interface GlobalState extends Optimized {
 	readonly controlVariate?: Float64Array;
 	/** With correlated noise, the state for decoding the next round. */
 	readonly decoder?: DecoderState;
-	/** With `privacy.fillVoidRounds`, the number of rounds that `decoder` accounts for. */
+	/** With tree noise, the number of rounds that `decoder` accounts for. */
 	readonly decodedRounds?: number;
 	/** With adaptive noise, the state that determines the next level. */
 	readonly allocation?: AllocationState;
@@ -106,11 +105,9 @@ export function initialState(
 		...globalOptimizerOf(spec, plan).initial?.(base),
 		...initialNormBound(spec),
 		...(plan.correlation === undefined ? {} : { decoder: [] }),
-		...("fillVoidRounds" in privacy && privacy.fillVoidRounds && { decodedRounds: 0 }),
+		...(plan.correlation?.kind === "tree" && { decodedRounds: 0 }),
 		...(plan.allocation === undefined ? {} : { allocation: initialAllocation(plan.allocation) }),
-		...(plan.compression === undefined
-			? {}
-			: { compression: initialCompression(plan.compression, jobId, seed) }),
+		...(plan.compression === undefined ? {} : { compression: initialCompression(jobId, seed) }),
 	};
 }
 
@@ -139,9 +136,8 @@ function chooseInitialParameters(
 	jobId: string,
 	seed: Uint8Array,
 ): Float32Array {
-	if (isCompact(spec)) return new Float32Array(0);
-	if (isEdition5(spec) && REGRESSIONS.includes(spec.model.kind))
-		return new Float32Array(parameterCount(model));
+	if (isAdditive(spec)) return new Float32Array(0);
+	if (REGRESSIONS.includes(spec.model.kind)) return new Float32Array(parameterCount(model));
 	return initialParameters(model, hashFields("althing/initial-model/1", jobId, seed));
 }
 
@@ -317,7 +313,6 @@ function words(values: ArrayLike<number>): Uint8Array {
 
 /** Returns the first round's bound, if the job's bound adapts from round to round. */
 function initialNormBound(spec: ResolvedJobSpec): Pick<GlobalState, "normBound"> {
-	// The initial state of a stored `strict` job must keep its hash.
-	const isFixed = spec.robustness?.mode === "strict" || spec.privacy.mechanism === "distributed_gaussian";
+	const isFixed = spec.privacy.mechanism === "distributed_gaussian";
 	return validatesInputs(spec) && !isFixed ? { normBound: spec.aggregation.updateNormBound } : {};
 }

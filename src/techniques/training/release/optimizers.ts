@@ -9,12 +9,10 @@ import { splitShare } from "#src/privacy/noiseShares.ts";
 import { concatenated, part, type Values, whole } from "#src/privacy/values.ts";
 import { afterAdditiveRound } from "../additive/additiveRound.ts";
 import { type AdditivePlan, type AdditiveState, initialAdditiveState } from "../additive/additiveState.ts";
-import { networkOf } from "../additive/network.ts";
 import { afterAutomaticRound } from "../automatic/automaticRound.ts";
 import { type AutomaticState, initialAutomaticState } from "../automatic/automaticState.ts";
 import type { Columns } from "../automatic/columns.ts";
 import type { Total } from "../automatic/counts.ts";
-import { isCompact } from "../job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { rateFactorsOf } from "../job/learningRateFactors.ts";
 import type { ClusterPhase } from "../job/personalizationChoice.ts";
@@ -77,8 +75,8 @@ function additiveOptimizer(spec: ResolvedJobSpec, plan: TrainingPlan, own: Addit
 		initial: () => ({ additive: initialAdditiveState(own.terms) }),
 		step: ({ optimizer, additive: before }, released) => {
 			const additive = afterAdditiveRound(job, before!, released.round, totalOf(plan, released));
-			const parameters = isCompact(spec) ? new Float32Array(0) : networkOf(plan.model, own.terms, additive);
-			return { parameters, optimizer, additive };
+			// The state leaves out the much larger network that computes the model (see `withNetwork`).
+			return { parameters: new Float32Array(0), optimizer, additive };
 		},
 	};
 }

@@ -18,7 +18,6 @@ import { concatenated, part, scaled, type Values, valueAt, valuesOf, whole } fro
 import type { RoundMetrics } from "../evaluation/metrics.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { type ClusterPhase, clusterPhase } from "../job/personalizationChoice.ts";
-import { requireNoRetiredOptions } from "../job/retiredOptions.ts";
 import { allocationAfter } from "../plan/adaptiveNoise.ts";
 import { boundedWeightOf, weightedDivisor } from "../plan/boundedWeight.ts";
 import { expectedBatchOf } from "../plan/declaredBatch.ts";
@@ -62,7 +61,6 @@ export function applyRelease(input: Release): {
 	leftOut?: readonly number[];
 } {
 	const { spec, plan, state, round, sum, survivors, fastSet, inPlace } = input;
-	requireNoRetiredOptions(spec);
 	const { metrics: figures, weights } = takeMetrics(plan, sum);
 	const compression =
 		plan.compression === undefined ? undefined : roundCompression(plan.compression, state.compression, round);

@@ -1,6 +1,6 @@
 /**
- * Decides which of a round's certified metrics a node reports. With noise, and in jobs of earlier editions, each record's
- * values are clamped before they are summed, and a trainer without a score sums zeros. The certified means of such sums are
+ * Decides which of a round's certified metrics a node reports. With noise, each record's values
+ * are clamped before they are summed, and a trainer without a score sums zeros. The certified means of such sums are
  * not always what their names say.
  */
 

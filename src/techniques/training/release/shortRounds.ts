@@ -1,13 +1,13 @@
 /**
- * Most rounds of an additive model fill only the start of the plan's update. From edition 5 on, a round leaves out the rest,
- * which would be pure noise that no step reads. Its length follows from the round's number alone.
+ * Most rounds of an additive model fill only the start of the plan's update. A round leaves out the rest, which
+ * would be pure noise that no step reads. Its length follows from the round's number alone.
  */
 import { boundRoundLength } from "../additive/additiveRound.ts";
-import { isCompact } from "../job/additiveChoice.ts";
+import { isAdditive } from "../job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 
-/** Returns the length of a round's vector in a job with a compact state. */
+/** Returns the length of a round's vector for an additive model. */
 export function findRoundLength({ additive, layout, length }: TrainingPlan, round: number): number {
 	return length - layout.update + boundRoundLength(additive!, round);
 }
@@ -31,7 +31,7 @@ export function restoreLength(
 	{ spec, plan }: { readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan },
 	sum: Uint32Array,
 ): Uint32Array {
-	if (sum.length === plan.length || !isCompact(spec)) return sum;
+	if (sum.length === plan.length || !isAdditive(spec)) return sum;
 
 	const kept = countUpdateValues(plan, sum.length);
 	const full = new Uint32Array(plan.length);

@@ -45,7 +45,7 @@ const normBoundSchema = z.strictObject({
 	clientMomentum,
 });
 
-/** Retired, like `strict` below: see job/retiredOptions.ts. */
+/** Only stored jobs have this mode and `strict` (job/removedOptions.ts). */
 const bucketedSchema = z
 	.strictObject({
 		mode: z.literal("bucketed"),
@@ -64,7 +64,7 @@ const reputationSchema = z.strictObject({
 	mode: z
 		.literal("reputation")
 		.describe(
-			"Like `norm_bound`, and also excludes participants whose updates persistently oppose or overshoot the aggregate. The retired mode `strict` is mapped to it, or to `norm_bound` for a model with fewer than 408 shared parameters and no privacy.",
+			"Like `norm_bound`, and also excludes participants whose updates persistently oppose or overshoot the aggregate.",
 		),
 	attackers,
 	clientMomentum,
@@ -77,9 +77,7 @@ export type SharedRuleName = (typeof SHARED_RULE_NAMES)[number];
 const secretSharingSchema = z.strictObject({
 	mode: z
 		.literal("secret_sharing")
-		.describe(
-			"Computes a robust rule under MPC. The result is revealed, but no update, distance or score. The retired mode `bucketed` is mapped to it with the same rule, except that `geometric_median` is refused.",
-		),
+		.describe("Computes a robust rule under MPC. The result is revealed, but no update, distance or score."),
 	rule: z
 		.enum(SHARED_RULE_NAMES)
 		.describe(
@@ -169,18 +167,10 @@ export const robustnessSchema = z.discriminatedUnion("mode", [
 
 export type RobustnessChoice = z.infer<typeof robustnessSchema>;
 export type ClearChoice = z.infer<typeof clearSchema>;
-export type BucketedChoice = z.infer<typeof bucketedSchema>;
-export type StrictChoice = z.infer<typeof strictSchema>;
 export type SharedChoice = z.infer<typeof secretSharingSchema>;
 
 /** Modes with input validation under secure aggregation. Stored `strict` jobs are planned and audited as such. */
 const VALIDATED_MODES: readonly RobustnessChoice["mode"][] = ["norm_bound", "reputation", "strict"];
-
-/** The information that each mode reveals about the updates. */
-const SHOWN: Readonly<Record<string, string>> = {
-	reputation: "17 projections of",
-	strict: "distances between",
-};
 
 /** Returns the first conflict within `robustness` or with the privacy mechanism, and how to resolve it. */
 export function robustnessContradiction(
@@ -200,9 +190,8 @@ export function robustnessContradiction(
 	if (mechanism !== "distributed_gaussian") return undefined;
 	if (choice.mode === "norm_bound" && choice.clientMomentum > 0)
 		return "robustness.clientMomentum must be 0 with distributed_gaussian, because it would resend a record's gradient in rounds that do not charge for it.";
-	const shown = SHOWN[choice.mode];
-	if (shown !== undefined)
-		return `robustness.mode ${choice.mode} reveals ${shown} the updates, which have almost no noise under distributed_gaussian. Use norm_bound, which reveals nothing, with robustness.clientMomentum 0, or use privacy.mechanism site_gaussian.`;
+	if (choice.mode === "reputation")
+		return "robustness.mode reputation reveals 17 projections of the updates, which have almost no noise under distributed_gaussian. Use norm_bound, which reveals nothing, with robustness.clientMomentum 0, or use privacy.mechanism site_gaussian.";
 	return undefined;
 }
 

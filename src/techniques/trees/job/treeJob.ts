@@ -4,7 +4,6 @@ import { z } from "zod";
 import { AlthingError } from "#crypto/error.ts";
 import { normalizedText } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import { editionField } from "#src/jobs/edition.ts";
 import {
 	assumedCorrupt,
 	cohortSize,
@@ -14,6 +13,7 @@ import {
 	trainingName,
 } from "#src/jobs/keys/commonKeys.ts";
 import { describedData } from "#src/jobs/keys/describedRecords.ts";
+import { editionField } from "#src/jobs/keys/editionTag.ts";
 import {
 	type PersonBounds,
 	personBoundsOf,

@@ -12,7 +12,6 @@ import type { Task } from "#src/learning/model.ts";
 import type { Evaluation } from "#src/learning/trainer.ts";
 import { addExactly } from "../../training/evaluation/exactEvaluation.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
-import { isUncapped } from "../../training/evaluation/uncappedJobs.ts";
 import { binned } from "../bins/binnedRecords.ts";
 import type { Table } from "../job/table.ts";
 import { treeRecordCap } from "../job/treeJob.ts";
@@ -83,7 +82,7 @@ export class Examples {
 	evaluate(step: Step, state: TreeState): Evaluation {
 		this.#follow(step, state);
 		const { task, outputs, person, spec } = this.#table;
-		const cap = isUncapped(spec) ? MAX_UNCAPPED_LOSS : LOSS_BOUND;
+		const cap = spec.privacy.mechanism === "none" ? MAX_UNCAPPED_LOSS : LOSS_BOUND;
 		const { labels } = this.#records;
 		const { centre, spread } = state.output;
 		const logits = new Float32Array(outputs);

@@ -14,7 +14,7 @@ import { qualityShapeOf, releasedMetrics } from "../../training/evaluation/final
 import { LOSS_BOUND, metricsOf } from "../../training/evaluation/metrics.ts";
 import { noisedReport } from "../../training/local/noisedReport.ts";
 import { startQualitySum } from "../../training/quality/qualitySum.ts";
-import { errorOf, maxErrorOf } from "../../training/release/labelUnit.ts";
+import { maxErrorOf } from "../../training/release/labelUnit.ts";
 import type { Table } from "../job/table.ts";
 import { sumOfSquares } from "../state/step.ts";
 import { encodeTreeState, type TreeState } from "../state/treeState.ts";
@@ -141,20 +141,6 @@ function curvePoint(
 	[loss = 0, score = 0, count = 0]: Float64Array,
 	noise: number,
 ): AppliedSum["metrics"] {
-	if (spec.training.finalEvaluationShare !== undefined) {
-		const sums = { loss, score, count, noiseVariance: noise * noise, margin: isWide ? WIDE_MARGIN : 0 };
-		return metricsOf(sums, maxErrorOf(task, spec.data.description));
-	}
-	// Metrics are part of certified results, so a job that an older version started keeps their format.
-	// Noise can make a tiny federation's count meaningless, in which case nothing is reported.
-	if (count <= noise) return {};
-	const mean = { loss: Math.max(0, (LOSS_BOUND * loss) / count) };
-	const ratio = Math.max(0, Math.min(1, score / count));
-	if (task !== "regression") return { ...mean, accuracy: ratio };
-	const { description } = spec.data;
-	return {
-		...mean,
-		error: errorOf(description, ratio),
-		...(noise > 0 ? { errorMargin: errorOf(description, 1 - noise / count) } : {}),
-	};
+	const sums = { loss, score, count, noiseVariance: noise * noise, margin: isWide ? WIDE_MARGIN : 0 };
+	return metricsOf(sums, maxErrorOf(task, spec.data.description));
 }

@@ -55,8 +55,6 @@ describe("a new job", () => {
 });
 
 describe("the members that a job needs", () => {
-	const current = (job = spec()) => ({ ...job, edition: 5 as const });
-
 	// Spec: RND-13
 	test.each([
 		[2, PAIR, 2],
@@ -67,21 +65,21 @@ describe("the members that a job needs", () => {
 		[5, TWO_OF_THREE, 4],
 	])("are the same for its rounds and for doctor: %i with %o", (members, rules, needed) => {
 		const own = charter(rules, keys.slice(0, members));
-		const { stated, who } = proposed(members, rules, current());
+		const { stated, who } = proposed(members, rules, spec());
 		const peers = own.members.map(({ peer }) => peer);
 		expect(countNeeded(deriveSumTerms(stated, own, peers, who.minimumSurvivors)).members).toBe(needed);
 		expect(countUsuallyNeeded(own)).toBe(needed);
 	});
 
 	// Spec: RND-13
-	test("to start are as many as its sums need, unless it is for version 0.4.0", () => {
+	test("to start are as many as its sums need", () => {
 		const neededToStart = (members: number, rules: object, job: ReturnType<typeof spec>) =>
 			minParticipantsOf(proposed(members, rules, job).stated, charter(rules, keys.slice(0, members)));
 		const lenient = { ...TWO_OF_THREE, minimumCohort: 2 };
 		const ofAll = spec({ aggregation: { minimumSurvivors: 4 } });
 
-		expect([current(), spec()].map((job) => neededToStart(3, lenient, job))).toEqual([2, 3]);
-		expect([current(ofAll), ofAll].map((job) => neededToStart(4, {}, job))).toEqual([4, 3]);
+		expect(neededToStart(3, lenient, spec())).toBe(2);
+		expect(neededToStart(4, {}, ofAll)).toBe(4);
 	});
 });
 
@@ -126,7 +124,7 @@ describe("two members", () => {
 	});
 
 	test("assume nothing about restarts if the epsilon is a hard limit at every member", () => {
-		const job = { ...proposed(2, PAIR).stated, edition: 5 as const };
+		const job = proposed(2, PAIR).stated;
 		expect(disclosureOf(job).items.flatMap(({ assumes }) => assumes)).toEqual([]);
 	});
 });

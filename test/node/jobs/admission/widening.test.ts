@@ -71,26 +71,21 @@ it("gives a single organization 64 bits as soon as they are more precise", () =>
 });
 
 it.each([
-	{ edition: undefined, ring: { length: 3, modulusBits: 64 } },
+	{ privacy: { epsilon: 1, samplingRate: 0.1 }, ring: { length: 3, modulusBits: 64 } },
 	// Uncapped sums are added in limbs, whose ring does not grow with the test set.
-	{ edition: 5, ring: { length: 72, modulusBits: 32 } },
-])(
-	"widens a network's final evaluation for the submitter's test set in edition $edition",
-	({ edition, ring }) => {
-		const proposed = job({
-			technique: "federated_learning",
-			model: { kind: "logistic_regression" },
-			training: { rounds: 2, finalMetrics: "basic" },
-			privacy: { mechanism: "none" },
-		});
-		const { edition: _, ...earlier } = proposed as typeof proposed & { edition: 5 };
-		const spec = edition === undefined ? (earlier as typeof proposed) : proposed;
-		const narrow = planJob(spec, sitesOf(10));
-		expect(widened(spec, narrow, { heldOutRows: narrow.testRecordRoom! })).toBeUndefined();
-		const wide = checkSignedJob(widened(spec, narrow, { heldOutRows: narrow.testRecordRoom! + 1 }));
-		const plan = planJob(wide, sitesOf(10));
-		expect(plan).toMatchObject({ evaluationRing: ring });
-		expect(oversizedTestSet(wide, plan, { heldOutRows: 2 ** 35 })).toBeUndefined();
-		expect(oversizedTestSet(wide, plan, { heldOutRows: 2 ** 35 + 1 })?.reason).toMatch(/smaller dataset/);
-	},
-);
+	{ privacy: { mechanism: "none" }, ring: { length: 72, modulusBits: 32 } },
+])("widens a network's final evaluation for the submitter's test set with $privacy", ({ privacy, ring }) => {
+	const spec = job({
+		technique: "federated_learning",
+		model: { kind: "logistic_regression" },
+		training: { rounds: 2, finalMetrics: "basic", expectedBatch: 100 },
+		privacy,
+	});
+	const narrow = planJob(spec, sitesOf(10));
+	expect(widened(spec, narrow, { heldOutRows: narrow.testRecordRoom! })).toBeUndefined();
+	const wide = checkSignedJob(widened(spec, narrow, { heldOutRows: narrow.testRecordRoom! + 1 }));
+	const plan = planJob(wide, sitesOf(10));
+	expect(plan).toMatchObject({ evaluationRing: ring });
+	expect(oversizedTestSet(wide, plan, { heldOutRows: 2 ** 35 })).toBeUndefined();
+	expect(oversizedTestSet(wide, plan, { heldOutRows: 2 ** 35 + 1 })?.reason).toMatch(/smaller dataset/);
+});

@@ -103,7 +103,7 @@ describe("a masked sum", () => {
 		["a full session becomes a fast one", undefined, { members: 4, tolerated: 1 }],
 	])("costs nothing more if %s after a restart", async (_, before, after) => {
 		// At this rate, the two sessions' samplers have different distances.
-		const node = await openNode(4, { samplingRate: 0.35, tightNoise: true });
+		const node = await openNode(4, { samplingRate: 0.35 });
 		await (await node.compute(0, false, before))();
 		await node.send("restart");
 		await (await node.compute(0, false, after))();
@@ -114,7 +114,7 @@ describe("a masked sum", () => {
 
 	// Spec: CHG-6
 	it("uses the held charge of version 0.4.0, which priced the sampler more tightly", async () => {
-		const node = await openNode(4, { tightNoise: true });
+		const node = await openNode(4, {});
 		const { charges } = node.plan;
 		vi.spyOn(node.plan, "charges").mockImplementationOnce((facts) =>
 			charges({ ...facts, samplerDistance: 4e-32 }),

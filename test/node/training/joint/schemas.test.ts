@@ -89,37 +89,23 @@ describe("a member's file for a proposal of version 0.4.0", () => {
 
 describe("the measured schema", () => {
 	const files = [1, 2, 3].map((seed) => patientsCsv({ seed }));
+	const named = (...values: string[]) => ({ kind: "category", values, codes: true });
+	const proposed = buildSchema({ ...COLUMNS, sex: named("female", "male"), ward: named("east", "north") });
 
-	// Members with different builds must derive the same schema. If this changes, add a job capability.
 	it("is exactly this for a given answer", () => {
-		const schema = settleSchema(open, TERMS, measured(files, 20).pooled);
+		const schema = settleSchema(proposed, TERMS, measured(files, 20, proposed).pooled);
 		const lenient = { unreadable: "missing" };
 		expect(columnsOf(registeredSchemaShape.parse(schema).features)).toEqual([
 			{ name: "age", kind: "number", bounds: [0, 2048], missing: 48, ...lenient },
 			{ name: "weight", kind: "number", bounds: [0, 512], missing: 96, ...lenient },
-			{ name: "sex", kind: "category", hashed: true, values: bucketsOf("female", "male") },
-			{ name: "ward", kind: "category", hashed: true, values: bucketsOf("east", "north", "west") },
+			{ name: "sex", kind: "category", values: ["female", "male"] },
+			{ name: "ward", ...named("east", "north") },
 			{
 				...{ name: "admitted", kind: "timestamp", parts: ["hour", "weekday", "month"], ...lenient },
 				...{ bounds: ["2018-01-01", "2028-01-01"], missing: "2022-07-01" },
 			},
 			{ name: "ill", kind: "category", values: ["sick", "well"] },
 		]);
-	});
-
-	it.each(["none", "None", "nil", "Na", "-", "--"])("keeps the category %s, and NA missing", (word) => {
-		const edited = files.map((text) => text.replaceAll("east", word).replaceAll("north", "NA"));
-		const schema = settleSchema(open, TERMS, measured(edited, 20).pooled);
-		const ward = columnsOf(registeredSchemaShape.parse(schema).features)[3]!;
-		const values = bucketsOf(word, "west");
-		expect(ward).toMatchObject({ values });
-		expect([word, "NA", "na", "null"].map(codeOf(ward))).toEqual([
-			values.indexOf(bucketsOf(word)[0]!),
-			NaN,
-			NaN,
-			NaN,
-		]);
-		expect(collectOwnTexts(schema, {}, cellsOf(edited[0]!)).get("ward")?.get(bucketOfText(word))).toBe(word);
 	});
 
 	it("labels the frequent categories that a column with codes does not list", () => {
@@ -135,21 +121,16 @@ describe("the measured schema", () => {
 	});
 
 	describe("with named categories", () => {
-		const named = (...values: string[]) => ({ kind: "category", values, codes: true });
-		const proposed = buildSchema({ ...COLUMNS, sex: named("female", "male"), ward: named("east", "north") });
-		const settle = (schema: DatasetSchema, keepsNames: boolean, terms = TERMS) =>
-			columnsOf(settleSchema(schema, terms, measured(files, 20, schema).pooled, keepsNames).features).slice(
-				2,
-				4,
-			);
+		const settle = (schema: DatasetSchema, terms = TERMS) =>
+			columnsOf(settleSchema(schema, terms, measured(files, 20, schema).pooled).features).slice(2, 4);
 
 		it("keeps the names, and codes only where the members hold other categories", () => {
 			const expected = [
 				{ name: "sex", kind: "category", values: ["female", "male"] },
 				{ name: "ward", ...named("east", "north") },
 			];
-			expect(settle(proposed, true)).toEqual(expected);
-			expect(settle(proposed, true, { ...TERMS, epsilon: 0.1 })).toEqual(expected);
+			expect(settle(proposed)).toEqual(expected);
+			expect(settle(proposed, { ...TERMS, epsilon: 0.1 })).toEqual(expected);
 		});
 
 		it.each([
@@ -163,22 +144,14 @@ describe("the measured schema", () => {
 					? { ...one, buckets: [...one.buckets.slice(0, 2), stray] }
 					: one,
 			);
-			const sex = columnsOf(settleSchema(proposed, TERMS, { ...pooled, columns }, true).features)[2]!;
+			const sex = columnsOf(settleSchema(proposed, TERMS, { ...pooled, columns }).features)[2]!;
 			expect("codes" in sex).toBe(keepsCodes);
 		});
 
 		it("lists no bucket for a category of which the proposer has named no value", () => {
-			expect(settle(buildSchema({ ...COLUMNS, ward: named() }), true)[1]).toEqual({
+			expect(settle(buildSchema({ ...COLUMNS, ward: named() }))[1]).toEqual({
 				name: "ward",
 				...named(),
-			});
-		});
-
-		it("is what version 0.4.0 derives, without the edition", () => {
-			expect(settle(proposed, false)[1]).toEqual({
-				name: "ward",
-				kind: "category",
-				values: ["east", "north"],
 			});
 		});
 	});
@@ -190,7 +163,7 @@ describe("the measured schema", () => {
 			ill: { kind: "category", values: ["sick", "well"] },
 		};
 		const named = registeredSchemaShape.parse({ name: "open", features: { scale: "symmetric", columns } });
-		const settled = settleSchema(named, TERMS, measured(files, 20, named).pooled, true);
+		const settled = settleSchema(named, TERMS, measured(files, 20, named).pooled);
 		expect(columnsOf(settled.features).map((column) => "codes" in column)).toEqual([false, true, false]);
 		expect(listSettledColumns(named)).toEqual(["sex", "ward"]);
 	});
@@ -204,13 +177,6 @@ describe("the measured schema", () => {
 		).toBeNaN();
 	});
 
-	it("keeps codes for a column of many values", () => {
-		let row = 0;
-		const coded = files.map((text) => text.replace(/,(east|north),/g, () => `,code${row++ % 300},`));
-		const [, , , ward] = columnsOf(settleSchema(open, TERMS, measured(coded, 20).pooled).features);
-		expect(ward).toMatchObject({ values: bucketsOf("west"), hashed: true, codes: true });
-	});
-
 	it("leaves open an amount that hides behind zeros, but not a rare flag", () => {
 		const ageOf = (cell: (row: number) => number) => {
 			let row = 0;
@@ -222,8 +188,8 @@ describe("the measured schema", () => {
 	});
 
 	it("leaves open what the noise hides, but not a label", () => {
-		const [age, , sex] = columnsOf(settleSchema(open, TERMS, measured(files, 2000).pooled).features);
-		expect([age, sex]).toMatchObject([{ spacing: "logarithmic" }, { values: [], codes: true }]);
+		const [age] = columnsOf(settleSchema(open, TERMS, measured(files, 2000).pooled).features);
+		expect(age).toMatchObject({ spacing: "logarithmic" });
 
 		const { weight, ...others } = COLUMNS;
 		const schema = buildSchema({ ...others, weight });

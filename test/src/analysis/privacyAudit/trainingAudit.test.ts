@@ -152,7 +152,7 @@ describe("the smaller shares of fast rounds", () => {
 	const who = { participants: 5, corruption: 1, minimumSurvivors: 4 };
 	// Only every second round is fast, so the fault is half as large as others and takes more canaries to show.
 	const features = 5 * FEATURES;
-	const job = jobOf({ ...WITHOUT_SAMPLING, tightNoise: true }, 4, features);
+	const job = jobOf(WITHOUT_SAMPLING, 4, features);
 	const wide = recordsWith(features);
 	const how = { who, data: { train: wide, heldOut: wide } };
 

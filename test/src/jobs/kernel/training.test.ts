@@ -241,14 +241,13 @@ it.each<[string, JobKeys]>([
 		clippingNorm: fc.integer({ min: 1, max: 50_000 }).map((steps) => steps / 997),
 		batch: fc.oneof(fc.integer({ min: 1, max: 600 }), fc.integer({ min: 1, max: 8192 })),
 		unit: fc.constantFrom({}, { unit: "person" }, { unit: "person", sitesPerPerson: 3 }),
-		tightNoise: fc.boolean(),
 	});
-	const property = fc.property(options, async ({ clippingNorm, batch, unit, tightNoise }) => {
+	const property = fc.property(options, async ({ clippingNorm, batch, unit }) => {
 		const isLocal = keys.privacy?.mechanism === "site_gaussian";
 		const own = planJob({
 			...keys,
 			// Without sampling, calibration is quick.
-			privacy: { ...keys.privacy, ...unit, samplingRate: 1, clippingNorm, ...(!isLocal && { tightNoise }) },
+			privacy: { ...keys.privacy, ...unit, samplingRate: 1, clippingNorm },
 			training: { ...keys.training, [isLocal ? "localBatch" : "expectedBatch"]: batch },
 		});
 		const { spec, planned: plan, state } = own;

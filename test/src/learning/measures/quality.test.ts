@@ -30,7 +30,7 @@ const sigmoid = (logOdds: number) => 1 / (1 + Math.exp(-logOdds));
 const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
 function tallied(predictions: Predictions, width = 1, centre = 0): QualityTally {
-	const tally = new QualityTally({ classes: predictions.classes, width, edition: 5 }, STEPS);
+	const tally = new QualityTally({ classes: predictions.classes, width }, STEPS);
 	tally.add({ predictions, centre });
 	return tally;
 }
@@ -153,7 +153,7 @@ it("lets no record or person add more than the sensitivity, whatever the model p
 			(classes, rows, centre) => {
 				const outputs = rows.flatMap((one) => one.outputs.slice(0, widthOf({ classes })));
 				const labels = rows.map(({ label }) => label % (classes || 12));
-				const tally = new QualityTally({ classes, width: 11, edition: 5 }, STEPS);
+				const tally = new QualityTally({ classes, width: 11 }, STEPS);
 				tally.add({
 					predictions: { classes, outputs, labels },
 					personStarts: Uint32Array.of(0, rows.length),

@@ -221,7 +221,7 @@ describe("no cap cuts a term, and no plan allows for less, in", () => {
 	});
 
 	it.each([0, 2, 5])("the tallies of %i classes", async (classes) => {
-		const [quality, width] = [{ classes, width: 1, edition: 5 as const }, classes > 2 ? classes : 1];
+		const [quality, width] = [{ classes, width: 1 }, classes > 2 ? classes : 1];
 		const shape = {
 			classes,
 			bounds: [0, 1],

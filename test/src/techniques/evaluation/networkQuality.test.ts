@@ -31,11 +31,10 @@ import { batchOf, drawsOf, fitted, jobOf, numbers } from "../training/additive/f
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
 
 it.each([
-	["record", false, { mechanism: "none" }],
-	["person", true, { mechanism: "none" }],
+	["record", { mechanism: "none" }],
+	["person", { mechanism: "none" }],
 	[
 		"person",
-		true,
 		{
 			mechanism: "distributed_gaussian",
 			epsilon: 2,
@@ -45,66 +44,60 @@ it.each([
 			samplingRate: 0.5,
 		},
 	],
-])(
-	"tallies a streamed test set as one in memory, per %s (edition: %s)",
-	async (unit, hasEdition, privacy) => {
-		const description: DatasetSchema = {
-			...VISITS,
-			label: { kind: "class", column: "group", classes: ["a", "b"] },
-		};
-		const training = { rounds: 1, expectedBatch: 50, optimizer: "sgd" };
-		const job = {
-			name: "visits",
-			data: { set: "visits" },
-			model: { kind: "logistic_regression" },
-			training,
-			privacy,
-		};
-		const spec = resolveSpecification(
-			{
-				...asProposed(checkAnyJob({ ...job, technique: "federated_learning" })),
-				...(!hasEdition && { edition: undefined }),
-			},
-			description,
-		) as ResolvedJobSpec;
-		const plan = planTraining(spec, WHO);
-		const state = {
-			...initialState(spec, plan, "ab", new Uint8Array(32)),
-			parameters: Float32Array.of(4, 0, -2),
-		};
+])("tallies a streamed test set as one in memory, per %s", async (unit, privacy) => {
+	const description: DatasetSchema = {
+		...VISITS,
+		label: { kind: "class", column: "group", classes: ["a", "b"] },
+	};
+	const training = { rounds: 1, expectedBatch: 50, optimizer: "sgd" };
+	const job = {
+		name: "visits",
+		data: { set: "visits" },
+		model: { kind: "logistic_regression" },
+		training,
+		privacy,
+	};
+	const spec = resolveSpecification(
+		asProposed(checkAnyJob({ ...job, technique: "federated_learning" })),
+		description,
+	) as ResolvedJobSpec;
+	const plan = planTraining(spec, WHO);
+	const state = {
+		...initialState(spec, plan, "ab", new Uint8Array(32)),
+		parameters: Float32Array.of(4, 0, -2),
+	};
 
-		const persons = Array.from({ length: 200 }, (_, person) =>
-			Array.from({ length: 1 + (person % 4) }, (_, row) => ({
-				age: (7 * person + row) % 100,
-				income: 0,
-				group: person % 3 ? "a" : "b",
-			})),
-		);
-		const source = visitSource(persons);
-		const split = { kind: "person", key: new Uint8Array(32), heldOutFraction: 0.7 } as const;
-		const { isHeldOut } = splitterOf(split, source, description);
-		let heldOutRows = 0;
-		for await (const chunk of source.chunks())
-			for (let row = 0; row < chunk.rows; row++) heldOutRows += Number(isHeldOut(chunk, row));
-		const records = { source, description, split, heldOutRows };
-		const data = await collectParts({ ...records, trainingRows: persons.flat().length - heldOutRows });
+	const persons = Array.from({ length: 200 }, (_, person) =>
+		Array.from({ length: 1 + (person % 4) }, (_, row) => ({
+			age: (7 * person + row) % 100,
+			income: 0,
+			group: person % 3 ? "a" : "b",
+		})),
+	);
+	const source = visitSource(persons);
+	const split = { kind: "person", key: new Uint8Array(32), heldOutFraction: 0.7 } as const;
+	const { isHeldOut } = splitterOf(split, source, description);
+	let heldOutRows = 0;
+	for await (const chunk of source.chunks())
+		for (let row = 0; row < chunk.rows; row++) heldOutRows += Number(isHeldOut(chunk, row));
+	const records = { source, description, split, heldOutRows };
+	const data = await collectParts({ ...records, trainingRows: persons.flat().length - heldOutRows });
 
-		const trainer = await createTrainer({ model: plan.model });
-		const inMemory = await networkTally({ spec, plan, data, trainer }, state, INITIAL_LOCAL_STATE);
-		await trainer.dispose();
-		const question = qualityQuery(roundPasses(spec, plan), encodeGlobalState(state), {
-			backend: "onnx",
-			paddedRows: 500,
-		});
-		const open = vi.spyOn(QualityTally.prototype, "openUnit");
-		expect(await exactTally({ ...records, grouping: { memoryMiB: 16 } }, question)).toEqual(inMemory);
-		// The second sum is the rehearsal, which must do the work of the real one.
-		expect(open.mock.calls[1]![2]).toBe(unit === "person");
-		open.mockRestore();
-		const counted = inMemory.totals.subarray(0, 4).reduce((sum, count) => sum + count) / VALUE_STEPS;
-		expect(counted).toBeCloseTo(unit === "record" ? heldOutRows : data.heldOut.personStarts!.length - 1, 2);
-	},
-);
+	const trainer = await createTrainer({ model: plan.model });
+	const inMemory = await networkTally({ spec, plan, data, trainer }, state, INITIAL_LOCAL_STATE);
+	await trainer.dispose();
+	const question = qualityQuery(roundPasses(spec, plan), encodeGlobalState(state), {
+		backend: "onnx",
+		paddedRows: 500,
+	});
+	const open = vi.spyOn(QualityTally.prototype, "openUnit");
+	expect(await exactTally({ ...records, grouping: { memoryMiB: 16 } }, question)).toEqual(inMemory);
+	// The second sum is the rehearsal, which must do the work of the real one.
+	expect(open.mock.calls[1]![2]).toBe(unit === "person");
+	open.mockRestore();
+	const counted = inMemory.totals.subarray(0, 4).reduce((sum, count) => sum + count) / VALUE_STEPS;
+	expect(counted).toBeCloseTo(unit === "record" ? heldOutRows : data.heldOut.personStarts!.length - 1, 2);
+});
 
 const HOUSES: DatasetSchema = {
 	name: "houses",

@@ -27,7 +27,6 @@ const client = { ...shared, unit: "client", clippingNorm: 0.5 };
 const none = { mechanism: "none" };
 const plainMean = { mode: "none" };
 const model = { kind: "multilayer_perceptron", hidden: [12] };
-const sketch = { rows: 5, columns: 100, recovered: 20 };
 
 let trainer: Trainer;
 beforeAll(async () => {
@@ -126,7 +125,6 @@ describe("an organization", () => {
 		["not rotated", { rotation: "none" }, undefined],
 		["sent in part", { coordinates: "random", share: 0.3 }, undefined],
 		["with what it did not send before", { coordinates: "random", share: 0.3, errorFeedback: true }, unsent],
-		["with a retired sketch", { sketch }, unsent],
 		["in adaptive clipping", {}, undefined],
 	] as const)("%s, moves the vector by no more than the sensitivity", async (name, compression, kept) => {
 		const privacy = name.startsWith("in adaptive") ? { ...client, clipping: "adaptive" } : client;
@@ -160,13 +158,6 @@ describe("a compressed job", () => {
 			0.7,
 		],
 		["sent in part, scaled up", { bits: 8, largestWeight: 1, coordinates: "random", share: 0.5 }, {}, 0.7],
-		[
-			"with a retired sketch",
-			{ bits: 8, sketch: { ...sketch, columns: 20, momentum: 0.5 } },
-			{},
-			0.7,
-			{ robustness: undefined },
-		],
 	];
 	it.each(settings)("%s, learns", { tags: "slow" }, async (_, compression, training, least, more) => {
 		const job = digitsJob({
@@ -292,11 +283,6 @@ describe("compression in a job file", () => {
 			/robustness gives them equal weights/,
 		],
 		[
-			"a sketch of some",
-			{ ...base, compression: { sketch, coordinates: "random", share: 0.5 } },
-			/Remove the sketch/,
-		],
-		[
 			"a count of all",
 			{ ...base, compression: { count: 5 } },
 			/count requires compression.coordinates random/,
@@ -319,11 +305,6 @@ describe("compression in a job file", () => {
 				compression: { coordinates: "random", share: 0.5, errorFeedback: true },
 			},
 			/breaks record-level privacy/,
-		],
-		[
-			"a sketch of records",
-			{ ...sampled, privacy: recordPrivacy, compression: { sketch } },
-			/never supported record-level/,
 		],
 		[
 			"correlated noise",

@@ -113,8 +113,6 @@ export const bucketsPhase: PhaseRules = {
 				terms.outputs,
 				isNumber ? NUMBER_PRIOR : 1,
 			);
-			if (!terms.isEdition5) return group;
-
 			const noise = computeShareNoise(terms, state, counted, place);
 			return { ...group, counts: { shares: Float64Array.from(own, ({ sigmas }) => sigmas * noise), noise } };
 		});

@@ -34,7 +34,7 @@ function measureBuckets({ axes: [axis, other], counts, curvatures, curvatureNois
  * Removes the buckets for which neither measurement shows records, unless they hold records together, as the many rare
  * values of a column of diagnoses do. A value that training never saw then gets the common weight of all other values.
  * The count matters because a frequent code has little curvature if its class is nearly certain.
- * @returns no group if no bucket is left, and the same group if the job's edition keeps no counts
+ * @returns no group if no bucket is left, and the same group if it is a table
  */
 export function dropEmptyBuckets(group: Group, outputs: number): Group[] {
 	const { axes, counts } = group;
@@ -66,7 +66,7 @@ export function dropEmptyBuckets(group: Group, outputs: number): Group[] {
 
 /** Returns the buckets of a group of codes that clearly hold records, the most common first. */
 export function listOccupiedBuckets(group: Group): OccupiedBucket[] {
-	// Jobs of earlier editions kept no counts, so the curvatures stand in for them.
+	// A stored model may lack the counts, and the curvatures then stand in for them.
 	const shares = group.counts?.shares ?? sharesOf(group);
 	return measureBuckets(group)
 		.filter(

@@ -48,12 +48,12 @@ export function chosenCodes(terms: Terms, state: AdditiveState, tested: readonly
 }
 
 /** Merges the last buckets of a group of codes into the cell of all other rows. It has no weights yet. */
-function withCells({ outputs, hasNeutralGaps }: Terms, group: Group, cells: number): Group {
+function withCells({ outputs }: Terms, group: Group, cells: number): Group {
 	const [axis] = group.axes;
 	if (axis?.kind !== "buckets" || cellCount(group.axes) <= cells) return group;
 
 	// A group states one noise for all cells. Unscaled, that of many empty buckets would pass for records.
-	const scale = hasNeutralGaps ? 1 / Math.sqrt(cellCount(group.axes) - cells + 1) : 1;
+	const scale = 1 / Math.sqrt(cellCount(group.axes) - cells + 1);
 	const merged = (values: Float64Array, size: number) => {
 		const kept = values.slice(0, cells * size);
 		for (let at = kept.length; at < values.length; at++)

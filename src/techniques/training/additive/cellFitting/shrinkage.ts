@@ -75,7 +75,7 @@ export function evidenceOf(
 		),
 	);
 	// Every code that training never saw will lie in the last cell.
-	if (group.axes.length === 1 && mayBeEmpty(terms, group, kept.length - 1)) kept[kept.length - 1] = 0;
+	if (group.axes.length === 1 && mayBeEmpty(group, kept.length - 1)) kept[kept.length - 1] = 0;
 
 	const cap = precisions.toSorted().at(-Math.min(LARGEST_CELLS, precisions.length))!;
 	let [excess, spread, gain] = [0, 0, 0];
@@ -92,8 +92,8 @@ export function evidenceOf(
 	};
 }
 
-function mayBeEmpty({ hasNeutralGaps }: Terms, { curvatures, curvatureNoise }: Group, cell: number): boolean {
-	return hasNeutralGaps && curvatures[cell]! < SEEN_SIGMAS * Math.sqrt(curvatureNoise);
+function mayBeEmpty({ curvatures, curvatureNoise }: Group, cell: number): boolean {
+	return curvatures[cell]! < SEEN_SIGMAS * Math.sqrt(curvatureNoise);
 }
 
 function estimatesOf(terms: Terms, state: AdditiveState, group: Group, damping: number): Estimates {
@@ -109,7 +109,7 @@ function estimatesOf(terms: Terms, state: AdditiveState, group: Group, damping: 
 		// The residuals of classes add up to zero, so their mean is only noise.
 		const mean = outputs === 1 ? 0 : own.reduce((sum, residual) => sum + residual) / outputs;
 		// No residual corrects an empty cell, so its steps would add up without bound.
-		const memory = mayBeEmpty(terms, group, cell) ? 1 - curvatureNoise / (curvature * curvature) : 1;
+		const memory = mayBeEmpty(group, cell) ? 1 - curvatureNoise / (curvature * curvature) : 1;
 		for (const [k, residual] of own.entries())
 			values[cell * outputs + k] =
 				memory * meanWeights[cell * outputs + k]! - (damping * (residual - mean)) / curvature;

@@ -26,7 +26,7 @@ export const groupSchema = z.strictObject({
 	samplingNoise: z.number().min(0),
 	/** The number of rounds so far. */
 	rounds: z.int().min(0),
-	/** For codes, from edition 5 on: each bucket's counted share of the rows, and the standard deviation of its noise. */
+	/** For codes: each bucket's counted share of the rows, and the standard deviation of its noise. */
 	counts: z.strictObject({ shares: finiteVector, noise: z.number().positive() }).optional(),
 });
 

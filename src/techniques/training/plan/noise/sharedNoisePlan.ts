@@ -66,7 +66,7 @@ export function planSharedNoise(
 	const withinUnit = privacy.clipping === "adaptive" ? unitOfCount(Math.min(...multipliers), batch) : 0;
 	if (outline.compression !== undefined) requireRoomInDelta(privacy.delta, training.rounds);
 	// An attached trainer chooses its own chunks.
-	const hasChunks = privacy.tightNoise && privacy.unit !== "client" && outline.model.tensors === undefined;
+	const hasChunks = privacy.unit !== "client" && outline.model.tensors === undefined;
 	// Persons are grouped by size, and compressed or correlated sums pass through float32 as a whole.
 	const canShuffle = privacy.unit === "record" && (outline.compression ?? outline.correlation) === undefined;
 	const chunks = hasChunks ? { summation: summationFor(batch, canShuffle) } : {};
@@ -74,8 +74,7 @@ export function planSharedNoise(
 	const shareCounts = { minimumSurvivors: who.minimumSurvivors, knownShares: knownShares(who) };
 	const counts = { ...shareCounts, maximumContributors: who.participants };
 	// Correlated noise spans rounds, and the argument for smaller shares covers one.
-	const splits =
-		privacy.tightNoise && outline.correlation === undefined && who.participants > who.minimumSurvivors;
+	const splits = outline.correlation === undefined && who.participants > who.minimumSurvivors;
 	const encodingFor = (length: number, perSiteBound: number): EncodingPlan =>
 		planEncoding({
 			length,

@@ -79,16 +79,14 @@ it("never lets the sensitivity rise with the threshold", () => {
 	);
 });
 
-it("gives a private training thresholds, but none without noise or in a job of an earlier edition", () => {
+it("gives a private training thresholds, but none without noise", () => {
 	const predictions = toPredictions(sampleRows(population, 2000, draws));
 	const metrics = shown(predictions);
 	expect(heldOutMetrics.parse(metrics)).toEqual(metrics);
 	expect(metrics.thresholds?.length).toBeGreaterThan(0);
 
-	for (const options of [{ multiplier: 0 }, { edition: undefined }]) {
-		const { auc, thresholds, calibrationSlope } = shown(predictions, options);
-		expect([auc !== undefined, thresholds, calibrationSlope]).toEqual([true, undefined, undefined]);
-	}
+	const { auc, thresholds, calibrationSlope } = shown(predictions, { multiplier: 0 });
+	expect([auc !== undefined, thresholds, calibrationSlope]).toEqual([true, undefined, undefined]);
 });
 
 it("finds an evaluation job's thresholds at the edges of its bins", () => {

@@ -2,9 +2,8 @@ import { expect, it } from "vitest";
 import { bucketOfText, unlistedCode } from "#src/data/features/buckets.ts";
 import { createTrainer } from "#src/learning/trainer.ts";
 import { networkEffects, scoresOf } from "#src/techniques/evaluation/networkEffects.ts";
-import { planAdditive } from "#src/techniques/training/additive/additiveRound.ts";
 import { additiveStateSchema } from "#src/techniques/training/additive/additiveState.ts";
-import { listDoubtfulCodes, typicalInputs } from "#src/techniques/training/quality/typicalInputs.ts";
+import { typicalInputs } from "#src/techniques/training/quality/typicalInputs.ts";
 import type { GlobalState } from "#src/techniques/training/release/globalState.ts";
 import { picturesOf } from "#src/techniques/trees/explanation/pictures.ts";
 import { cardSection } from "#src/techniques/trees/explanation/tables.ts";
@@ -26,12 +25,11 @@ const COUNTRIES = [
 ];
 const DRAWN = COUNTRIES.flatMap((country) => new Array<typeof country>(country.twentieths).fill(country));
 
-function train(edition: 5 | undefined, draw: (row: number) => { code: number; effect: number }, cells = 128) {
-	const base = jobOf(COLUMNS, LABEL, {
-		model: { kind: "additive", cells, neutralGaps: true },
+function train(draw: (row: number) => { code: number; effect: number }, cells = 128) {
+	const job = jobOf(COLUMNS, LABEL, {
+		model: { kind: "additive", cells },
 		training: { rounds: 50 },
 	});
-	const job = { ...base, ...planAdditive({ ...base.spec, edition }) };
 	const { normal } = drawsOf(1);
 	const rows = Array.from({ length: 2000 }, (_, row) => {
 		const [{ code, effect }, x] = [draw(row), normal()];
@@ -56,10 +54,18 @@ async function explain({ job, additive, parameters }: ReturnType<typeof train>) 
 	return found;
 }
 
-it.each([5, undefined] as const)(
-	"shows each real category once, with its whole effect (edition %s)",
-	async (edition) => {
-		const trained = train(edition, (row) => DRAWN[row % 20]!);
+/** Returns the model as if it were a stored one without the counts of its buckets. */
+function dropCounts(trained: ReturnType<typeof train>): ReturnType<typeof train> {
+	const { cells } = trained.additive;
+	const kept = cells!.kept.map(({ counts: _, ...group }) => group);
+	return { ...trained, additive: { ...trained.additive, cells: { ...cells!, kept } } };
+}
+
+it.each([true, false])(
+	"shows each real category once, with its whole effect (with counts: %s)",
+	async (hasCounts) => {
+		const counted = train((row) => DRAWN[row % 20]!);
+		const trained = hasCounts ? counted : dropCounts(counted);
 		const { explanation, captions } = await explain(trained);
 		expect(explanation.effects.map((effect) => captions.effect(effect)).sort()).toEqual(["country", "x"]);
 
@@ -73,44 +79,36 @@ it.each([5, undefined] as const)(
 		]);
 		for (const [i, { effect, twentieths }] of COUNTRIES.entries()) {
 			expect(Math.abs(scores[0]![i]! - scores[0]![0]! - (effect - 1))).toBeLessThan(0.6);
-			if (edition === 5) expect(Math.abs(cells[i]!.share - twentieths / 20)).toBeLessThan(0.03);
+			if (hasCounts) expect(Math.abs(cells[i]!.share - twentieths / 20)).toBeLessThan(0.03);
 		}
 
 		const picture = picturesOf(explanation.effects, captions).get("curves.svg")!;
 		expect(picture).toContain(`>(unnamed ${bucketOfText("India")})<`);
 		expect(picture).not.toMatch(/…|most common/);
 		expect(cardSection(explanation, captions, true).join("\n")).toContain(`: ${unnamed[1]} |`);
-		const doubtful = listDoubtfulCodes(trained.job.spec.data.description, trained as unknown as GlobalState);
-		if (edition === undefined) expect(doubtful).toEqual(["country"]);
 	},
 );
 
 it.each([128, 1024])("gives values that training never saw one prediction, with %i cells", async (cells) => {
-	const countUnusual = async (edition: 5 | undefined) => {
-		const { job, parameters, additive } = train(edition, (row) => DRAWN[row % 20]!, cells);
-		expect(additiveStateSchema.decode(additiveStateSchema.encode(additive))).toEqual(additive);
-		expect("counts" in additive.cells!.kept[0]!).toBe(edition === 5);
-		const unseen = Array.from({ length: 4096 }, (_, bucket) => unlistedCode(bucket)).filter(
-			(code) => code !== codeOf("United States") && COUNTRIES.every((country) => country.code !== code),
-		);
-		const rows = [Number.NaN, ...unseen].map((code) => [code, 0, 0]);
-		const [common, ...others] = await predictions(job, parameters, batchOf(job, rows));
-		return others.filter((one) => Math.abs(one - common!) > 1e-5).length;
-	};
-	expect(await countUnusual(5)).toBeLessThanOrEqual(2);
-	if (cells === 128) expect(await countUnusual(undefined)).toBeGreaterThan(100);
+	const { job, parameters, additive } = train((row) => DRAWN[row % 20]!, cells);
+	expect(additiveStateSchema.decode(additiveStateSchema.encode(additive))).toEqual(additive);
+	const unseen = Array.from({ length: 4096 }, (_, bucket) => unlistedCode(bucket)).filter(
+		(code) => code !== codeOf("United States") && COUNTRIES.every((country) => country.code !== code),
+	);
+	const rows = [Number.NaN, ...unseen].map((code) => [code, 0, 0]);
+	const [common, ...others] = await predictions(job, parameters, batchOf(job, rows));
+	expect(others.filter((one) => Math.abs(one - common!) > 1e-5).length).toBeLessThanOrEqual(2);
 });
 
 it("keeps the rare codes that hold records together", async () => {
 	const draw = (row: number) => ({ code: unlistedCode(row % 200), effect: row % 2 ? 2 : -2 });
-	const [before, now] = [train(undefined, draw, 256), train(5, draw, 256)];
-	expect(now.parameters).toEqual(before.parameters);
+	const now = train(draw, 256);
 	expect(explained(await predictions(now.job, now.parameters, now.batch), now.batch)).toBeGreaterThan(0.3);
 });
 
 it("does not call a category's only named value both its lowest and its highest", async () => {
 	const { explanation, captions } = await explain(
-		train(5, (row) => (row % 2 ? COUNTRIES[0]! : { code: Number.NaN, effect: -1 })),
+		train((row) => (row % 2 ? COUNTRIES[0]! : { code: Number.NaN, effect: -1 })),
 	);
 	expect(cardSection(explanation, captions, true).join("\n")).toMatch(
 		/\| -[\d.]+: other or missing \| \+[\d.]+: United States \|/,

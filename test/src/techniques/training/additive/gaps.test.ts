@@ -18,7 +18,7 @@ const LABEL = { column: "y", kind: "number", bounds: [-10, 10] };
 
 describe("gaps", () => {
 	const job = jobOf(COLUMNS, LABEL, {
-		model: { kind: "additive", cells: 512, neutralGaps: true },
+		model: { kind: "additive", cells: 512 },
 		training: { rounds: 50 },
 	});
 	const { normal, uniform } = drawsOf(1);

@@ -5,8 +5,8 @@ import { batchOf, drawsOf, fitted, jobOf, numbers } from "./fitting.ts";
 const BOUND = 8192;
 
 /** Returns the scale, in the label's unit, that skewed labels get if their top quantile has been estimated as `top`. */
-function measureScale(keys: object, top?: number): number {
-	const job = jobOf(numbers(1, [-5, 5]), { column: "y", kind: "number", bounds: [0, BOUND] }, keys);
+function measureScale(top?: number): number {
+	const job = jobOf(numbers(1, [-5, 5]), { column: "y", kind: "number", bounds: [0, BOUND] });
 	const { normal } = drawsOf(3);
 	const rows = Array.from({ length: 4000 }, () => [normal(), 80 * Math.exp(0.7 * normal())]);
 	const lastRound = job.schedule.label - 1;
@@ -18,21 +18,16 @@ function measureScale(keys: object, top?: number): number {
 
 it("limits a quantile that noise has sent far beyond the labels", () => {
 	// The labels' standard deviation is 81.
-	expect(measureScale({ edition: 5 }, 4000)).toBeGreaterThan(50);
-	expect(measureScale({ edition: 5 }, 4000)).toBeLessThan(160);
+	expect(measureScale(4000)).toBeGreaterThan(50);
+	expect(measureScale(4000)).toBeLessThan(160);
 });
 
 it("uses a quantile that the labels reach", () => {
-	expect(measureScale({ edition: 5 })).toBe(measureScale({}));
-	expect(measureScale({ edition: 5 }, 290)).toBe(measureScale({}, 290));
-});
-
-it("keeps the scale of a job without the edition, on which older members must agree", () => {
-	expect(measureScale({}, 4000)).toBeGreaterThan(1000);
+	expect(measureScale(290)).toBeGreaterThan(measureScale(200));
 });
 
 it("keeps a spread if a stray quantile is the only one above a common label", () => {
-	const job = jobOf(numbers(1, [-5, 5]), { column: "y", kind: "number", bounds: [0, 1000] }, { edition: 5 });
+	const job = jobOf(numbers(1, [-5, 5]), { column: "y", kind: "number", bounds: [0, 1000] });
 	const { normal } = drawsOf(3);
 	const rows = Array.from({ length: 300 }, normal).map((x) => [x, x > 0.67 ? 100 : 10]);
 	const isVoid = (round: number) => round >= job.schedule.label;

@@ -10,7 +10,7 @@ const LABEL = { column: "y", kind: "number", bounds: [-10, 10] };
 
 /** Trains on 30 codes whose effects are -1 and 1. */
 async function trained(cells: number, seed: number, voidPhase?: string) {
-	const model = { kind: "additive", cells, neutralGaps: true };
+	const model = { kind: "additive", cells };
 	const job = jobOf(COLUMNS, LABEL, { model, training: { rounds: 50 } });
 	const { normal } = drawsOf(1);
 	const rows = Array.from({ length: 1000 }, (_, i) => {

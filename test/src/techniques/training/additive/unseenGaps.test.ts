@@ -4,7 +4,7 @@ import { batchOf, drawsOf, fitted, jobOf, mean, predictions } from "./fitting.ts
 
 const OTHER = { name: "x", kind: "number", bounds: [-5, 5], missing: 0 };
 const LABEL = { column: "y", kind: "number", bounds: [-10, 10] };
-const KEYS = { model: { kind: "additive", cells: 128, neutralGaps: true }, training: { rounds: 50 } };
+const KEYS = { model: { kind: "additive", cells: 128 }, training: { rounds: 50 } };
 const LISTED = { kind: "category", values: ["a", "b"] };
 
 /** Trains without missing values, and returns how far emptying the column moves the mean prediction. */

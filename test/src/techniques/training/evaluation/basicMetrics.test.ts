@@ -118,7 +118,7 @@ describe("the intervals of a final evaluation", () => {
 		const privacy = { mechanism: "distributed_gaussian", epsilon: 2, unit: "record" };
 		const plan = planFinalEvaluation(privacy, { participants: 3, corruption: 0, minimumSurvivors: 3 }, 2);
 		const covers = (keys: object) => {
-			const job = { edition: 5, privacy, model: { kind: "mlp" }, data: { description: {} }, ...keys };
+			const job = { privacy, model: { kind: "mlp" }, data: { description: {} }, ...keys };
 			return addSamplingError(job as never, plan).coversSampling === true;
 		};
 		const exactPersons = {
@@ -126,8 +126,8 @@ describe("the intervals of a final evaluation", () => {
 			data: { description: { person: { column: "id" } } },
 		};
 		expect([{}, { ...exactPersons, model: { kind: "trainer" } }].map(covers)).toEqual([true, true]);
-		const uncovered = [{ edition: undefined }, { privacy: { ...privacy, unit: "client" } }, exactPersons];
-		expect(uncovered.map(covers)).toEqual([false, false, false]);
+		const uncovered = [{ privacy: { ...privacy, unit: "client" } }, exactPersons];
+		expect(uncovered.map(covers)).toEqual([false, false]);
 		expect(basicIntervalNote({ accuracyInterval: [0, 1] }, true)).toContain("not included");
 		expect(basicIntervalNote({ accuracyInterval: [0, 1], coversSampling: true }, true)).toContain(
 			"noise and the sampling",

@@ -81,7 +81,7 @@ it("gives the final evaluation everything where a curve would be lost on the upd
 }, () => {
 	const job = jobOf({
 		training: { ...SGD, rounds: 8000 },
-		privacy: { ...SHARED, samplingRate: 0.001, tightNoise: false },
+		privacy: { ...SHARED, samplingRate: 0.001 },
 	});
 	expect(heldOutCosts(job).rounds[0]).toBeGreaterThan(0);
 	const { rounds, charged } = heldOutCosts(asProposed(job));

@@ -31,7 +31,7 @@ export function shown(
 	predictions: Predictions,
 	{ multiplier = 2.2, width = 1, centre = 0, ...more }: Options = {},
 ) {
-	const tally = new QualityTally({ classes: predictions.classes, width, edition: 5, ...more }, 2 ** 18);
+	const tally = new QualityTally({ classes: predictions.classes, width, ...more }, 2 ** 18);
 	tally.add({ predictions, centre });
 	const deviation = multiplier * Math.sqrt(tally.squaredNorm);
 	if (deviation > 0)

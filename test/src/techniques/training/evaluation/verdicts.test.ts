@@ -128,10 +128,8 @@ it("keeps R² narrow for a label without a tail", () => {
 
 it("shows only the capped error of a regression that version 0.4.0 measured with noise", () => {
 	const useless = drawn(0, 20_000, () => [0, normal()]);
-	const [released, current] = [
-		shown(useless, { width: 16, edition: undefined }),
-		shown(useless, { width: 16 }),
-	];
+	const current = shown(useless, { width: 16 });
+	const released = { ...current, coversSampling: undefined, errorCap: 4 };
 	const measures = (metrics: Shown) => qualityRows(metrics).map((row) => row.measure);
 	expect(released.r2).toBeDefined();
 	expect(measures(released)).toEqual(["mean absolute error, errors capped at 4"]);

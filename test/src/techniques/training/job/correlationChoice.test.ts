@@ -11,7 +11,7 @@ const TRAINING = { rounds: 16, optimizer: "sgd", momentum: 0, serverLearningRate
 const planTree = (privacy = {}) => planJob({ privacy: { ...TREE, ...privacy }, training: TRAINING });
 
 describe("a void round of a tree", () => {
-	const filling = planTree({ fillVoidRounds: true });
+	const filling = planTree();
 
 	/** Returns the steps of the other rounds, in multiples of a constant gradient without noise. */
 	function listSteps({ spec, planned: plan, state }: PlannedJob, voids: number[], isComputed: boolean) {
@@ -39,22 +39,6 @@ describe("a void round of a tree", () => {
 
 	it("is made up for by the next node that covers it", () => {
 		expect(listSteps(filling, [3, 8], true)).toEqual([1, 1, 1, 1, 1, 1, 2, 2, 1, 1, 1, 1, 1, 1]);
-	});
-
-	it("is decoded as by earlier builds in a job without the key", () => {
-		expect(listSteps(planTree(), [8], true)[8]).toBe(-6);
-	});
-
-	it("is filled in a new job", () => {
-		const needsFilling = (privacy: object) =>
-			"fillVoidRounds" in training.proposed!(planTree(privacy).spec).privacy;
-
-		expect(needsFilling({})).toBe(true);
-		expect(needsFilling({ fillVoidRounds: false })).toBe(false);
-		expect(needsFilling({ correlation: "banded" })).toBe(false);
-		expect(() => planTree({ correlation: "banded", fillVoidRounds: true })).toThrow(
-			"requires privacy.correlation tree",
-		);
 	});
 });
 

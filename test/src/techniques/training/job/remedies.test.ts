@@ -262,13 +262,13 @@ const REPUTATION = { ...useNetwork(128), ...useMode("reputation", { attackers: 2
 
 const ROBUSTNESS: readonly Case[] = [
 	{
-		name: "a signed job with a retired mode",
+		name: "a signed job with a removed mode",
 		mistake: {
 			isSigned: true,
 			...useMode("bucketed", { rule: "trimmed_mean", attackers: 1, bucketSize: 2 }),
 		},
-		says: "Submit the job again with robustness:",
-		remedies: [(message) => ({ isSigned: undefined, ...parse(/again with (.*)\.$/.exec(message)![1]!) })],
+		says: "Use robustness:",
+		remedies: [(message) => ({ isSigned: undefined, ...parse(/Use (.*?\}), or/.exec(message)![1]!) })],
 	},
 	{
 		name: "reputation for a small model",

@@ -34,7 +34,6 @@ const EXACT = {
 
 const largeJob = (overrides: Overrides = {}): ResolvedJobSpec => ({
 	...digitsJob({ model, ...overrides }),
-	edition: 5,
 });
 const planOf = (spec: ResolvedJobSpec, who = WHO) =>
 	training.jobPlan(spec, who, planTraining(spec, who)) as SumPlan;
@@ -73,18 +72,14 @@ describe("the choice of a ring", () => {
 	});
 
 	it("leaves small models and jobs of earlier editions as they are", () => {
-		for (const spec of [
-			{ ...digitsJob(), edition: 5 as const },
-			digitsJob({ model }),
-			digitsJob({ model, ...EXACT }),
-		])
+		for (const spec of [digitsJob(), digitsJob({ model }), digitsJob({ model, ...EXACT })])
 			expect(planTraining(spec, WHO).narrow).toBeUndefined();
 		const proposed = training.proposed!(largeJob({ aggregation: { narrowRing: false } }));
 		expect(proposed.aggregation).not.toHaveProperty("narrowRing");
 	});
 
 	it("does not round a loop's large buffers", () => {
-		const usual = flowerJob({ edition: 5 });
+		const usual = flowerJob();
 		const tensors = { layout: [["w", [1_000_000]]], buffers: [["counts", [20_000]]] };
 		const spec = { ...usual, model: { ...usual.model, ...tensors } } as ResolvedJobSpec;
 		expect(planTraining(spec, WHO).narrow).toMatchObject({ segments: [{ offset: 0, length: 1_000_000 }] });
@@ -221,7 +216,7 @@ describe("rounds", { tags: "slow" }, () => {
 		);
 
 		function openApp(growth: { factor: number }) {
-			const usual = flowerJob({ edition: 5, training: { algorithm: "fedavg", rounds: 9 } });
+			const usual = flowerJob({ training: { algorithm: "fedavg", rounds: 9 } });
 			const spec = {
 				...usual,
 				model: { ...usual.model, layout: names.map((name) => [name, [SIZES[name]]]) },

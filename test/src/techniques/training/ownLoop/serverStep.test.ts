@@ -6,7 +6,7 @@ import { loopRing } from "#src/techniques/training/ownLoop/loopRound.ts";
 import { flowerJob, runFlowerJob } from "./flowerSites.ts";
 
 const TRAINING = { algorithm: "fedavg", rounds: 4, serverStep: { memory: 2 }, metrics: { loss: [0, 9] } };
-const stepJob = (training: object = {}) => flowerJob({ edition: 5, training: { ...TRAINING, ...training } });
+const stepJob = (training: object = {}) => flowerJob({ training: { ...TRAINING, ...training } });
 const WEIGHTS = [1, 3, 4];
 
 /** Sites that train by (site, 0, -1), and whose server code takes twice the mean update. */
@@ -101,10 +101,9 @@ describe("a job whose app takes the server's step", () => {
 });
 
 describe("a Flower job whose step the node takes", () => {
-	it("logs the last round only from edition 5 on", async () => {
+	it("logs the last round", async () => {
 		const reply = () => ({ weight: 2, metrics: new Map(), delta: Float32Array.of(1, 1, 1) });
-		expect((await runFlowerJob(flowerJob(), reply)).server).toBeUndefined();
-		const { server } = await runFlowerJob(flowerJob({ edition: 5 }), reply);
+		const { server } = await runFlowerJob(flowerJob(), reply);
 		expect(server).toEqual({ log: [{ round: 1, weight: 6, means: [] }] });
 	});
 });

@@ -12,7 +12,7 @@ const read = (round: Readonly<Record<string, number>>) =>
 async function run(lowest: string) {
 	const metrics = { eval_loss: [0, 99], train_loss: [0, 99], both: [0, 99] };
 	const training = { algorithm: "fedavg", rounds: 8, patience: 1, keep: { best: { lowest } }, metrics };
-	const result = await runFlowerJob(flowerJob({ edition: 5, training }), (_, { kind }, [rounds = 0]) => {
+	const result = await runFlowerJob(flowerJob({ training }), (_, { kind }, [rounds = 0]) => {
 		const report = (name: string, value: number) => new Map(Object.entries({ [name]: value, both: value }));
 		if (kind === "evaluate") return { weight: 2, metrics: report("eval_loss", rounds) };
 		return { weight: 3, metrics: report("train_loss", 10 + rounds), delta: Float32Array.of(1, 1, 1) };
@@ -47,7 +47,7 @@ it("gives no model a metric that a FLARE script computed after training at any o
 		metrics,
 	};
 	const { flower: _, ...model } = flowerJob().model as { flower: unknown };
-	const spec = flowerJob({ edition: 5, training, model: { ...model, loop: "flare" } });
+	const spec = flowerJob({ training, model: { ...model, loop: "flare" } });
 	const result = await runFlowerJob(spec, (site, _request, [rounds = 0]) => ({
 		weight: 3,
 		metrics: new Map(Object.entries({ before: rounds, after: 10 + rounds })),

@@ -17,14 +17,14 @@ import { batchOf, drawsOf, fitted, jobOf, numbers, TWO_CLASSES } from "../additi
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3, largestSize: 100 };
 
-function startJob(keys: object) {
+function startJob() {
 	const training = { rounds: 50, keep: { every: 7 } };
-	const job = jobOf(numbers(2, [-5, 5]), TWO_CLASSES, { training, ...keys });
+	const job = jobOf(numbers(2, [-5, 5]), TWO_CLASSES, { training });
 	const plan = planTraining(job.spec, WHO);
 	return { ...job, plan, first: initialState(job.spec, plan, "job", new Uint8Array(32)) };
 }
 
-const job = startJob({ edition: 5 });
+const job = startJob();
 const { spec, plan } = job;
 const { normal } = drawsOf(1);
 const rows = Array.from({ length: 100 }, () => [normal(), normal()]).map(([a, b]) => [
@@ -67,10 +67,11 @@ it.each([
 	expect(result.hashes).toEqual(isRecorded ? { state: sha256(result.state), model } : undefined);
 });
 
-it("keeps the network in the state of a job without the edition", () => {
-	const { plan, first } = startJob({});
-	expect(first.parameters).toHaveLength(plan.parameterCount);
-	expect(withNetwork(plan, first)).toBe(first);
+it("opens a stored state that holds its network as that network", async () => {
+	const network = parameters.map((value) => value + 1);
+	const stored = encodeGlobalState({ ...job.first, additive, parameters: network });
+	const model = new JobNetwork({ jobId: "job", spec, state: async () => stored.slice() }, {} as never);
+	expect(await model.parameters()).toEqual(network);
 });
 
 it("refuses a state that has neither the parameters nor an additive model", () => {

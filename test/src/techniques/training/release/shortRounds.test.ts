@@ -22,7 +22,7 @@ function planJob(keys: object) {
 }
 
 it("gives the state and the metrics of a full vector, with noise on every value", async () => {
-	const { job, planned, plan } = planJob({ edition: 5 });
+	const { job, planned, plan } = planJob({});
 	const { spec } = job;
 	const local = {
 		...{ jobId: "job", spec, plan: planned, planHash: "", description: spec.data.description },
@@ -61,8 +61,4 @@ it("gives the state and the metrics of a full vector, with noise on every value"
 
 	expect([...phases]).toEqual(PHASES.filter((phase) => !["label", "buckets", "codes"].includes(phase)));
 	expect(sent).toBeLessThan((ROUNDS * plan.length) / 3);
-});
-
-it("keeps the full vector in a job without the edition", () => {
-	expect(planJob({}).plan.lengthIn).toBeUndefined();
 });

@@ -1,0 +1,17 @@
+/** How a stored training job differed from one that is submitted today. Its `edition` is absent before version 0.5.0. */
+
+interface StoredTraining {
+	readonly edition?: number | undefined;
+	readonly model: { readonly kind: string; readonly neutralGaps?: boolean | undefined };
+	readonly privacy: { readonly mechanism: string };
+}
+
+/** Whether each test record's values were clamped. Before version 0.5.0, that also happened without noise. */
+export function hasCappedMetrics({ edition, privacy }: Omit<StoredTraining, "model">): boolean {
+	return edition === undefined || privacy.mechanism !== "none";
+}
+
+/** Whether an additive model gives missing values that were rare in training their column's mean effect. */
+export function hasNeutralGaps({ edition, model }: StoredTraining): boolean {
+	return model.kind === "additive" && (edition !== undefined || model.neutralGaps === true);
+}

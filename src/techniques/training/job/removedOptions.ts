@@ -1,0 +1,75 @@
+/** Refuses the options that the schema reads only because stored jobs, which keep their hashes, may have them. */
+import { AlthingError } from "#crypto/error.ts";
+import type { JobSpec } from "./jobSchema.ts";
+import { clipsExamples, MIN_CLIPPING_NORM } from "./privacyChoice.ts";
+
+interface Removal {
+	readonly key: string;
+	readonly value: string;
+	/** Says why, and what to write instead. */
+	readonly remedy: string;
+}
+
+/**
+ * Checks a job that is about to be submitted or accepted.
+ * @param where names the job in errors
+ * @throws AlthingError `job.invalid`
+ */
+export function refuseRemovedOptions(spec: JobSpec, where = "job"): void {
+	const removal = findRemovedMode(spec) ?? findRemovedSetting(spec);
+	if (removal === undefined) return;
+
+	const { key, value, remedy } = removal;
+	throw new AlthingError("job.invalid", `${where}: ${key} ${value} is no longer supported. ${remedy}`, {
+		where,
+		key,
+	});
+}
+
+function findRemovedMode({ robustness, compression }: JobSpec): Removal | undefined {
+	if (robustness?.mode === "bucketed")
+		return {
+			key: "robustness.mode",
+			value: "bucketed",
+			remedy: `It revealed the sums of small groups. Use robustness: {mode: secret_sharing, rule: trimmed_mean, attackers: ${robustness.attackers}}, or {mode: norm_bound} for large models.`,
+		};
+	if (robustness?.mode === "strict")
+		return {
+			key: "robustness.mode",
+			value: "strict",
+			remedy:
+				"It revealed the angles between updates. Use reputation, or robustness: {mode: norm_bound} for small models.",
+		};
+	if (compression?.sketch === undefined) return undefined;
+
+	const { rows, columns } = compression.sketch;
+	return {
+		key: "compression.sketch",
+		value: `of ${rows} x ${columns}`,
+		remedy: `Use compression: {coordinates: random, count: ${rows * columns}, errorFeedback: true}, which sends as many values.`,
+	};
+}
+
+function findRemovedSetting({ model, privacy }: JobSpec): Removal | undefined {
+	if (privacy.mechanism === "none") return undefined;
+	if (clipsExamples(privacy) && privacy.clippingNorm < MIN_CLIPPING_NORM)
+		return {
+			key: "privacy.clippingNorm",
+			value: `below ${MIN_CLIPPING_NORM}`,
+			remedy:
+				"Float32 rounding could exceed such a bound, and epsilon would not hold. Use a larger norm, and a lower learning rate for smaller steps.",
+		};
+	if (privacy.mechanism === "site_gaussian") return undefined;
+
+	if (model.kind === "additive" && model.neutralGaps === false)
+		return describeSwitch("model.neutralGaps", "Rare missing values always get their column's mean effect.");
+	if (privacy.tightNoise === false)
+		return describeSwitch("privacy.tightNoise", "It only added more noise than epsilon needs.");
+	if (privacy.fillVoidRounds === false && privacy.correlation === "tree")
+		return describeSwitch("privacy.fillVoidRounds", "A void round always counts as a zero update.");
+	return undefined;
+}
+
+function describeSwitch(key: string, reason: string): Removal {
+	return { key, value: "false", remedy: `${reason} Remove the key.` };
+}
