@@ -39,7 +39,7 @@ const ENDED_TEXTS: Readonly<Record<Exclude<ApprovalState, "active">, string>> = 
 	node_restored: "the approval ended when this node was restored from a backup",
 };
 
-/** The cases come from `isUnforeseeable` and `JobDecisions`. Keep them in step with approval-requests.md. */
+/** The cases come from `isUnforeseeable` and `PolicyDecisions`. Keep them in step with approval-requests.md. */
 const NEEDS_PERSON = [
 	"A standing approval does not cover a study that was flagged when checked against your records, or a training or model validation job that adds no noise and reads an identifying column.",
 	"It does not cover a job without noise that starts from or validates a model of the submitter's choice.",

@@ -3,7 +3,7 @@
  * decoding them, so it covers every protocol and every release's records. A hash counts as a blob only if one has it.
  */
 import { z } from "zod";
-import { AGREEMENT } from "../jobs/runtime/jobRuntime.ts";
+import { AGREEMENT } from "../jobs/runtime/agreementRecords.ts";
 import { defineCollection } from "../store/collection.ts";
 import type { Store } from "../store/index.ts";
 

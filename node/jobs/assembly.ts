@@ -1,10 +1,10 @@
 /** Connects the parts that run the jobs of one federation, starts them from the journal, and stops them. */
 
 import { StudyTrials } from "./admission/studyTrials.ts";
+import { connectDecisions } from "./decisions/index.ts";
 import { DiskPauses } from "./diskPauses.ts";
 import { HeldStudies } from "./heldStudies.ts";
 import { JobClosing } from "./jobClosing.ts";
-import { JobDecisions } from "./jobDecisions.ts";
 import { JobDrafts } from "./jobDrafts.ts";
 import { JobLauncher } from "./jobLauncher.ts";
 import { routeMessages } from "./jobMessages.ts";
@@ -98,7 +98,7 @@ function connectParts(options: JobsOptions, shared: SharedParts, restored: Promi
 		onProposed: (job) => proposals.answer(job),
 		onEnded,
 	});
-	const decisions = new JobDecisions(options, {
+	const decisions = connectDecisions(options, {
 		...shared,
 		trials,
 		progress,

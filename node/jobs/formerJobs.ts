@@ -12,8 +12,8 @@ import type { JobService } from "../api/jobs/jobService.ts";
 import { type JobDetail, type JobSummary, jobSummary } from "../api/jobs/jobs.ts";
 import { defineCollection } from "../store/collection.ts";
 import type { Store } from "../store/index.ts";
+import { specOf } from "./runtime/agreementRecords.ts";
 import type { ExactJob } from "./runtime/exactResults.ts";
-import { specOf } from "./runtime/jobRuntime.ts";
 import { recordedStatement, withRecordedStatement } from "./status/approvedStatement.ts";
 import { showsMetrics } from "./status/jobViews.ts";
 

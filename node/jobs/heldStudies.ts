@@ -24,7 +24,7 @@ import {
 	namedIn,
 } from "./admission/partRules.ts";
 import { type NotedPart, partsIn } from "./admission/studyNotes.ts";
-import type { JobDecisions } from "./jobDecisions.ts";
+import type { JobDecisions } from "./decisions/index.ts";
 import type { JobLauncher } from "./jobLauncher.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
@@ -201,7 +201,10 @@ export class HeldStudies {
 		if (!isOver) return;
 
 		const { analyses, ...person } = declined;
-		await decisions.refuse(whole, `approved without ${analysesText(analyses)}`, { by: "person", ...person });
+		await decisions.responses.refuse(whole, `approved without ${analysesText(analyses)}`, {
+			by: "person",
+			...person,
+		});
 	}
 
 	#hasStarted(jobId: string): boolean {
@@ -215,7 +218,7 @@ export class HeldStudies {
 		const { datasets, holdsJobs } = this.#options;
 		if (!isWaiting(part) || part.agreement.ownResponse !== undefined) return;
 		const refuse = (reason: string) =>
-			decisions.refuse(part, reason, { by: "policy", code: "study.bad_part" });
+			decisions.responses.refuse(part, reason, { by: "policy", code: "study.bad_part" });
 		if (whole === undefined) return refuse(NOT_WAITING);
 
 		const misfit = () =>
@@ -235,7 +238,7 @@ export class HeldStudies {
 		const dataset = pinnedIfPresent(datasets, whole);
 		if (dataset === undefined) return refuse("the dataset of its study was replaced here");
 		await datasets.deliveries.pin(part.jobId, dataset);
-		await decisions.answerPart(part, await this.#decisionOn(whole), misfit);
+		await decisions.byPolicy.answerPart(part, await this.#decisionOn(whole), misfit);
 	}
 
 	/** Returns who has approved a study here, wholly or in part. Undefined if only its trial has cleared some of it. */

@@ -16,7 +16,8 @@ import type { JobReports } from "./jobReports.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { PeerLeases } from "./peerLeases.ts";
 import type { Resumptions } from "./resumptions.ts";
-import { agreementKind, type JobRuntime, specOf } from "./runtime/jobRuntime.ts";
+import { agreementKind, specOf } from "./runtime/agreementRecords.ts";
+import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
 import { closedJobOf } from "./state/closedJobs.ts";
 

@@ -20,7 +20,7 @@ import { withSumProtection } from "./admission/sumProtection.ts";
 import { requireEnoughUpgraded } from "./admission/upgrades.ts";
 import { requireWaitable } from "./admission/waiting.ts";
 import { coarseSumNotices, widened } from "./admission/widening.ts";
-import type { JobDecisions } from "./jobDecisions.ts";
+import type { JobDecisions } from "./decisions/index.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { plannedDraft, type Wishes } from "./plannedDraft.ts";
 import { proposedJob } from "./proposedJob.ts";
@@ -117,7 +117,7 @@ export class JobDrafts {
 		// A query needs an edition only to continue with two participants, or to wait for as many as it states.
 		const needsEdition = guarded.technique === "query" && guarded.aggregation.minimumSurvivors !== undefined;
 		const asked = needsEdition ? stampEdition(guarded) : guarded;
-		const who = this.#parts.decisions.expected(asked, charter);
+		const who = this.#parts.decisions.costs.expected(asked, charter);
 		const ownSize = addressed.recipient === undefined ? datasets.forAdmission(spec.data.set) : undefined;
 		const sizes = { own: ownSize, participants: who.participants };
 		const first = await this.#parts.work.plan(asked, who, self.peer);

@@ -6,7 +6,7 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { Caller } from "../api/call.ts";
 import { requireMinimumRecords } from "./admission/minimumRecords.ts";
 import { requireSameRecords } from "./admission/partRules.ts";
-import type { JobDecisions } from "./jobDecisions.ts";
+import type { JobDecisions } from "./decisions/index.ts";
 import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { removedRunOf } from "./runs/removedRun.ts";
@@ -100,7 +100,7 @@ export class JobLauncher {
 					// A completed job is planned only for display, so the current limits do not apply.
 					states.of(jobId) === "completed"
 						? this.#parts.work.plan(spec, who, proposal.submitter)
-						: this.#parts.decisions.planAndCommit(jobId, spec, who, proposal.submitter),
+						: this.#parts.decisions.costs.planAndCommit(jobId, spec, who, proposal.submitter),
 				admitted: (runtime) => !shutdown.hasBegun && this.#isAdmitted(runtime),
 				isOver: (runtime) => this.#isOver(runtime),
 				runs,

@@ -11,7 +11,7 @@ import type { JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobState, JobSummary } from "../api/jobs/jobs.ts";
 import { spentNotices } from "../data/deliveries/selection.ts";
 import { outdatedMembers } from "./admission/upgrades.ts";
-import type { JobDecisions } from "./jobDecisions.ts";
+import type { JobDecisions } from "./decisions/index.ts";
 import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { jobErrorOf } from "./runs/failures.ts";
@@ -115,7 +115,7 @@ export class JobReports {
 			notices: foreseen = [],
 			deliveries = pinned,
 			ring,
-		} = (await this.#parts.decisions.outlook(job)) ?? {};
+		} = (await this.#parts.decisions.outlook.describe(job)) ?? {};
 		const excess = await this.#excess(job, state, known.history.at(-1)?.epsilonSpent ?? 0);
 		const omission = describeOmittedRounds(job, this.#options.budgets.ledger);
 		const split = this.#parts.splits.find(job);
@@ -226,7 +226,7 @@ export class JobReports {
 			connected,
 			lackingDisk,
 			answers,
-			isLeftToPerson: this.#parts.decisions.isLeftToPerson(job),
+			isLeftToPerson: this.#parts.decisions.byPolicy.isLeftToPerson(job),
 			wait,
 			queue: this.#parts.slots.queue,
 			shortfall:

@@ -226,13 +226,18 @@ export class Jobs implements Omit<JobService, "check"> {
 		const { states, decisions } = this.#parts;
 		return this.known
 			.all()
-			.filter((job) => !states.hasEnded(job.jobId) && (job.awaitsAgreement || decisions.isLeftToPerson(job)));
+			.filter(
+				(job) =>
+					!states.hasEnded(job.jobId) && (job.awaitsAgreement || decisions.byPolicy.isLeftToPerson(job)),
+			);
 	}
 
 	/** Returns a job that awaits approval as a standing approval sees it. */
 	claimOf(params: { job: string }): Claim | undefined {
 		const job = this.known.get(this.known.idOf(params.job));
-		return job && this.#parts.decisions.isLeftToPerson(job) ? this.#parts.decisions.claimOf(job) : undefined;
+		return job && this.#parts.decisions.byPolicy.isLeftToPerson(job)
+			? this.#parts.decisions.byPolicy.claimOf(job)
+			: undefined;
 	}
 
 	async list(): Promise<JobSummary[]> {
@@ -284,8 +289,8 @@ export class Jobs implements Omit<JobService, "check"> {
 		// An approval would use up quotas for nothing.
 		if (states.of(job.jobId) === "failed") departures.requireNone(job);
 		if (states.of(job.jobId) === "aborted") await proposals.answer(job);
-		if (params.without === undefined) await decisions.approve(job, context?.caller);
-		else await decisions.approveWithout(job, params.without, context?.caller);
+		if (params.without === undefined) await decisions.byPerson.approve(job, context?.caller);
+		else await decisions.byPerson.approveWithout(job, params.without, context?.caller);
 
 		// Declined analyses are compared with other studies until their own has ended.
 		if (params.without === undefined) void this.#parts.shares.reconsiderStudies();
@@ -297,7 +302,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		context?: CallContext,
 	): Promise<JobSummary> {
 		const job = await this.open(params.job);
-		await this.#parts.decisions.reject(job, params.reason, context?.caller);
+		await this.#parts.decisions.byPerson.reject(job, params.reason, context?.caller);
 		return this.#parts.reports.summary(job);
 	}
 
@@ -324,7 +329,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		if (endsForAll) job.abort(reason);
 		// The state changes before anything is awaited, so that no concurrent call can resume the job.
 		await Promise.all([
-			endsForAll || this.#parts.decisions.respond(job, false, reason, { by: "person", caller }),
+			endsForAll || this.#parts.decisions.responses.respond(job, false, reason, { by: "person", caller }),
 			job.pause(),
 			this.#parts.progress.setState(job, "aborted", reason, { caller }),
 		]);

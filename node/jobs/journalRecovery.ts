@@ -3,7 +3,7 @@ import { isStoreFailure } from "../store/index.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { Recovered, RoundModel, RunKind } from "./runs/run.ts";
 import { type RecordedJob, recordedJob } from "./runs/settlement.ts";
-import { AGREEMENT, agreementKind } from "./runtime/jobRuntime.ts";
+import { AGREEMENT, agreementKind } from "./runtime/agreementRecords.ts";
 import type { SharedParts } from "./sharedParts.ts";
 
 type Parts = Pick<SharedParts, "history" | "runs" | "keeping" | "states" | "entries">;

@@ -4,6 +4,7 @@ import { hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import {
 	decodeAgreementMessage,
+	isCurrentProposal,
 	type JobProposal,
 	jobIdOf,
 	verifyProposal,
@@ -13,7 +14,7 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import { isExcused } from "../network/excuses.ts";
 import { hasRoom, outdated } from "./admission/proposalLimits.ts";
 import { SupersededProposals } from "./admission/supersededProposals.ts";
-import type { JobDecisions } from "./jobDecisions.ts";
+import type { JobDecisions } from "./decisions/index.ts";
 import type { JobLauncher } from "./jobLauncher.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { organizationOf } from "./runs/jobEvents.ts";
@@ -48,6 +49,10 @@ export class Proposals {
 				log.warn({ peer: from }, "dropped a job proposal that failed verification");
 				return;
 			}
+			if (!isCurrentProposal(proposal)) {
+				log.warn({ peer: from }, "dropped a job proposal for another protocol version");
+				return;
+			}
 			const jobId = jobIdOf(proposal);
 			if (known.has(jobId) || states.isForgotten(jobId) || this.#options.former?.has(jobId)) return;
 			const charter = this.#options.charterByHash(proposal.charterHash);
@@ -78,7 +83,7 @@ export class Proposals {
 	/** @throws AlthingError as {@link JobLauncher.open} does, unless a newer build sent a job that this one cannot read */
 	#takeProposed(from: PeerId, proposal: JobProposal): void {
 		try {
-			this.#parts.decisions.noteArrival(this.#parts.launcher.open(proposal, []));
+			this.#parts.decisions.byPolicy.noteArrival(this.#parts.launcher.open(proposal, []));
 		} catch (error) {
 			if (!hasCode(error, "job.invalid") || !this.#options.network.versions?.excuses(from)) throw error;
 			this.#parts.unread.note(jobIdOf(proposal), organizationOf(this.#options.charter(), proposal.submitter));
@@ -91,12 +96,12 @@ export class Proposals {
 		if (job.isRecipient) return;
 		if (states.of(job.jobId) !== "aborted") return this.#decide(job);
 		if (job.needsRestart) return;
-		await decisions.respond(job, false, states.reasonOf(job.jobId) ?? "", { by: "person" });
+		await decisions.responses.respond(job, false, states.reasonOf(job.jobId) ?? "", { by: "person" });
 	}
 
 	/** A job's code may load for an hour, during which its agreement must go on, so that an abort still arrives. */
 	async #decide(job: JobRuntime): Promise<void> {
-		const decided = this.#parts.decisions.decide(job);
+		const decided = this.#parts.decisions.byPolicy.decide(job);
 		if (traitsOf(job.spec).code === undefined) return decided;
 		this.#underWay = Promise.all([this.#underWay, job.guard(() => decided)]).then(() => {});
 	}

@@ -1,10 +1,12 @@
 /** Restores at startup the jobs that are not closed. A job that cannot or must not continue fails, and the node starts. */
 import { AlthingError } from "../../crypto/error.ts";
-import { type JobProposal, proposalAmong } from "../../protocols/agreement/index.ts";
+import { isCurrentProposal, type JobProposal, proposalAmong } from "../../protocols/agreement/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { isStoreFailure } from "../store/index.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
-import { type JobRuntime, specOf } from "./runtime/jobRuntime.ts";
+import { specOf } from "./runtime/agreementRecords.ts";
+import type { JobRuntime } from "./runtime/jobRuntime.ts";
+import { detectOtherVersion } from "./runtime/otherVersion.ts";
 import { detectOwnDeparture } from "./runtime/ownDeparture.ts";
 import type { SharedParts } from "./sharedParts.ts";
 import { CrashCounts, MAX_CRASHES } from "./state/crashCounts.ts";
@@ -46,7 +48,7 @@ export async function restoreJobs(options: JobsOptions, parts: Parts): Promise<v
 		if (halt !== undefined && parts.states.isStopped(jobId)) await crashes.clear(jobId);
 }
 
-/** Earlier releases, and a crash, leave the records of pruned proposals in the start-up state. */
+/** A crash or an upgrade leaves the records of pruned proposals in the start-up state. */
 async function shelveForgotten({ records }: JobsOptions, { states, closed }: Parts): Promise<void> {
 	const jobIds = [...records.keys()].flatMap((kind) =>
 		kind.startsWith(AGREEMENT) ? kind.slice(AGREEMENT.length) : [],
@@ -99,8 +101,8 @@ async function decideHalt(
 	{ states, history }: Parts,
 	crashes: CrashCounts,
 ): Promise<AlthingError | undefined> {
-	const ownDeparture = detectOwnDeparture({ self, charter });
-	if (ownDeparture !== undefined && !states.hasEnded(jobId)) return ownDeparture;
+	const ending = detectOtherVersion(proposal) ?? detectOwnDeparture({ self, charter });
+	if (ending !== undefined && !states.hasEnded(jobId)) return ending;
 
 	if (!startup?.isAfterCrash) await crashes.clear(jobId);
 	if (!startup?.isAfterCrash && !startup?.haltsJobs) return undefined;
@@ -138,8 +140,9 @@ async function restoreJob(
 	// The abort may not have reached the agreement, which ignores a repetition.
 	if (states.of(jobId) === "aborted") job.abort(states.reasonOf(jobId) ?? "");
 
+	const isUnderWay = job.isInvolved || job.agreement.isOpen || !isCurrentProposal(proposal);
 	if (unrecovered.has(jobId)) await job.failUntilRestart(unrecovered.get(jobId));
-	else if (halt !== undefined && (job.isInvolved || job.agreement.isOpen)) await job.fail(halt);
+	else if (halt !== undefined && isUnderWay) await job.fail(halt);
 	// The other members keep their slots for the jobs that were running, so those come first.
 	else if (states.isRunning(jobId)) slots.enter(job, nowMs());
 }

@@ -1,11 +1,12 @@
 /** Restarts a waiting or failed job from its journal, while the node runs. */
 
 import { AlthingError } from "../../crypto/error.ts";
+import { isCurrentProposal } from "../../protocols/agreement/index.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { isFinal } from "../api/jobs/jobEnds.ts";
 import { RESTART_COMMANDS } from "../api/restartText.ts";
 import { jobRemoved, removedJobs } from "../models/removedJobs.ts";
-import type { JobDecisions } from "./jobDecisions.ts";
+import type { JobDecisions } from "./decisions/index.ts";
 import type { JobLauncher } from "./jobLauncher.ts";
 import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
@@ -13,6 +14,7 @@ import type { JournalRecovery } from "./journalRecovery.ts";
 import { channelOf } from "./runs/run.ts";
 import { settlementOf } from "./runs/settlement.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
+import { detectOtherVersion } from "./runtime/otherVersion.ts";
 import type { SharedParts } from "./sharedParts.ts";
 
 interface Parts extends Pick<SharedParts, "states" | "runs" | "slots" | "entries" | "withdrawals"> {
@@ -25,7 +27,7 @@ interface Parts extends Pick<SharedParts, "states" | "runs" | "slots" | "entries
 
 /** Whether a failed job can still be resumed, if need be after a restart of the node. */
 export async function isResumable(job: JobRuntime, audit: AuditLog): Promise<boolean> {
-	return !isGivenUp(job) && !(await hasLostMember(job, audit));
+	return isCurrentProposal(job.proposal) && !isGivenUp(job) && !(await hasLostMember(job, audit));
 }
 
 function isGivenUp({ agreement }: Pick<JobRuntime, "agreement">): boolean {
@@ -85,7 +87,7 @@ export class Resumptions {
 			job.unpause();
 			await progress.setState(job, started ? "queued" : "proposed");
 			await this.restoreCommitment(job);
-			if (job.agreement.ownResponse === undefined) await job.guard(() => decisions.decide(job));
+			if (job.agreement.ownResponse === undefined) await job.guard(() => decisions.byPolicy.decide(job));
 		}
 	}
 
@@ -94,7 +96,7 @@ export class Resumptions {
 		const { jobId, agreement } = job;
 		if (!agreement.ownResponse?.accept || !this.#parts.mayRun(jobId)) return;
 
-		await this.#parts.decisions.restoreCommitment(job).catch((error: unknown) => {
+		await this.#parts.decisions.costs.restoreCommitment(job).catch((error: unknown) => {
 			this.#options.log.debug({ job: jobId, err: error }, "could not plan an accepted job");
 		});
 	}
@@ -118,7 +120,7 @@ export class Resumptions {
 	}
 
 	/** @throws AlthingError `job.ended` */
-	#requireResumable({ jobId, agreement, needsRestart }: JobRuntime): void {
+	#requireResumable({ jobId, proposal, agreement, needsRestart }: JobRuntime): void {
 		const state = this.#parts.states.of(jobId);
 		const facts = { job: jobId, state };
 		if (isFinal(state) || isGivenUp({ agreement }))
@@ -127,6 +129,8 @@ export class Resumptions {
 				`job ${jobId} is ${state} and cannot be resumed. Submit a new job instead`,
 				facts,
 			);
+		const otherVersion = detectOtherVersion(proposal);
+		if (otherVersion !== undefined) throw new AlthingError("job.ended", otherVersion.message, facts);
 		if (needsRestart)
 			throw new AlthingError(
 				"job.ended",

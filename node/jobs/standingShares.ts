@@ -1,10 +1,11 @@
 /** Lets waiting jobs take a share of a standing approval, and settles the shares of the jobs that have ended. */
 
+import { isCurrentProposal } from "../../protocols/agreement/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
 import { hasStartedWith } from "./admission/standing.ts";
 import { partsIn } from "./admission/studyNotes.ts";
-import type { JobDecisions } from "./jobDecisions.ts";
+import type { JobDecisions } from "./decisions/index.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { SharedParts } from "./sharedParts.ts";
 
@@ -34,7 +35,7 @@ export class StandingShares {
 		const loading: Promise<void>[] = [];
 		for (const job of undecided) {
 			if (shutdown.hasBegun || states.hasEnded(job.jobId)) continue;
-			const decided = job.guard(() => decisions.reconsider(job));
+			const decided = job.guard(() => decisions.byPolicy.reconsider(job));
 			// A job's code may load for an hour, which must not hold up the other jobs.
 			if (traitsOf(job.spec).code === undefined) await decided;
 			else loading.push(decided);
@@ -50,7 +51,8 @@ export class StandingShares {
 
 		for (const job of approvals.unsettled().flatMap((jobId) => known.get(jobId) ?? [])) {
 			const hasStarted = hasStartedWith(job.self, job.agreement) || states.of(job.jobId) === "completed";
-			const mayResume = states.of(job.jobId) === "failed" && (hasStarted || job.agreement.isOpen);
+			const mayRun = hasStarted ? isCurrentProposal(job.proposal) : job.agreement.isOpen;
+			const mayResume = states.of(job.jobId) === "failed" && mayRun;
 			// A closed agreement is not enough: this node may yet learn that the job started before it expired.
 			if (!states.hasEnded(job.jobId) || mayResume) continue;
 

@@ -18,7 +18,7 @@ import { type Budgets, NODE } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { Planner } from "../jobs/admission/judgement.ts";
 import type { FormerJobs } from "../jobs/formerJobs.ts";
-import { specOf } from "../jobs/runtime/jobRuntime.ts";
+import { specOf } from "../jobs/runtime/agreementRecords.ts";
 import { defineCollection } from "../store/collection.ts";
 import { isStoreFailure, type Store } from "../store/index.ts";
 import { isCoveredBy } from "./backupCover.ts";

@@ -4,7 +4,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { EvidenceReader, pageOf, type Report, type Seat } from "../../protocols/recovery/evidence.ts";
 import { type Answer, decodeQuestion, type Gaps } from "../../protocols/recovery/messages.ts";
-import { AGREEMENT } from "../jobs/runtime/jobRuntime.ts";
+import { AGREEMENT } from "../jobs/runtime/agreementRecords.ts";
 import type { Packet } from "../network/port.ts";
 import type { Store } from "../store/index.ts";
 

@@ -63,6 +63,8 @@ export const MIGRATIONS: readonly Migration[] = [
 	{},
 	// Adds a job's stated cost and its submitter's token to the ledger. Earlier releases would reject them.
 	{},
+	// Adds the protocol version to job proposals. Unfinished jobs without it end at the next start (jobs/restoreJobs.ts).
+	{},
 ];
 
 const WRITING = "migrating";

@@ -21,13 +21,15 @@ export {
 	fitNamedCategories,
 	pickFacts,
 } from "./acceptanceFacts.ts";
-export { type AgreementOutput, JobAgreement, type JobAgreementOptions } from "./agreement.ts";
+export { JobAgreement } from "./agreement.ts";
+export type { AgreementOutput, JobAgreementOptions } from "./contract.ts";
 export {
 	type AgreementMessage,
 	decodeAgreementMessage,
 	encodeAgreementMessage,
 	type Hold,
 	inOrderOfJoining,
+	isCurrentProposal,
 	isJobId,
 	type JobAbort,
 	type JobProposal,

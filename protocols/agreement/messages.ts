@@ -11,6 +11,7 @@ import {
 	MAX_ELECTORATE,
 	quorumCertificateSchema,
 } from "../decision/index.ts";
+import { PROTOCOL_VERSION } from "../version.ts";
 import {
 	bytes,
 	bytesUpTo,
@@ -45,6 +46,8 @@ export const proposalSchema = z.strictObject({
 	createdAt: z.string().max(40),
 	/** Distinguishes two submissions of the same specification. */
 	nonce: bytes(16),
+	/** The only protocol version that may compute the job. Stored proposals from before version 5 have none. */
+	protocolVersion: z.int().min(1).optional(),
 	signature: signatureBytes,
 });
 /** A job proposed to the federation, signed by the submitting organization. */
@@ -212,7 +215,7 @@ export function jobIdOf(proposal: Omit<JobProposal, "signature">): string {
 }
 
 function proposalBytes(proposal: Omit<JobProposal, "signature">): Uint8Array {
-	const { federationId, charterHash, spec, submitter, createdAt, nonce } = proposal;
+	const { federationId, charterHash, spec, submitter, createdAt, nonce, protocolVersion } = proposal;
 	return encodeCanonical([
 		"althing/job-proposal/1",
 		federationId,
@@ -221,7 +224,13 @@ function proposalBytes(proposal: Omit<JobProposal, "signature">): Uint8Array {
 		submitter,
 		createdAt,
 		nonce,
+		...(protocolVersion === undefined ? [] : [protocolVersion]),
 	]);
+}
+
+/** Whether this build may compute the job. Any other job can only be read. */
+export function isCurrentProposal({ protocolVersion }: Pick<JobProposal, "protocolVersion">): boolean {
+	return protocolVersion === PROTOCOL_VERSION;
 }
 
 /** Signs a job proposal as its submitter. */
@@ -229,7 +238,7 @@ export function signProposal(
 	key: SigningKey,
 	proposal: Omit<JobProposal, "signature" | "submitter">,
 ): JobProposal {
-	const unsigned = { ...proposal, submitter: key.peer };
+	const unsigned = { protocolVersion: PROTOCOL_VERSION, ...proposal, submitter: key.peer };
 	return { ...unsigned, signature: key.sign(proposalBytes(unsigned)) };
 }
 

@@ -39,17 +39,10 @@ export interface StartDecisionOptions {
 	readonly reachesQuorum: () => boolean;
 	/** This instance's write-ahead records, in order. */
 	readonly writeAheads: readonly DecisionWriteAhead[];
-	/** This member's irrevocable format 1 vote, if any. */
-	readonly oldVote?: JobStart | undefined;
 }
 
 /** How long a leader that inherits a notarized start waits for its decision, which is usually on its way. */
 const PAUSE_MS = 1000;
-/**
- * The number of iterations in which a legacy vote stays binding. This gives the holder of a legacy
- * certificate time to present it.
- */
-const OLD_VOTE_ITERATIONS = 3;
 
 export class StartDecision {
 	readonly #options: StartDecisionOptions;
@@ -59,14 +52,12 @@ export class StartDecision {
 	readonly #contents = new Map<string, JobStart>();
 	/** The hashes of the starts that are already in the journal. */
 	readonly #written = new Set<string>();
-	readonly #oldVote: string | undefined;
 	#offer: JobStart | undefined;
 
 	constructor(options: StartDecisionOptions) {
 		this.#options = options;
-		const { self, rules, generation, writeAheads, oldVote, patienceMs } = options;
+		const { self, rules, generation, writeAheads, patienceMs } = options;
 		for (const { start } of writeAheads) if (start !== undefined) this.#written.add(this.#hold(start));
-		if (oldVote !== undefined) this.#oldVote = this.#hold(oldVote);
 		const slot = startSlot(rules.proposal, generation);
 		const leaders = leadersOf(rules.proposal, rules.electorate.members);
 		this.#decision = new Decision(
@@ -77,7 +68,7 @@ export class StartDecision {
 				leaderOf: (iteration) => leaders[(generation + iteration) % leaders.length] as PeerId,
 				isAcceptable: (value) => this.#isAcceptable(toHex(value)),
 				offer: () => {
-					const start = oldVote ?? this.#offer;
+					const start = this.#offer;
 					if (start === undefined) return undefined;
 					this.#hold(start);
 					return startHash(start);
@@ -165,10 +156,8 @@ export class StartDecision {
 	}
 
 	#isAcceptable(value: string): boolean {
-		const isBound = this.#oldVote !== undefined && this.#decision.iteration < OLD_VOTE_ITERATIONS;
 		const start = this.#contents.get(value);
-		if (start === undefined || (isBound && value !== this.#oldVote)) return false;
-		return value === this.#oldVote || (this.#hasRightKey(start) && !this.#options.omitsAwaited(start));
+		return start !== undefined && this.#hasRightKey(start) && !this.#options.omitsAwaited(start);
 	}
 
 	/** Without the key, a leader could drop participants until the nonce hash suits it. */

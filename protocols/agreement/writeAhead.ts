@@ -36,10 +36,7 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 		kept: keptSchema,
 		start: startSchema.optional(),
 	}),
-	/**
-	 * Read but never written: a format 1 ballot, which was binding forever, with the start that it was cast
-	 * for.
-	 */
+	/** A ballot in a store of format 1. It is only read, and has no effect. */
 	z.strictObject({ kind: z.literal("ballot"), ballot: ballotSchema, start: startSchema.optional() }),
 	/** A record without a generation is the first start, certified in format 1. */
 	z.strictObject({

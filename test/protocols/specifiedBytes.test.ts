@@ -24,6 +24,7 @@ import {
 import { signStatement } from "../../protocols/decision/index.ts";
 import { signChangeRequest, signVerdict } from "../../protocols/federation/charter/changeRequest.ts";
 import { stepSlot } from "../../protocols/training/certified.ts";
+import { PROTOCOL_VERSION } from "../../protocols/version.ts";
 import { keysForTests } from "./aggregation/cohortSimulation.ts";
 
 const D = "althing/aggregation/4";
@@ -70,7 +71,16 @@ describe("the signed bytes of", () => {
 			createdAt: "now",
 			nonce: secret,
 		});
-		const proposed = ["althing/job-proposal/1", "federation", hash, sid, low, "now", secret];
+		const proposed = [
+			"althing/job-proposal/1",
+			"federation",
+			hash,
+			sid,
+			low,
+			"now",
+			secret,
+			PROTOCOL_VERSION,
+		];
 		expect(proposal.signature).toEqual(signed(...proposed));
 		expect(jobIdOf(proposal)).toBe(toHex(H("althing/job-id/1", cbor(proposed))).slice(0, 32));
 

@@ -18,7 +18,6 @@ interface AcceptedJob {
 	readonly spec: ResolvedSpecification;
 	readonly submitter: PeerId;
 	readonly plan: Pick<JobPlan, "testRecordRoom">;
-	readonly isOfOldRelease?: boolean;
 	readonly participation?: Participation;
 	/** The charter's minimum number of records. */
 	readonly minimumRecords: number;
@@ -32,8 +31,6 @@ interface AcceptedJob {
 export function requireCurrentFit(job: AcceptedJob, dataset: RegisteredDataset, self: PeerId): void {
 	const { spec, submitter } = job;
 	requireDatasetMinimum(spec, dataset, job.minimumRecords);
-	// Release 0.1 accepted jobs based on the exact size, and rounding can push the size over their limit.
-	if (job.isOfOldRelease === true) return;
 	const own = { ...withPublicSizes(dataset), submitted: submitter === self, peer: self };
 	const mismatch = unitMismatch(traitsOf(spec).promise, spec.data.set, dataset.description);
 	const unfit =

@@ -1,24 +1,4 @@
-/**
- * Takes one job on this node from its proposal to its end, through two protocols.
- *
- * 1. In the *agreement* (protocols/agreement), the members accept or refuse the job, and then decide its
- *    *start* by consensus. The start lists the participants. If members join later, each enlarged list is a
- *    new *generation* of the start, with its own plan.
- * 2. Once the job has started and the node has capacity for it, the runtime plans the job and opens its *run*
- *    (../runs/run.ts), which executes the rounds. The run is seeded by a *beacon*, a random value that all
- *    participants share. It comes from the federation's threshold key, or from the participants' committed
- *    nonces if no key can be used. In the latter case, a leader can bias it.
- *
- * The agreement keeps running beside the run, so that later generations and aborts still arrive. The run can
- * be stopped and reopened from the journal at any time. The runtime keeps these invariants:
- *
- * - At most one run is open, and a new one opens only after the records of the previous one are durable.
- * - An abort or a pause cancels a run that is still opening.
- * - An error fails only this job, and leaves its charges in place. Only a failed store stops the node.
- */
-
-import { decodeCanonical } from "#crypto/encoding/cbor.ts";
-import { AlthingError, codeOf } from "#crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
 import {
@@ -28,132 +8,31 @@ import {
 	decodeAgreementMessage,
 	encodeAgreementMessage,
 	type Hold,
+	isCurrentProposal,
 	JobAgreement,
 	type JobProposal,
-	type JobStart,
 	type Misfit,
 } from "#protocols/agreement/index.ts";
 import type { Fault } from "#protocols/contract.ts";
-import { type Charter, corruptionOf, isLarge } from "#protocols/federation/index.ts";
-import {
-	checkSignedJob,
-	type ResolvedSpecification,
-	resolveSpecification,
-} from "#src/catalog/specification.ts";
+import { type Charter, isLarge } from "#protocols/federation/index.ts";
+import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
-import type { Characteristics } from "#src/jobs/keys/selectionChoice.ts";
 import { expiryMsOf } from "#src/jobs/keys/waitingKeys.ts";
 import type { Participation } from "#src/jobs/participation.ts";
-import { defineRecordKind, type RecordKind, subkindOf } from "../../api/restoreRules.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import { isExcused } from "../../network/excuses.ts";
 import { messageIn, packetOf } from "../../network/longMessages.ts";
-import { MAX_MESSAGE_BYTES, type Packet } from "../../network/port.ts";
+import type { Packet } from "../../network/port.ts";
 import { isStoreFailure } from "../../store/index.ts";
-import { largestDeclared } from "../admission/declaredSize.ts";
-import type { Planner } from "../admission/judgement.ts";
-import {
-	deriveStartElectorate,
-	listBystanders,
-	refuseMarkedMember,
-	requireOwnRecipient,
-} from "../admission/recipient.ts";
-import { declaredFor, minParticipantsOf, organizationsOf, participationOf } from "../admission/selection.ts";
+import { deriveStartElectorate, refuseMarkedMember, requireOwnRecipient } from "../admission/recipient.ts";
+import { declaredFor, minParticipantsOf } from "../admission/selection.ts";
 import { waitForOf } from "../admission/waiting.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
-import {
-	channelOf,
-	type Generation,
-	type OutOfReach,
-	type RoundModel,
-	type Run,
-	type RunEvent,
-	type RunSurroundings,
-} from "../runs/run.ts";
-import type { Runs } from "../runs/runs.ts";
-import { RecipientRun } from "../runs/training/recipientRun.ts";
-import { EarlyMessages } from "./earlyMessages.ts";
-import { checkKeyHolders } from "./startBeacons.ts";
-
-/** The node's services that a job uses. */
-export interface JobSurroundings
-	extends Omit<RunSurroundings, "mayHaveJoined" | "askWhoJoined" | "onEvent" | "onFault" | "onFailed"> {
-	/** What this organization declares about itself, for jobs that select their contributors by such facts. */
-	readonly characteristics: Characteristics;
-	/** How long the agreement's leader waits for further answers once enough members have accepted. */
-	readonly gatherMs: number;
-	/** The charter in force, which may be later than the job's. */
-	readonly currentCharter: () => Charter;
-	readonly plan: Planner;
-	readonly runs: Runs;
-	/**
-	 * Returns a stand-in for the run if the job's stored data has been removed.
-	 * @throws AlthingError `job.removed`
-	 */
-	readonly removedRun: () => Promise<Run | undefined>;
-	/**
-	 * Returns the beacon of a job's first start.
-	 * @throws AlthingError as {@link StartBeacons.draw}
-	 */
-	readonly startBeacon: (start: JobStart) => Promise<Uint8Array>;
-	/**
-	 * Returns the parameters of the job's starting model, if it names one.
-	 * @throws AlthingError `job.no_starting_model`
-	 */
-	readonly startingParameters: (job: JobRuntime) => Promise<Float32Array | undefined>;
-	/**
-	 * If some analyses of this study were split off to run as a linked job, called a *part*, returns the part's
-	 * participants. The study may then start only with exactly those.
-	 */
-	readonly boundTo: () => readonly PeerId[] | undefined;
-	/** Returns the analyses that this organization left out when it approved the study in part. */
-	readonly declinedAnalyses: () => readonly number[] | undefined;
-	/**
-	 * Checks this organization's records before a run opens.
-	 * @throws AlthingError `policy.few_records`, `study.other_records`
-	 */
-	readonly requireRecords: (job: JobRuntime) => Promise<void>;
-	/**
-	 * Whether a started job may run immediately. The node limits how many jobs run at once, and otherwise calls
-	 * {@link JobRuntime.resume} when the job gets a slot.
-	 */
-	readonly admitted: (job: JobRuntime) => boolean;
-	/**
-	 * Whether the job has nothing left to do. Its run is then reopened only on request: see
-	 * {@link JobRuntime.wake}.
-	 */
-	readonly isOver: (job: JobRuntime) => boolean;
-	readonly onEvent: (job: JobRuntime, event: JobEvent) => void | Promise<void>;
-	/** Stops the node, because its store has failed. */
-	readonly onFatal: (error: unknown) => void;
-}
-
-export type JobEvent =
-	| { readonly kind: "agreement"; readonly output: AgreementOutput }
-	| RunEvent
-	/** A run is about to start and read records. */
-	| { readonly kind: "takenUp" }
-	| { readonly kind: "fault"; readonly fault: Fault }
-	| { readonly kind: "failed"; readonly error: unknown };
-
-/**
- * The kind of the agreement's journal records. A node that is restored from a backup has a new identity, so
- * it discards them.
- */
-export const AGREEMENT = defineRecordKind("agreement", "discard");
-
-/** Returns the journal record kind of one job's agreement, which is also the name of its network channel. */
-export function agreementKind(jobId: string): RecordKind {
-	return subkindOf(AGREEMENT, jobId);
-}
-
-/**
- * Decodes and resolves the specification inside a proposal.
- * @throws AlthingError `job.invalid`, `encoding.*`
- */
-export function specOf(proposal: Pick<JobProposal, "spec">): ResolvedSpecification {
-	return resolveSpecification(checkSignedJob(decodeCanonical(proposal.spec)));
-}
+import type { Generation, OutOfReach, RoundModel, Run, RunSurroundings } from "../runs/run.ts";
+import { agreementKind, specOf } from "./agreementRecords.ts";
+import { Generations } from "./generations.ts";
+import { RunHost } from "./runHost.ts";
+import type { JobSurroundings } from "./surroundings.ts";
 
 export class JobRuntime {
 	readonly jobId: string;
@@ -168,32 +47,10 @@ export class JobRuntime {
 	readonly expiryMs: number | undefined;
 	/** When the proposal arrived, on the monotonic clock. Undefined if that was before this process started. */
 	readonly arrivedMs: number | undefined;
-	readonly #around: JobSurroundings;
+	readonly #around: JobSurroundings<JobRuntime>;
 	readonly #agreementDriver: MachineDriver<AgreementMessage, never, never, AgreementOutput, Uint8Array>;
-	readonly #early = new EarlyMessages();
-	#run: Run | undefined;
-	/** Withdraws the network's permission for participants to send the run's large payloads. */
-	#disallowPayloads: (() => void) | undefined;
-	/** Resolves when the write-ahead records of all earlier runs are durable. */
-	#stopped: Promise<unknown> = Promise.resolve();
-	/**
-	 * Incremented whenever a run starts or stops. Opening a run takes several asynchronous steps, and it is
-	 * abandoned if this number changes in between.
-	 */
-	#turn = 0;
-	/** Set while a run that is opening waits for the start's beacon from the threshold key. */
-	#drawing: { readonly turn: number; readonly sinceMs: number } | undefined;
-	/** When a member last connected, on the monotonic clock. */
-	#linkedMs = -Infinity;
-	/**
-	 * The run's write-ahead records, if they were read at startup. They are dropped once a run has opened,
-	 * because it appends more.
-	 */
-	#records: readonly Uint8Array[] | undefined;
-	/** The job's starts, by generation. */
-	readonly #starts: JobStart[];
-	/** The same starts, each with its plan. */
-	#generations: readonly Generation[] = [];
+	readonly #generations: Generations;
+	readonly #host: RunHost<JobRuntime>;
 	#departed: { readonly from: Charter; readonly peers: readonly PeerId[] } | undefined;
 	#waking: Promise<void> | undefined;
 	/** Whether this organization has paused the job. This also blocks a future start. */
@@ -201,7 +58,6 @@ export class JobRuntime {
 	/** Set while a failure of the job is being recorded. */
 	#failing: Promise<void> | undefined;
 	#needsRestart = false;
-	#uncertified: RoundModel | undefined;
 	#lastError: unknown;
 
 	/**
@@ -211,7 +67,7 @@ export class JobRuntime {
 	 */
 	constructor(
 		proposal: JobProposal,
-		around: JobSurroundings,
+		around: JobSurroundings<JobRuntime>,
 		records: { readonly agreement: readonly Uint8Array[]; readonly run: readonly Uint8Array[] | undefined },
 		options: { readonly paused: boolean },
 	) {
@@ -231,7 +87,6 @@ export class JobRuntime {
 		this.expiryMs = expiryMsOf(this.spec.expires, proposal.createdAt);
 		this.arrivedMs = records.agreement.length === 0 ? around.nowMs() : undefined;
 		this.#around = around;
-		this.#records = records.run;
 		this.agreement = new JobAgreement({
 			self: around.self,
 			proposal,
@@ -256,7 +111,31 @@ export class JobRuntime {
 			random: randomBytes,
 			writeAheads: records.agreement,
 		});
-		this.#starts = this.agreement.starts.map(({ start }) => start);
+		this.#generations = new Generations(
+			{ ...around, spec: this.spec, agreement: this.agreement },
+			this.agreement.starts.map(({ start }) => start),
+		);
+		this.#host = new RunHost<JobRuntime>(
+			this,
+			around,
+			{ generations: this.#generations, records: records.run },
+			{
+				connect: () => this.#runSurroundings(),
+				onOpened: () => {
+					this.#lastError = undefined;
+				},
+				deliver: (run, from, packet, channel) =>
+					this.#decodeAndUse(
+						from,
+						() => run.receive(from, packet, channel),
+						() => {},
+					),
+				onUncleanStop: (error) => {
+					this.#needsRestart = true;
+					this.#report(error, "the job did not stop cleanly");
+				},
+			},
+		);
 		this.jobId = this.agreement.jobId;
 		this.#agreementDriver = new MachineDriver(this.agreement, {
 			persist: async (record) => {
@@ -306,7 +185,7 @@ export class JobRuntime {
 
 	/** The certified participants, including later joiners. Undefined before the start. */
 	get participants(): readonly PeerId[] | undefined {
-		return this.#starts.at(-1)?.participants.map(({ response }) => response.peer);
+		return this.#generations.starts.at(-1)?.participants.map(({ response }) => response.peer);
 	}
 
 	/** This node's peer id. */
@@ -331,20 +210,11 @@ export class JobRuntime {
 	}
 
 	/**
-	 * Whether the job started under release 0.1, with a charter that assumes no corrupt member. That release
-	 * sized the noise shares without allowing for the fact that each participant knows its own. Such a job
-	 * keeps its original noise.
-	 */
-	get hasOldNoise(): boolean {
-		return this.agreement.startedByOldRelease && corruptionOf(this.charter) === 0;
-	}
-
-	/**
 	 * The numbers that the current round's noise is calibrated for: its participants, how many of them may be
 	 * corrupt, and the fewest contributions in a sum.
 	 */
 	get participation(): Participation | undefined {
-		return this.#generations[this.#run?.generation ?? 0]?.participation;
+		return this.#generations.find(this.run)?.participation;
 	}
 
 	/**
@@ -352,7 +222,7 @@ export class JobRuntime {
 	 * job is planned.
 	 */
 	get ring(): Generation["plan"]["ring"] {
-		return this.#generations[this.#run?.generation ?? 0]?.plan.ring;
+		return this.#generations.find(this.run)?.plan.ring;
 	}
 
 	/** Whether this organization has paused its part of the job. */
@@ -372,7 +242,7 @@ export class JobRuntime {
 
 	/** The run, while the job is running or while a finished job is answering its peers' requests. */
 	get run(): Run | undefined {
-		return this.#run;
+		return this.#host.run;
 	}
 
 	/** Starts the agreement, or resumes it from its records. */
@@ -466,9 +336,10 @@ export class JobRuntime {
 	 * @throws AlthingError `network.busy` if too many messages are queued
 	 */
 	receive(from: PeerId, packet: Packet, channel: string): void {
-		const run = this.#run;
+		if (!isCurrentProposal(this.proposal)) return;
+		const run = this.run;
 		if (run === undefined) {
-			if (this.#expectsEarly(from)) this.#early.keep(from, packet, channel);
+			if (this.#expectsEarly(from)) this.#host.early.keep(from, packet, channel);
 			// Any other message can be dropped, because a starting run asks all peers to resend.
 			if (this.involved?.includes(from)) void this.wake();
 			return;
@@ -484,29 +355,22 @@ export class JobRuntime {
 
 	/** Handles a peer's announcement that a round is certified. A run that is behind requests the result. */
 	catchUpToRound(from: PeerId, round: number): void {
-		void this.guard(() => this.#run?.catchUpToRound?.(from, round));
+		void this.guard(() => this.run?.catchUpToRound?.(from, round));
 	}
 
 	connectivity(peer: PeerId, connected: boolean): void {
-		if (connected) this.#linkedMs = this.#around.nowMs();
+		if (connected) this.#host.noteConnection();
 		this.#agreementDriver.step(() => this.agreement.connectivity(peer, connected));
-		void this.guard(() => this.#run?.connectivity(peer, connected));
+		void this.guard(() => this.run?.connectivity(peer, connected));
 	}
 
-	/** Returns why no round can complete with the current connections, if none can. */
+	/** See {@link RunHost.outOfReach}. */
 	outOfReach(): OutOfReach | undefined {
-		if (this.#drawing?.turn !== this.#turn) return this.#run?.outOfReach?.();
-		const nowMs = this.#around.nowMs();
-		return checkKeyHolders(this.#around, {
-			elapsedMs: nowMs - this.#drawing.sinceMs,
-			linkedForMs: nowMs - this.#linkedMs,
-			members: this.#around.currentCharter().members.map(({ peer }) => peer),
-			bystanders: listBystanders(this.spec, this.charter),
-		});
+		return this.#host.outOfReach();
 	}
 
 	get awaitsAgreement(): boolean {
-		return this.#run?.awaitsAgreement ?? false;
+		return this.run?.awaitsAgreement ?? false;
 	}
 
 	/**
@@ -514,13 +378,13 @@ export class JobRuntime {
 	 * @returns false if the job was not waiting for it
 	 */
 	agree(): boolean {
-		return this.#run?.agree?.() ?? false;
+		return this.run?.agree?.() ?? false;
 	}
 
 	/** Reopens the run of a finished job to answer a request, for example from a participant that is behind. */
 	async wake(): Promise<void> {
-		if (this.#run !== undefined || this.#paused || !this.isInvolved || !this.#around.isOver(this)) return;
-		this.#waking ??= this.guard(() => this.#begin()).finally(() => {
+		if (this.run !== undefined || this.#paused || !this.isInvolved || !this.#around.isOver(this)) return;
+		this.#waking ??= this.guard(() => this.#host.begin()).finally(() => {
 			this.#waking = undefined;
 		});
 		await this.#waking;
@@ -530,28 +394,12 @@ export class JobRuntime {
 	/** Stops the run on this node only. The other participants continue if they can. Never rejects. */
 	async pause(): Promise<void> {
 		this.#paused = true;
-		this.#turn++;
-		this.#early.close();
-		const run = this.#run;
-		this.#run = undefined;
-		this.#disallowPayloads?.();
-		this.#stopped = Promise.all([this.#stopped, this.#stopRun(run)]);
-		await this.#stopped;
+		await this.#host.stop();
 	}
 
-	async #stopRun(run: Run | undefined): Promise<void> {
-		try {
-			await run?.stop();
-			if (run !== undefined) this.#uncertified = run.uncertifiedModel?.();
-		} catch (error) {
-			this.#needsRestart = true;
-			this.#report(error, "the job did not stop cleanly");
-		}
-	}
-
-	/** The model that the last run had computed when it stopped, if that round was not certified. */
+	/** See {@link RunHost.uncertifiedModel}. */
 	get uncertifiedModel(): RoundModel | undefined {
-		return this.#uncertified;
+		return this.#host.uncertifiedModel;
 	}
 
 	/** Resolves when a failure that is under way has been recorded. */
@@ -566,7 +414,8 @@ export class JobRuntime {
 
 	/** Starts the run, or resumes it from the journal, unless the job has been paused since it got its slot. */
 	async resume(): Promise<void> {
-		if (!this.#paused && this.#starts.length > 0 && this.#run === undefined) await this.#begin();
+		if (!this.#paused && this.#generations.starts.length > 0 && this.run === undefined)
+			await this.#host.begin();
 	}
 
 	async stop(): Promise<void> {
@@ -590,117 +439,17 @@ export class JobRuntime {
 
 	async #onAgreementOutput(output: AgreementOutput): Promise<void> {
 		if (output.kind === "started") {
-			this.#starts[output.generation] = output.start;
+			this.#generations.starts[output.generation] = output.start;
 			await this.#around.onEvent(this, { kind: "agreement", output });
 			if (!this.isInvolved || this.#paused || !this.#around.admitted(this)) return;
 			// Awaiting this could deadlock. The beacon needs the other members, who may in turn be waiting for this
 			// node's agreement messages.
-			void this.guard(() => (this.#run === undefined ? this.#begin() : this.#admitJoined()));
+			void this.guard(() => (this.run === undefined ? this.#host.begin() : this.#host.admitJoined()));
 			return;
 		}
 		// A completed job keeps its result, even if a lagging member aborts.
 		if (output.kind === "aborted" && !this.#around.isOver(this)) await this.pause();
 		await this.#around.onEvent(this, { kind: "agreement", output });
-	}
-
-	async #begin(): Promise<void> {
-		const turn = ++this.#turn;
-		try {
-			await this.#openRun(turn);
-		} catch (error) {
-			// Stopping the job or the node interrupts a run that is opening. That is not a job failure.
-			if (this.#turn !== turn) return;
-			// These errors are permanent, because the job's selection of rows cannot grow. With a fixed set, the
-			// others would wait for this organization forever, so it aborts the job.
-			const isForGood = codeOf(error) === "policy.few_records" || codeOf(error) === "study.other_records";
-			if (!isForGood || !traitsOf(this.spec).fixedSet) throw error;
-			this.abort((error as Error).message);
-		}
-	}
-
-	async #openRun(turn: number): Promise<void> {
-		const { recordsOf, startingParameters, runs } = this.#around;
-		const [start, ...laterStarts] = this.#starts as [JobStart, ...JobStart[]];
-		const first = await this.#planGeneration(start);
-		const later = await this.#planAsFarAsPossible(laterStarts);
-		this.#generations = [first, ...later];
-		await this.#stopped;
-		const removed = await this.#around.removedRun();
-		// If the job was aborted or refused in the meantime, it must stop here, before any record is read.
-		if (this.#turn !== turn) return;
-		if (removed !== undefined) {
-			this.#run = removed;
-			this.#lastError = undefined;
-			this.#records = undefined;
-			return;
-		}
-		if (!this.#around.isOver(this) && !this.isRecipient) {
-			await this.#around.onEvent(this, { kind: "takenUp" });
-			if (this.#turn !== turn) return;
-			await this.#around.requireRecords(this);
-		}
-
-		const kind = runs.of(this.spec);
-		const { submitter, federationId } = this.proposal;
-		const loadBeginning = async () => ({
-			seed: await this.#drawSeed(start, turn),
-			startingParameters: await startingParameters(this),
-		});
-		const beginning = this.isRecipient ? undefined : await loadBeginning();
-		const channel = channelOf(kind, this.jobId);
-		const started = {
-			jobId: this.jobId,
-			federationId,
-			spec: this.spec,
-			submitter,
-			isOfOldRelease: this.agreement.startedByOldRelease,
-			minimumRecords: this.charter.rules.dataRequirements.minimumRecords,
-			...first,
-			later,
-			beaconKey: start.beaconKey,
-			records: this.#records ?? (await recordsOf(channel)),
-		};
-		if (this.#turn !== turn) return;
-
-		const node = this.#runSurroundings();
-		const run = await (beginning === undefined
-			? RecipientRun.open({ ...started, loadBeginning }, node, channel)
-			: kind.open({ ...started, ...beginning }, node));
-		// The job was stopped, and perhaps resumed, in the meantime.
-		if (this.#turn !== turn) return;
-		this.#run = run;
-		this.#disallowPayloads = this.#around.network.allowPayloads?.(channel, (peer) =>
-			this.#payloadBytesOf(peer),
-		);
-		this.#lastError = undefined;
-		this.#records = undefined;
-		await run.start();
-		for (const [from, packet, arrivedOn] of this.#early.close())
-			this.#decodeAndUse(
-				from,
-				() => run.receive(from, packet, arrivedOn),
-				() => {},
-			);
-		await this.#admitJoined();
-	}
-
-	async #drawSeed(start: JobStart, turn: number): Promise<Uint8Array> {
-		if (start.beaconKey !== undefined && this.#turn === turn)
-			this.#drawing = { turn, sinceMs: this.#around.nowMs() };
-		try {
-			return await this.#around.startBeacon(start);
-		} finally {
-			if (this.#drawing?.turn === turn) this.#drawing = undefined;
-		}
-	}
-
-	/**
-	 * Returns the largest payload that a peer may send: the largest message in the plans of its generations,
-	 * plus room for framing. It is 0 for a peer that is not a participant.
-	 */
-	#payloadBytesOf(peer: PeerId): number {
-		const own = this.#generations.filter(({ participants }) => participants.includes(peer));
-		return Math.max(0, ...own.map(({ plan }) => plan.messageBytes + MAX_MESSAGE_BYTES));
 	}
 
 	#runSurroundings(): RunSurroundings {
@@ -712,51 +461,12 @@ export class JobRuntime {
 			askWhoJoined: (holder) => {
 				this.#agreementDriver.step(() => this.agreement.ask(holder));
 				// This node may already know the generation, and have failed to plan it.
-				void this.guard(() => this.#admitJoined());
+				void this.guard(() => this.#host.admitJoined());
 			},
 			onEvent: (event) => onEvent(this, event),
 			onFault: (fault) => this.#reportFault(fault),
 			onFailed: (error) => void this.fail(error),
 		};
-	}
-
-	async #planGeneration(start: JobStart): Promise<Generation> {
-		const { charter, plan: planner } = this.#around;
-		const participants = start.participants.map(({ response }) => response.peer);
-		const participation = {
-			...participationOf(this.spec, charter, participants.length),
-			...largestDeclared(this.spec, start),
-			...organizationsOf(this.spec, participants),
-			...(this.hasOldNoise ? { uncoveredOwnShare: true as const } : {}),
-		};
-		return { start, participants, participation, plan: await planner(this.spec, participation) };
-	}
-
-	/**
-	 * Plans generations in order until one fails. The job continues without the rest. Planning is
-	 * deterministic, so every node reaches the same conclusion.
-	 */
-	async #planAsFarAsPossible(starts: readonly JobStart[]): Promise<Generation[]> {
-		const planned: Generation[] = [];
-		try {
-			for (const start of starts) planned.push(await this.#planGeneration(start));
-		} catch (error) {
-			this.#around.log.warn({ err: error }, "could not plan the job for all members that joined it");
-		}
-		return planned;
-	}
-
-	/** Admits new generations to the current run. */
-	async #admitJoined(): Promise<void> {
-		const run = this.#run;
-		const joined = this.#starts.slice(this.#generations.length);
-		if (run?.admit === undefined || joined.length === 0) return;
-		const before = this.#generations;
-		const planned = await this.#planAsFarAsPossible(joined);
-		// During planning, the run restarted or another call admitted these generations.
-		if (this.#run !== run || this.#generations !== before) return;
-		this.#generations = [...before, ...planned];
-		for (const generation of planned) run.admit(generation);
 	}
 
 	/** Runs work on behalf of the job. It never rejects, because an error fails the job instead. */

@@ -8,9 +8,10 @@ import { traitsOf } from "#src/catalog/techniques.ts";
 import { findEvaluatedJob } from "#src/jobs/traits.ts";
 import type { JobState, JobSummary } from "../../api/jobs/jobs.ts";
 import type { Journal } from "../../store/index.ts";
+import { specOf } from "../runtime/agreementRecords.ts";
 import { type ExactJob, mayHaveExactResult } from "../runtime/exactResults.ts";
 import { hasExactResult } from "../runtime/jobDisclosure.ts";
-import { type JobRuntime, specOf } from "../runtime/jobRuntime.ts";
+import type { JobRuntime } from "../runtime/jobRuntime.ts";
 
 /** A change needs a new `NOTE_WRITER` in store/journalShelf.ts. */
 export interface ClosedJob {

@@ -17,7 +17,7 @@ import type { TrainingPlanView } from "../../api/jobs/trainingPlan.ts";
 import { spentNotices } from "../../data/deliveries/selection.ts";
 import { rangeField } from "../../data/delivery.ts";
 import { exactDisclosureOf } from "../admission/charterFloor.ts";
-import type { JobDecisions } from "../jobDecisions.ts";
+import type { JobDecisions } from "../decisions/index.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import { jobDisclosure } from "../runtime/jobDisclosure.ts";
 import { beyondQuorumNotes } from "./membersNeeded.ts";
@@ -100,7 +100,7 @@ function judgedOf({
 	submitter,
 	token,
 }: Pick<Draft, "spec" | "charter" | "submitter" | "token">) {
-	return { jobId: "draft", spec, charter, token, proposal: { submitter }, hasOldNoise: false };
+	return { jobId: "draft", spec, charter, token, proposal: { submitter } };
 }
 
 /**
@@ -112,7 +112,7 @@ export async function ownRefusal(
 	decisions: Pick<JobDecisions, "judge">,
 ): Promise<Pick<SubmittedJob, "notices" | "cannotRun">> {
 	// The job's own decision reports an error.
-	const verdict = await decisions.judge(judgedOf(draft), draft.plan).catch(() => undefined);
+	const verdict = await decisions.judge.judge(judgedOf(draft), draft.plan).catch(() => undefined);
 	if (verdict?.decision !== "refuse") return {};
 
 	const { code, reason } = verdict;
@@ -141,15 +141,15 @@ export async function judgeDraft(
 		notes: remarks = [],
 		planned,
 	}: Draft,
-	decisions: Pick<JobDecisions, "judge" | "expected" | "costOf" | "ledgerEpsilonOf">,
+	decisions: Pick<JobDecisions, "judge" | "costs">,
 ): Promise<JobCheck> {
 	const job = judgedOf({ spec, charter, submitter, token });
-	const verdict = await decisions.judge(job, plan);
+	const verdict = await decisions.judge.judge(job, plan);
 	const { promise, rounds, finishesEarly, model } = traitsOf(spec);
 	const derivation = derivationOf(spec, (peer) => organizationOf(charter, peer));
-	const budget = decisions.costOf(spec, plan, verdict.dataset);
+	const budget = decisions.costs.costOf(spec, plan, verdict.dataset);
 	const { deliveries } = rangeField(verdict.dataset);
-	const who = deliveries ? decisions.expected(spec, charter, verdict.dataset) : drafted;
+	const who = deliveries ? decisions.costs.expected(spec, charter, verdict.dataset) : drafted;
 	const notices = [...ofDraft, ...spentNotices(spec.data.set, deliveries)];
 	const notes = [...remarks, ...(spec.waitFor === "quorum" ? beyondQuorumNotes(job) : [])];
 	const usesOwnRecords = verdict.decision === "accept" && spec.recipient === undefined;
@@ -174,7 +174,7 @@ export async function judgeDraft(
 			disclosure: jobDisclosure(job, submitter),
 			...(derivation.length === 0 ? {} : { derivation }),
 			budget,
-			...(budget && { ledgerEpsilon: decisions.ledgerEpsilonOf(spec, plan) }),
+			...(budget && { ledgerEpsilon: decisions.costs.ledgerEpsilonOf(spec, plan) }),
 			...(who.largestSize !== undefined && { declaredSize: who.largestSize }),
 		},
 	};

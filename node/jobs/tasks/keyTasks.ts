@@ -1,8 +1,8 @@
 /** The PSI tasks that run on worker threads, by name. */
 import { runKeyWork } from "#protocols/psi/many/index.ts";
-import { commonOrder, commonPlaces, keyRecords, orderByKey } from "#src/techniques/psi/keyRecords.ts";
+import { commonOrder, commonPlaces, keyRecords } from "#src/techniques/psi/keyRecords.ts";
 
-const keyTasks = { keyRecords, runKeyWork, commonOrder, commonPlaces, orderByKey } as const;
+const keyTasks = { keyRecords, runKeyWork, commonOrder, commonPlaces } as const;
 export type KeyTasks = typeof keyTasks;
 
 export function performOnKeys(name: keyof KeyTasks, given: readonly unknown[]): unknown {

@@ -120,21 +120,6 @@ export function commonPlaces(list: Uint8Array, hashes: Uint8Array): Uint8Array {
 	return places.bytes;
 }
 
-/**
- * Returns the record order for jobs started by release 0.1. It sorts by key hash, which is the same at all
- * organizations.
- * @param context unique to the job
- */
-export function orderByKey(keys: readonly string[], context: Uint8Array): CommonOrder {
-	const ordered = keys
-		.map((key, row) => ({ row, hash: Buffer.from(hashFields("althing/vertical-order/1", key)) }))
-		.sort((a, b) => Buffer.compare(a.hash, b.hash));
-	return {
-		rows: Int32Array.from(ordered, ({ row }) => row),
-		digest: hashFields("althing/vertical-records/1", context, ...ordered.map(({ hash }) => hash)),
-	};
-}
-
 /** Returns a random permutation. Ordering by keys or their hashes would leak them. */
 function randomOrder(count: number): Uint32Array {
 	const order = Uint32Array.from({ length: count }, (_, i) => i);

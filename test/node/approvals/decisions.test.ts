@@ -1,6 +1,6 @@
 /** How admission uses a standing approval that covers every job, as long as it has room. */
 import { expect, it, vi } from "vitest";
-import { JobDecisions } from "#node/jobs/jobDecisions.ts";
+import { connectDecisions } from "#node/jobs/decisions/index.ts";
 import type { JobRuntime } from "#node/jobs/runtime/jobRuntime.ts";
 import type { Decision } from "#node/jobs/state/auditEntries.ts";
 import { planJob } from "../../src/catalog/jobPlan.ts";
@@ -48,13 +48,13 @@ function nodeWith(changed: { options?: object; parts?: object; policy?: object }
 		exactResults: () => 0,
 		...changed.parts,
 	};
-	return { approval, decisions: new JobDecisions(options as never, parts as never) };
+	return { approval, decisions: connectDecisions(options as never, parts as never) };
 }
 
 it("accepts one of two jobs that are judged at once and fit only alone", async () => {
 	const { decisions } = nodeWith();
 	const jobs = [jobOf(), jobOf()];
-	await Promise.all(jobs.map((job) => decisions.decide(job)));
+	await Promise.all(jobs.map((job) => decisions.byPolicy.decide(job)));
 	expect(jobs.map(({ agreement }) => agreement.ownResponse)).toEqual([{ accept: true }, undefined]);
 });
 
@@ -66,9 +66,9 @@ it.each([
 ])("leaves a job with %s to a person", async (_, changed, ownSpec) => {
 	const { decisions, approval } = nodeWith(changed);
 	const job = jobOf(ownSpec);
-	await decisions.decide(job);
-	await decisions.reconsider(job);
-	expect([decisions.isLeftToPerson(job), approval.room]).toEqual([true, 1]);
+	await decisions.byPolicy.decide(job);
+	await decisions.byPolicy.reconsider(job);
+	expect([decisions.byPolicy.isLeftToPerson(job), approval.room]).toEqual([true, 1]);
 });
 
 function withFileApproval(options: object = {}) {
@@ -90,12 +90,12 @@ it("lets an approval with a file cover a job under the charter in force, once th
 	let isHeld = true;
 	const { decisions, followUps } = withFileApproval({ charter: () => inForce, holdsJobs: () => isHeld });
 	const [held, covered] = [jobOf(), jobOf()];
-	await decisions.decide(held);
-	expect(decisions.isLeftToPerson(held)).toBe(true);
+	await decisions.byPolicy.decide(held);
+	expect(decisions.byPolicy.isLeftToPerson(held)).toBe(true);
 	expect(followUps.claim).not.toHaveBeenCalled();
 
 	isHeld = false;
-	await decisions.decide(covered);
+	await decisions.byPolicy.decide(covered);
 	expect(covered.agreement.ownResponse).toEqual({ accept: true });
 	expect(followUps.claim.mock.lastCall?.at(2)).toBe(inForce);
 });
@@ -105,7 +105,7 @@ it.each(["approve", "reject"] as const)(
 	async (verb) => {
 		const { decisions, followUps } = withFileApproval();
 		const job = jobOf();
-		await decisions[verb](job);
+		await decisions.byPerson[verb](job);
 		expect(followUps.noteDecision).toHaveBeenCalledWith(job);
 	},
 );
@@ -126,7 +126,7 @@ function withFlaggedStudy() {
 		requireReady: vi.fn(async () => {}),
 	};
 	const { decisions, approval } = nodeWith({ parts: { trials, code } });
-	vi.spyOn(decisions, "judge").mockResolvedValue({ decision: "ask", isRoutine: true });
+	vi.spyOn(decisions.judge, "judge").mockResolvedValue({ decision: "ask", isRoutine: true });
 	const job = jobOf(studyOf(description, { analyses: [{ kind: "table_one", columns: ["age"] }] }));
 	return { decisions, approval, trials, code, job };
 }
@@ -134,54 +134,54 @@ function withFlaggedStudy() {
 it("counts the hold of a flagged study once, also if it first waited for a share", async () => {
 	const { decisions, approval, trials, job } = withFlaggedStudy();
 	approval.room = 0;
-	await decisions.decide(job);
+	await decisions.byPolicy.decide(job);
 
 	// The submitter frees the share by aborting another job, and sees whether this one still waits.
 	approval.room = 1;
-	await decisions.reconsider(job);
-	await decisions.reconsider(job);
-	expect([decisions.isLeftToPerson(job), trials.holds.mock.calls.length]).toEqual([true, 1]);
+	await decisions.byPolicy.reconsider(job);
+	await decisions.byPolicy.reconsider(job);
+	expect([decisions.byPolicy.isLeftToPerson(job), trials.holds.mock.calls.length]).toEqual([true, 1]);
 	expect(trials.releases).not.toHaveBeenCalled();
 });
 
 it("tries a held study once after a rejection", async () => {
 	const { decisions, trials, job } = withFlaggedStudy();
-	await decisions.decide(job);
-	await decisions.reject(jobOf(job.spec));
-	await decisions.reconsider(job);
-	await decisions.reconsider(job);
-	expect([decisions.isLeftToPerson(job), trials.releases.mock.calls.length]).toEqual([true, 1]);
+	await decisions.byPolicy.decide(job);
+	await decisions.byPerson.reject(jobOf(job.spec));
+	await decisions.byPolicy.reconsider(job);
+	await decisions.byPolicy.reconsider(job);
+	expect([decisions.byPolicy.isLeftToPerson(job), trials.releases.mock.calls.length]).toEqual([true, 1]);
 });
 
 it("answers once if a study is released during its approval", async () => {
 	const { decisions, trials, code, job } = withFlaggedStudy();
 	const respond = vi.spyOn(job, "respond");
-	await decisions.decide(job);
-	await decisions.reject(jobOf(job.spec));
+	await decisions.byPolicy.decide(job);
+	await decisions.byPerson.reject(jobOf(job.spec));
 
 	trials.releases.mockResolvedValue(true);
-	code.requireReady.mockImplementation(() => decisions.reconsider(job));
-	await decisions.approve(job);
+	code.requireReady.mockImplementation(() => decisions.byPolicy.reconsider(job));
+	await decisions.byPerson.approve(job);
 	expect(respond).toHaveBeenCalledOnce();
 });
 
 it("fails an approval that a rejection has overtaken", async () => {
 	const { decisions, code, job } = withFlaggedStudy();
-	code.requireReady.mockImplementation(() => decisions.reject(job));
-	await expect(decisions.approve(job)).rejects.toMatchObject({ code: "job.decided" });
+	code.requireReady.mockImplementation(() => decisions.byPerson.reject(job));
+	await expect(decisions.byPerson.approve(job)).rejects.toMatchObject({ code: "job.decided" });
 });
 
 it("does not record its own job with crafted starting parameters as approved", async () => {
 	const { decisions, approval } = nodeWith();
 	const job = jobOf(exact({ start: "ab".repeat(32) }), keys[0]!.peer);
-	await decisions.decide(job);
+	await decisions.byPolicy.decide(job);
 	expect([job.agreement.ownResponse, approval.room]).toEqual([{ accept: true }, 1]);
 });
 
 it("does not override a refusal by the policy", async () => {
 	const { decisions, approval } = nodeWith({ policy: { exactDisclosures: "refuse" } });
 	const job = jobOf();
-	await decisions.decide(job);
+	await decisions.byPolicy.decide(job);
 	expect([job.agreement.ownResponse, approval.room]).toEqual([{ accept: false }, 1]);
 });
 
@@ -195,7 +195,10 @@ it("accepts a job that was being judged when the approval was granted", async ()
 	const { decisions, approval } = nodeWith({ parts: { code: { refusal() {}, verdictOn } } });
 	approval.room = 0;
 	const job = jobOf();
-	await Promise.all([decisions.decide(job), granted.promise.then(() => decisions.reconsider(job))]);
+	await Promise.all([
+		decisions.byPolicy.decide(job),
+		granted.promise.then(() => decisions.byPolicy.reconsider(job)),
+	]);
 	expect(job.agreement.ownResponse).toEqual({ accept: true });
 });
 
@@ -211,7 +214,7 @@ it.each([
 			policy: { autoApproveJobs: true, exactDisclosures },
 		});
 		const part = jobOf();
-		await decisions.answerPart(part, { by }, () => undefined);
+		await decisions.byPolicy.answerPart(part, { by }, () => undefined);
 		expect(part.agreement.ownResponse).toEqual({ accept });
 	},
 );

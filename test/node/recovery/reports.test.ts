@@ -7,7 +7,7 @@ import type { RecoveryView } from "#node/api/data/recovery.ts";
 import { subkindOf } from "#node/api/restoreRules.ts";
 import { Budgets } from "#node/budget/budgets.ts";
 import { freezeRestored } from "#node/budget/restoreFreeze.ts";
-import { AGREEMENT } from "#node/jobs/runtime/jobRuntime.ts";
+import { AGREEMENT } from "#node/jobs/runtime/agreementRecords.ts";
 import type { Packet } from "#node/network/port.ts";
 import { recoveryChecks } from "#node/recovery/checks.ts";
 import { ConfirmedBudgets } from "#node/recovery/confirmedBudgets.ts";

@@ -154,18 +154,6 @@ class AlignedRun implements Run {
 		if (!this.#job.isOfOldRelease) this.#comparison = await this.#compare(alignment);
 		if (this.#comparison?.done === false) return;
 		this.#run = await this.#kind.open(this.#job, this.#node);
-		if (this.#job.isOfOldRelease && this.#run.round < this.#job.plan.rounds) await this.#orderByKey();
-	}
-
-	/** Orders the records by key. Not called for a finished job, whose records may have been removed. */
-	async #orderByKey(): Promise<void> {
-		const { jobId } = this.#job;
-		const { siteStates } = this.#site;
-		if ((await siteStates.order(jobId)) !== undefined) return;
-		const context = hashFields("althing/vertical-alignment/1", jobId);
-		const records = await this.#site.keys(this.#job);
-		const order = await this.#site.onKeys(this.#job, "orderByKey", records.keys, context);
-		await siteStates.align(jobId, withDrawnRows(order, records));
 	}
 
 	/** @throws AlthingError `job.invalid` for too many organizations */

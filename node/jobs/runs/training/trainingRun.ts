@@ -420,10 +420,10 @@ class TrainingRun implements Run {
 	 * Returns the job as one generation runs it. Each contribution is checked against the planned size in
 	 * `participation`.
 	 */
-	#jobOf(generation: number): ChargedJob & Pick<StartedJob, "participation" | "isOfOldRelease"> {
-		const { jobId, spec, submitter, isOfOldRelease, minimumRecords } = this.#started;
+	#jobOf(generation: number): ChargedJob & Pick<StartedJob, "participation"> {
+		const { jobId, spec, submitter, minimumRecords } = this.#started;
 		const { plan, participation } = this.#plannedFor(generation);
-		return { jobId, spec, submitter, plan, participation, isOfOldRelease, minimumRecords };
+		return { jobId, spec, submitter, plan, participation, minimumRecords };
 	}
 
 	async #onOutput(output: TrainingOutput, postpone: Postpone): Promise<void> {

@@ -12,7 +12,7 @@ const spec = {
 	training: { ...digits.training, expectedBatch: 250 },
 };
 
-function beginRound(registered: object, job: object = {}): Promise<unknown> {
+function beginRound(registered: object): Promise<unknown> {
 	const dataset = { path: "/digits.csv", description: spec.data.description, heldOutRows: 0, ...registered };
 	const datasets = { get: () => dataset, streamed: () => undefined };
 	const site = new LocalWork({ self: { peer: "a" }, datasets, store: { collection() {} } } as never);
@@ -22,7 +22,6 @@ function beginRound(registered: object, job: object = {}): Promise<unknown> {
 		submitter: "b",
 		minimumRecords: 0,
 		plan: { passes: { kind: "rounds" }, total: [{}] },
-		...job,
 	};
 	return site.streamed(charged as unknown as ChargedJob, 0, new Uint8Array());
 }
@@ -43,9 +42,4 @@ it("reads no record of a dataset that now has another schema", async () => {
 		code: "policy.other_description",
 		message: expect.stringContaining("resume the job"),
 	});
-});
-
-it("lets a job continue that release 0.1 accepted by the exact size", async () => {
-	const job = { isOfOldRelease: true };
-	await expect(beginRound({ trainingRows: 1000, capacity: 5000 }, job)).resolves.toBeUndefined();
 });

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import type { SigningKey } from "#crypto/primitives/identity.ts";
 import { TravelingCode } from "#node/jobs/admission/travelingCode.ts";
-import { JobDecisions } from "#node/jobs/jobDecisions.ts";
+import { connectDecisions } from "#node/jobs/decisions/index.ts";
 import { exactResultsBefore } from "#node/jobs/runtime/exactResults.ts";
 import type { JobRuntime } from "#node/jobs/runtime/jobRuntime.ts";
 import { noticesOf } from "#node/jobs/status/jobViews.ts";
@@ -83,7 +83,7 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 		label: { kind: "none" },
 		features: { scale: "none", columns: { age: { kind: "number", bounds: [0, 100] } } },
 	});
-	const decisions = new JobDecisions(
+	const decisions = connectDecisions(
 		{
 			self: { peer: "a" },
 			policy: {
@@ -121,9 +121,9 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 			exactResults: accepted,
 		} as never,
 	);
-	await Promise.all(jobs.slice(0, 3).map((job) => decisions.decide(job)));
+	await Promise.all(jobs.slice(0, 3).map((job) => decisions.byPolicy.decide(job)));
 	expect(jobs.map(({ agreement }) => agreement.ownResponse?.accept)).toEqual([true, true, false, undefined]);
-	await expect(decisions.approve(jobs[3] as JobRuntime)).rejects.toThrow(/our policy allows 2/);
+	await expect(decisions.byPerson.approve(jobs[3] as JobRuntime)).rejects.toThrow(/our policy allows 2/);
 });
 
 it("tells whoever has a data set under the safe harbor what comparing its keys means", () => {

@@ -3,7 +3,7 @@ import { hashFields } from "#crypto/primitives/hash.ts";
 import { commonList } from "#crypto/psi/commonList.ts";
 import { namesOf } from "#crypto/psi/keyedValues.ts";
 import { keysSchema } from "#src/data/keys/keyForms.ts";
-import { commonOrder, KEYS_AS_WRITTEN, keyRecords, orderByKey } from "#src/techniques/psi/keyRecords.ts";
+import { commonOrder, KEYS_AS_WRITTEN, keyRecords } from "#src/techniques/psi/keyRecords.ts";
 
 const JOB = hashFields("job");
 const TEXT = keysSchema.parse({});
@@ -35,15 +35,6 @@ describe("records by their keys", () => {
 		expect(none[1]).toBeGreaterThanOrEqual(0);
 		expect(hashes).toHaveLength(10 * 32);
 		expect(keyRecords(["A", "a"], KEYS_AS_WRITTEN, JOB, 10).placeOf).not.toContain(-1);
-	});
-
-	it("had one order by the hashes of equal keys in release 0.1", () => {
-		const keys = Array.from({ length: 50 }, (_, i) => `patient ${i}`);
-		const shuffled = keys.map((_, i) => keys[(i * 17) % 50] as string);
-		const [here, there] = [orderByKey(keys, JOB), orderByKey(shuffled, JOB)];
-		expect(Array.from(there.rows, (row) => shuffled[row])).toEqual(Array.from(here.rows, (row) => keys[row]));
-		expect(there.digest).toEqual(here.digest);
-		expect(orderByKey(keys, hashFields("another job")).digest).not.toEqual(here.digest);
 	});
 });
 

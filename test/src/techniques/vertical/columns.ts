@@ -4,13 +4,13 @@ import { loadCatalogDataset } from "#node/data/catalogRecords.ts";
 import { catalog } from "#src/data/catalog.ts";
 import { type Dataset, gather } from "#src/data/dataset.ts";
 import { prepare } from "#src/data/schema.ts";
-import { orderByKey } from "#src/techniques/psi/keyRecords.ts";
 import type { OwnPart } from "#src/techniques/vertical/ownPart.ts";
 import { VerticalParty } from "#src/techniques/vertical/party.ts";
 import { planVertical, type VerticalPlan } from "#src/techniques/vertical/verticalPlan.ts";
 import { applyVerticalRelease, type VerticalRelease } from "#src/techniques/vertical/verticalRelease.ts";
 import { type VerticalJob, verticalJobSchema } from "#src/techniques/vertical/verticalSpec.ts";
 import type { VerticalState } from "#src/techniques/vertical/verticalState.ts";
+import { orderByKey } from "./orderByKey.ts";
 
 function columnsOf(dataset: Dataset, columns: readonly number[], order: readonly number[]): Dataset {
 	const width = dataset.columns.length;

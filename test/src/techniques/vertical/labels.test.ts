@@ -4,9 +4,9 @@ import { hashFields } from "#crypto/primitives/hash.ts";
 import { checkAnyJob } from "#src/catalog/specification.ts";
 import { disclosureOf } from "#src/catalog/techniques.ts";
 import { exactItems } from "#src/jobs/disclosure.ts";
-import { orderByKey } from "#src/techniques/psi/keyRecords.ts";
 import { purposeOf, recordsOf } from "#src/techniques/vertical/schedule.ts";
 import { federationOf, splitByColumns } from "./columns.ts";
+import { orderByKey } from "./orderByKey.ts";
 
 const RECORDS = 569;
 const datasets = await splitByColumns("breast-cancer", 3);
