@@ -64,11 +64,6 @@ export interface Fault {
 	 */
 	readonly proof: boolean;
 	readonly evidence?: readonly Uint8Array[] | undefined;
-	/**
-	 * Set if the only fault is a correctly encoded message that fits no schema of this build (`UnreadMessage`
-	 * in wire.ts). A newer build may have sent it in good faith.
-	 */
-	readonly isUnread?: true | undefined;
 }
 
 /** The actions that one step requests from the driver. */

@@ -1,7 +1,6 @@
 /** Collects the effects of one step of a state machine, in the order in which they were requested. */
 import { AlthingError } from "../crypto/error.ts";
 import type { Effects, Fault, Outgoing, PeerId, Timer, Work } from "./contract.ts";
-import { UnreadMessage } from "./wire.ts";
 
 export class EffectCollector<Message, Task, Output, WriteAhead> {
 	readonly #send: Outgoing<Message>[] = [];
@@ -44,8 +43,7 @@ export class EffectCollector<Message, Task, Output, WriteAhead> {
 			return decode();
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;
-			const unread = error instanceof UnreadMessage && { isUnread: true as const };
-			this.fault({ peer: from, code: error.code, message: error.message, proof: false, ...unread });
+			this.fault({ peer: from, code: error.code, message: error.message, proof: false });
 			return undefined;
 		}
 	}

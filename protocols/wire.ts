@@ -34,16 +34,9 @@ export const signatureBytes = bytes(64);
 export const peerId: z.ZodType<PeerId> = z.string().max(64).refine(isPeerId, "must be an Ed25519 peer id");
 
 /**
- * A message that is encoded correctly but fits no schema of this build. A newer build may have sent it in good faith,
- * which cannot be said of a wrong signature or a broken encoding.
- */
-export class UnreadMessage extends AlthingError {}
-
-/**
  * Decodes a peer's message, checking its size, canonical encoding, shape and ranges.
  * @param protocol the protocol's name in errors, such as `training`
- * @throws AlthingError `<protocol>.malformed` with the problem and its location: an {@link UnreadMessage} if only the
- *   schema refuses it
+ * @throws AlthingError `<protocol>.malformed` with the problem and its location
  */
 export function decodeMessageOf<T>(
 	protocol: string,
@@ -64,7 +57,7 @@ export function decodeMessageOf<T>(
 	if (parsed.success) return parsed.data;
 	const issue = parsed.error.issues[0];
 	const where = issue?.path.join(".") || "the top level";
-	throw new UnreadMessage(
+	throw new AlthingError(
 		code,
 		`The ${protocol} message is malformed at ${where}: ${issue?.message ?? "unknown"}.`,
 	);

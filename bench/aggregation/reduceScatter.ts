@@ -119,7 +119,7 @@ function afterFullRound(self: PeerId, survivors: readonly PeerId[], scale: numbe
 	return {
 		keys,
 		survivors,
-		isSpokenBy: () => true,
+		isAllowedBy: () => true,
 		isPipelined: true,
 		minimumScatteredLength: MIN_SCATTERED_LENGTH / scale,
 	};

@@ -17,7 +17,6 @@ interface Options {
 	readonly megabits: readonly number[];
 	readonly access: readonly number[];
 	readonly latency: readonly number[];
-	readonly relaying: readonly number[];
 }
 
 /** The default rules of a new charter. */
@@ -52,7 +51,6 @@ export const secagg: Bench<Options> = {
 			description: "Mbit/s of every other participant's link, for the critical path",
 			default: [100],
 		},
-		relaying: { description: "0 for members without the capability edition-5", default: [1] },
 		latency: { description: "round-trip time in ms, for the critical path", default: [80] },
 		memory: { description: "1 to measure peak memory, in a second run", default: [0] },
 	},
@@ -70,7 +68,7 @@ export const secagg: Bench<Options> = {
 	],
 	async run(options) {
 		const { participants, parameters, dropout, tolerated, bits, threads, memory } = options;
-		const { megabits, access, latency, relaying } = options;
+		const { megabits, access, latency } = options;
 		const costs: Row[] = [];
 		const phases: Row[] = [];
 		const graphs: Row[] = [];
@@ -90,7 +88,6 @@ export const secagg: Bench<Options> = {
 								dropout: rate,
 								length,
 								modulusBits,
-								isRelaying: relaying[0] !== 0,
 								random: randomBytes,
 							});
 							const run = await runCohort(setting, threadCount);
@@ -148,7 +145,7 @@ function costOf(setting: Setting, run: CohortRun, checkSeconds: number): Row {
 		0,
 	);
 	// A relay checks the secrets before its receivers get them and check them again.
-	const relaySeconds = setting.isRelaying && setting.cohort.graph === "ring" ? (shared.opening ?? 0) : 0;
+	const relaySeconds = setting.cohort.graph === "ring" ? (shared.opening ?? 0) : 0;
 	const naiveBytes = 4 * setting.length;
 	return {
 		survivors: setting.peers.length - setting.dropped.length,

@@ -43,8 +43,6 @@ export interface Setting {
 	readonly modulusBits: number;
 	/** The indices of the members that drop out after the others have masked against them. */
 	readonly dropped: readonly number[];
-	/** Whether the members have the capability `edition-5`, with which a ring's members pass data to each other. */
-	readonly isRelaying: boolean;
 }
 
 /** @param tolerated fraction of the members that may be missing from the sum */
@@ -55,7 +53,6 @@ export function settingOf(options: {
 	readonly dropout: number;
 	readonly length: number;
 	readonly modulusBits: number;
-	readonly isRelaying?: boolean;
 	readonly random: RandomBytes;
 }): Setting {
 	const { members, corruptFraction, tolerated, dropout, length, modulusBits, random } = options;
@@ -83,7 +80,6 @@ export function settingOf(options: {
 		length,
 		modulusBits,
 		dropped,
-		isRelaying: options.isRelaying ?? true,
 	};
 }
 
@@ -122,7 +118,6 @@ export function createAggregation(
 			length: setting.length,
 			modulusBits: setting.modulusBits,
 			phaseTimeoutMs: 60_000,
-			relaying: { isSpokenBy: () => setting.isRelaying },
 			random,
 		}),
 	});

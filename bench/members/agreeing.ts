@@ -16,7 +16,6 @@ import { commitmentTo, signResponse, signReveal } from "../../protocols/agreemen
 import { leadersOf, startSlot } from "../../protocols/agreement/validity.ts";
 import { type DecisionMessage, MAX_ELECTORATE, signStatement } from "../../protocols/decision/index.ts";
 import { encodeMembers } from "../../protocols/memberSet.ts";
-import { UnreadMessage } from "../../protocols/wire.ts";
 import {
 	GENERATED_AT,
 	generatedCertificate,
@@ -72,8 +71,7 @@ export function agreeing(size: number): Scenario<AgreementMessage, never, never>
 function decodeBeyondLimit(encoded: Uint8Array): AgreementMessage {
 	try {
 		return decodeAgreementMessage(encoded);
-	} catch (error) {
-		if (!(error instanceof UnreadMessage)) throw error;
+	} catch {
 		return decodeCanonical(encoded) as unknown as AgreementMessage;
 	}
 }

@@ -32,10 +32,7 @@ export const count = z.int().nonnegative();
 /** Present if this node or a peer must upgrade before the two can work together. */
 export const upgradeNeeded = z.object({
 	who: z.enum(["peer", "self"]),
-	/**
-	 * The software of the newer of the two nodes, such as `althing 0.2.0`. The other node needs that release
-	 * or a later one.
-	 */
+	/** The software of the newer of the two nodes, such as `althing 0.2.0`, which the other node needs too. */
 	to: z.string(),
 });
 

@@ -272,7 +272,7 @@ function networkOptions({
 			maxConnections: network.limits.maximumConnections,
 		},
 		relay: network.relay,
-		withheld: policy.fastRounds === false ? (["fast-rounds"] as const) : [],
+		fastRounds: policy.fastRounds,
 		connector,
 		certificate,
 		dataDirectory: directory,

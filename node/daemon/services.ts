@@ -341,9 +341,11 @@ function peersOf({ chain, network }: Federation): PeerView[] {
 			...(state.software === undefined ? {} : { software: state.software }),
 			...(state.build === undefined ? {} : { build: state.build }),
 			...(state.protocolVersion === undefined ? {} : { protocolVersion: state.protocolVersion }),
-			...(state.capabilities && { capabilities: [...state.capabilities] }),
-			...(state.lacks && { lacks: [...state.lacks] }),
-			...(state.lackedHere && { lackedHere: [...state.lackedHere] }),
+			...(state.fastRounds !== undefined && {
+				capabilities: state.fastRounds ? ["fast-rounds"] : [],
+				lacks: [],
+				lackedHere: [],
+			}),
 			...(state.upgrade === undefined ? {} : { upgrade: state.upgrade }),
 			...(state.failure && { failure: state.failure }),
 		};

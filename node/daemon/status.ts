@@ -22,6 +22,7 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 	const { queued, uses } = jobs.load();
 	const pausedRenewal = node.later.budgets && pausedRenewalText(node.later.budgets.time);
 	const [brokenLinks, carriedLinks] = [federation.brokenLinks(), federation.carriedLinks()];
+	const upgrades = federation.listUpgrades();
 	const commit = runningCommit();
 	const neededBytes = findNeededDiskBytes(node, jobs);
 	return {
@@ -47,6 +48,7 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 		...(neededBytes !== undefined && {
 			diskFull: `The disk is full, so jobs are paused or refused. ${describeNeededSpace(neededBytes)}`,
 		}),
+		...(upgrades.length > 0 && { upgrades }),
 		connectedPeers: (network?.peers() ?? []).filter(({ connected }) => connected).length,
 		...(brokenLinks.length > 0 && { brokenLinks }),
 		...(carriedLinks.length > 0 && { carriedLinks }),

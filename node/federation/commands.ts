@@ -40,7 +40,6 @@ import type { Input, MembershipDriver } from "./membershipDriver.ts";
 import { findRequest } from "./pendingView.ts";
 import { peerNamed } from "./roster.ts";
 import { draftedRules, requireChange, requireCurrent, requireWorkable } from "./rules/draft.ts";
-import { requireSuccessionReadable, requireUpgradedMembers } from "./rules/enlargement.ts";
 import { draftMarks } from "./rules/marking.ts";
 import { reviewAmendment } from "./rules/review.ts";
 import { amendedRules, rulesFileOf } from "./rules/rulesFile.ts";
@@ -156,6 +155,7 @@ export class FederationCommands implements FederationService {
 
 	async show(): Promise<FederationView> {
 		const { chain, candidacy, network, isMember, unconfirmed } = this.#federation;
+		const upgrades = this.#federation.listUpgrades();
 		if (chain === undefined) {
 			if (candidacy !== undefined) throw candidacy.error("federation.none");
 			throw new AlthingError(
@@ -191,6 +191,7 @@ export class FederationCommands implements FederationService {
 			neededForRounds: this.#options.countNeededForRounds(head),
 			protection: protectionOf(head),
 			...(unconfirmed && { unconfirmed }),
+			...(upgrades.length > 0 && { upgrades }),
 			pending: this.#federation.pending(),
 			rules: head.rules as unknown as JsonObject,
 			...(signature === undefined ? {} : { signature }),
@@ -250,7 +251,6 @@ export class FederationCommands implements FederationService {
 		// The machine adopts a version before this node has stored it.
 		requireCurrent(machine.chain as CharterChain, preview.charterVersion);
 		requireWorkable(preview);
-		this.#requireUpgraded(machine, rules);
 
 		let entered: Promise<unknown> | undefined;
 		const { requestId } = this.#change(
@@ -277,8 +277,7 @@ export class FederationCommands implements FederationService {
 			requestId,
 		);
 		const change = machine.pending().find((one) => one.requestId === found.requestId)?.request.change;
-		if (approve && change?.kind === "rules") this.#requireUpgraded(machine, change.rules);
-		if (approve && change?.kind === "succeed") this.#requireReturnable(machine, change.grant.predecessor);
+		if (approve && change?.kind === "succeed") this.#requireReturnable(machine);
 		if (approve) requireWorkable(found.review);
 		else if (found.approvals.includes(this.#options.self.peer))
 			throw new AlthingError(
@@ -325,10 +324,9 @@ export class FederationCommands implements FederationService {
 		return { requestId };
 	}
 
-	/** @throws AlthingError `federation.unworkable_rules`, `federation.undecided_version` */
-	#requireReturnable({ chain, hasFinalized, isBound }: Membership, predecessor: string): void {
+	/** @throws AlthingError `federation.undecided_version` */
+	#requireReturnable({ chain, hasFinalized, isBound }: Membership): void {
 		const { head, electorate } = chain as CharterChain;
-		requireSuccessionReadable(head, predecessor, this.#options.self.peer, this.#federation.network?.versions);
 
 		if (isBound)
 			throw new AlthingError(
@@ -340,11 +338,6 @@ export class FederationCommands implements FederationService {
 				"federation.undecided_version",
 				`This node has signed charter version ${head.version + 1}, and only the lost node knew whether that version was decided. Signing a different version instead could fork the charter. If this persists, stop the node, run \`althing federation abandon\`, then start the node and create a new federation.`,
 			);
-	}
-
-	#requireUpgraded({ chain }: Membership, rules: Charter["rules"]): void {
-		const { head } = chain as CharterChain;
-		requireUpgradedMembers(head, rules, this.#options.self.peer, this.#federation.network?.versions);
 	}
 
 	#previewOf(rules: Charter["rules"]): AmendmentPreview {

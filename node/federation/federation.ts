@@ -32,6 +32,7 @@ import {
 	type NetworkOptions,
 	requireListenable,
 } from "../network/libp2p/index.ts";
+import { upgradeNotes } from "../network/upgrades.ts";
 import { requireNotAbandoned } from "./abandoned.ts";
 import { AddressExchange } from "./addressExchange.ts";
 import { Candidacy } from "./candidacy.ts";
@@ -143,11 +144,6 @@ export class Federation {
 		return this.#candidacy;
 	}
 
-	/** See `MessageReader.upgradeNotice`. */
-	get upgradeNotice(): string | undefined {
-		return this.#protocol?.reader.upgradeNotice;
-	}
-
 	get isMember(): boolean {
 		return this.#isMember;
 	}
@@ -175,6 +171,13 @@ export class Federation {
 	organizations(): ReadonlyMap<PeerId, string> {
 		const { self, organization: own } = this.#options;
 		return new Map([[self.peer, own], ...(this.#chain === undefined ? [] : namesIn(this.#chain))]);
+	}
+
+	/** Returns a sentence for each upgrade that this node or some of its peers need. */
+	listUpgrades(): string[] {
+		const names = this.organizations();
+		const peers = this.network?.peers() ?? [];
+		return upgradeNotes(peers.map(({ peer, upgrade }) => ({ name: names.get(peer) ?? peer, upgrade })));
 	}
 
 	/** Returns the pairs of running members that have no direct link. */

@@ -5,11 +5,11 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
 	type CharterChain,
 	type Claim,
+	decodeFederationMessage,
 	encodeFederationMessage,
 	type FederationMessage,
 	type FederationOutput,
 	Membership,
-	requestIdOf,
 } from "../../protocols/federation/index.ts";
 import type { JsonObject } from "../api/common.ts";
 import { defineRecordKind } from "../api/restoreRules.ts";
@@ -18,8 +18,6 @@ import { MachineDriver } from "../machineDriver.ts";
 import type { Libp2pNetwork } from "../network/libp2p/index.ts";
 import { messageIn, packetOf } from "../network/longMessages.ts";
 import type { Store } from "../store/index.ts";
-import { MessageReader } from "./messageReader.ts";
-import { unreadableRuleText } from "./rules/enlargement.ts";
 
 export const WRITE_AHEAD_KIND = defineRecordKind("federation", "discard");
 
@@ -56,7 +54,6 @@ interface Deps extends DriverOptions {
 
 export class MembershipDriver {
 	readonly machine: Membership;
-	readonly reader: MessageReader;
 	readonly #deps: Deps;
 	readonly #driver: MachineDriver<FederationMessage, never, never, FederationOutput, Uint8Array>;
 	/** Messages for candidates, delivered on their next request. */
@@ -66,7 +63,6 @@ export class MembershipDriver {
 
 	constructor(deps: Deps) {
 		this.#deps = deps;
-		this.reader = new MessageReader(deps.log);
 		this.machine = new Membership({
 			self: deps.self,
 			chain: deps.chain(),
@@ -181,31 +177,14 @@ export class MembershipDriver {
 	}
 
 	#receive(from: PeerId, body: Uint8Array): void {
-		const message = this.reader.read(from, body, { chain: this.#deps.chain(), network: this.#deps.network });
-		if (message === undefined) return;
-
-		const refusal = this.#refusalOfOutdated(from, message);
-		this.#driver.step((nowMs) =>
-			refusal ? { send: [{ to: from, message: refusal }] } : this.machine.receive(from, message, nowMs),
-		);
-	}
-
-	/** A candidate that cannot read the charter would be admitted, and never learn of it. */
-	#refusalOfOutdated(from: PeerId, message: FederationMessage): FederationMessage | undefined {
-		const chain = this.#deps.chain();
-		if (message.kind !== "request" || chain === undefined) return undefined;
-		const { change, author } = message.request;
-		const release = this.#deps.network.versions?.of(from);
-		if (change.kind !== "join" || author !== from || release?.capabilities === undefined) return undefined;
-		if (change.ticket.federationId !== chain.federationId) return undefined;
-
-		const reason = unreadableRuleText(chain, release);
-		if (reason === undefined) return undefined;
-		return {
-			kind: "refusal",
-			requestId: requestIdOf(message.request),
-			code: "federation.upgrade_needed",
-			reason,
-		};
+		let message: FederationMessage;
+		try {
+			message = decodeFederationMessage(body);
+		} catch (error) {
+			this.#deps.log.warn({ peer: from, err: error }, "dropped a malformed federation message");
+			this.#deps.network.reportFault(from, "federation.malformed");
+			return;
+		}
+		this.#driver.step((nowMs) => this.machine.receive(from, message, nowMs));
 	}
 }

@@ -13,13 +13,11 @@ import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { ClosedJob, ClosedJobs } from "./state/closedJobs.ts";
 import type { JobStates } from "./state/jobStates.ts";
 import type { SetAsideJobs } from "./state/setAsideJobs.ts";
-import type { UnreadJobs } from "./state/unreadJobs.ts";
 
 interface Parts {
 	readonly states: JobStates;
 	readonly closed: ClosedJobs;
 	readonly setAside: SetAsideJobs;
-	readonly unread: UnreadJobs;
 	readonly notes: StudyNotes;
 }
 
@@ -115,15 +113,12 @@ export class KnownJobs {
 
 	/**
 	 * Returns the job id that starts with this prefix.
-	 * @throws AlthingError `job.not_found` unless exactly one matches, or `job.upgrade_needed`
+	 * @throws AlthingError `job.not_found` unless exactly one matches
 	 */
 	idOf(prefix: string): string {
 		const found = this.#readable(prefix);
 		const [only] = found;
-		if (only === undefined) {
-			this.#parts.setAside.refuse(prefix);
-			this.#parts.unread.refuse(prefix);
-		}
+		if (only === undefined) this.#parts.setAside.refuse(prefix);
 		if (only === undefined || found.length > 1) throw noSuchJob(prefix, found.length);
 		return only;
 	}

@@ -25,7 +25,6 @@ import { MemberAnswers } from "./state/memberAnswers.ts";
 import { RecordKeeping } from "./state/recordKeeping.ts";
 import { RoundHistory } from "./state/roundHistory.ts";
 import { SetAsideJobs } from "./state/setAsideJobs.ts";
-import { UnreadJobs } from "./state/unreadJobs.ts";
 import { CoordinatorWaits } from "./status/coordinatorWaits.ts";
 import { ResultSplits } from "./status/resultSplits.ts";
 import { trainerDelayText } from "./status/trainerDelay.ts";
@@ -41,7 +40,6 @@ export async function openSharedParts(options: JobsOptions) {
 	const states = await JobStates.open(store, options.nowMs, closed);
 	const notes = await StudyNotes.open(store);
 	const setAside = new SetAsideJobs(store.audit, states);
-	const unread = new UnreadJobs(log);
 	const work = new LocalWork({ ...options, ...timeLimitsOf(limits), notes });
 	const runs = new Runs(work, options.of);
 	const absences = new Absences(options);
@@ -51,12 +49,11 @@ export async function openSharedParts(options: JobsOptions) {
 		states,
 		closed,
 		setAside,
-		unread,
 		notes,
 		work,
 		runs,
 		absences,
-		known: new KnownJobs(options, { states, closed, setAside, unread, notes }),
+		known: new KnownJobs(options, { states, closed, setAside, notes }),
 		history: new RoundHistory(store, options.of),
 		dueModels: new DueModels(store.blobs, (job, err) =>
 			log.error({ job, err }, "could not record the model of the job's last round"),

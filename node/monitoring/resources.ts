@@ -29,9 +29,7 @@ export interface ResourceParts {
 	readonly pool: Pick<WorkerPool<unknown, unknown>, "load">;
 	readonly budgets: Pick<Budgets, "time">;
 	readonly federation: Pick<Federation, "chain" | "isMember"> & {
-		readonly network:
-			| (Parameters<typeof askTime>[0] & Partial<Pick<Network, "self" | "versions">>)
-			| undefined;
+		readonly network: (Parameters<typeof askTime>[0] & Partial<Pick<Network, "self">>) | undefined;
 	};
 }
 

@@ -7,7 +7,6 @@
  */
 
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import type { OptionalCapability } from "../../protocols/version.ts";
 import type { Obstacle } from "../api/operations/reach.ts";
 
 /** A message of at most {@link MAX_MESSAGE_BYTES} with an optional large payload. */
@@ -43,10 +42,10 @@ export interface RequestOptions {
 export type RequestHandler = (from: PeerId, packet: Packet) => Packet | Promise<Packet>;
 export type AnnouncementHandler = (from: PeerId, body: Uint8Array) => void;
 
-/** Two nodes cannot work together because one runs a release whose protocols are older. */
+/** Two nodes cannot work together because their protocol versions differ. */
 export interface UpgradeNeeded {
 	readonly who: "peer" | "self";
-	/** The minimum release needed, which is the one that the newer node runs, e.g. `althing 0.2.0`. */
+	/** The release that the newer node runs, e.g. `althing 0.2.0`. */
 	readonly to: string;
 }
 
@@ -79,30 +78,19 @@ export interface LinkFailure {
 export interface PeerRelease {
 	/** The name and version of the peer's software. */
 	readonly software?: string | undefined;
-	/** The digest of its code. Older builds, which do not announce capabilities, do not report it. */
+	/** The digest of its code. */
 	readonly build?: string | undefined;
-	readonly capabilities?: readonly string[] | undefined;
-	/** The newest protocol version that both nodes speak. */
 	readonly protocolVersion?: number | undefined;
-	/** This node's capabilities that the peer lacks, except optional ones. */
-	readonly lacks?: readonly string[] | undefined;
-	/** The peer's capabilities that this node lacks. */
-	readonly lackedHere?: readonly string[] | undefined;
-	/** Set once {@link Versions.excuses} has excused one of its messages. */
-	readonly sentUnread?: true | undefined;
+	/** Whether its operator allows fast rounds. Unknown if its protocol version differs. */
+	readonly fastRounds?: boolean | undefined;
 	/** Set if a version mismatch prevents the link. */
 	readonly upgrade?: UpgradeNeeded | undefined;
 }
 
 export interface Versions {
-	/** The capabilities that this node's operator has turned off. */
-	readonly withheld?: readonly OptionalCapability[];
 	of(peer: PeerId): PeerRelease;
-	/**
-	 * Whether to drop a peer's `UnreadMessage` without a fault, because its hello announced something that this build
-	 * lacks. Each call counts against the peer's allowance. Never ask about any other fault.
-	 */
-	excuses(peer: PeerId): boolean;
+	/** Whether both this node and the peer allow fast rounds. */
+	allowsFastRounds(peer: PeerId): boolean;
 }
 
 export interface PeerState extends PeerRelease {
@@ -116,7 +104,7 @@ export interface PeerState extends PeerRelease {
 	readonly lastSeenMs?: number | undefined;
 	readonly addresses: readonly string[];
 	readonly bytesIn: number;
-	/** Leaves out the payload bytes that the peer has yet to confirm, unless it lacks `payload-receipts`. */
+	/** Leaves out the payload bytes that the peer has yet to confirm. */
 	readonly bytesOut: number;
 	/** Set while the peer has no link and the last attempt to open one failed. */
 	readonly failure?: LinkFailure | undefined;

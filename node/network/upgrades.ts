@@ -6,22 +6,6 @@ export function buildText({ software = "an unknown build", build }: PeerRelease)
 	return build === undefined ? software : `${software} (build ${build})`;
 }
 
-/** Returns one sentence for each set of capabilities that this node or some peers lack, this node's first. */
-export function capabilityNotes(peers: readonly (PeerRelease & { readonly name: string })[]): string[] {
-	const grouped = (key: "lacks" | "lackedHere") =>
-		[...Map.groupBy(peers, (peer) => peer[key]?.join(", "))].flatMap(([lacked, group]) =>
-			lacked ? [{ lacked, names: group.map(({ name }) => name).join(", ") }] : [],
-		);
-	return [
-		...grouped("lackedHere").map(
-			({ lacked, names }) => `This node must upgrade to use these capabilities of ${names}: ${lacked}.`,
-		),
-		...grouped("lacks").map(
-			({ lacked, names }) => `${names} must upgrade to use these capabilities: ${lacked}.`,
-		),
-	];
-}
-
 /**
  * Returns one sentence per required upgrade, this node's first.
  * @param peers with their display names; those without `upgrade` are ignored
@@ -41,7 +25,7 @@ export function upgradeNotes(
 		.sort((a, b) => Number(b.upgrade.who === "self") - Number(a.upgrade.who === "self"))
 		.map(({ upgrade: { who, to }, names }) =>
 			who === "self"
-				? `This node must upgrade to ${to} or later: until then it cannot work with ${names.join(", ")}.`
-				: `These peers must upgrade to ${to} or later: ${names.join(", ")}. Until then this node cannot work with them.`,
+				? `This node must upgrade to ${to}: until then it cannot work with ${names.join(", ")}.`
+				: `These peers must upgrade to ${to}: ${names.join(", ")}. Until then this node cannot work with them.`,
 		);
 }

@@ -17,7 +17,7 @@ const PAUSE_WHILE_READING_MS = 500;
 const PAGE_TIMEOUT_MS = 30_000;
 
 export interface Asking {
-	readonly network: Pick<Network, "request" | "versions">;
+	readonly network: Pick<Network, "request">;
 	readonly seat: Seat;
 	readonly signal: AbortSignal;
 	/** Stores a verified job durably. */
@@ -43,11 +43,6 @@ export class MemberReports {
 
 	/** Makes one attempt, and notes in {@link problems} why the member or its link has failed it. */
 	async ask(member: PeerId, asking: Asking): Promise<void> {
-		if (asking.network.versions?.of(member).lacks?.includes("succession")) {
-			this.problems.set(member, "It must upgrade its node first.");
-			return;
-		}
-
 		try {
 			const { jobs, gaps } = await this.#readPages(member, asking);
 			await this.#store.audit.append({ type: "backup.member_reported", facts: { member, jobs, ...gaps } });

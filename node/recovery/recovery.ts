@@ -33,7 +33,7 @@ export interface RecoveryParts extends Omit<MissedJobsParts, "takenAtOf"> {
 
 type Standing = Pick<Federation, "chain" | "candidacy" | "protocol">;
 
-type Link = Pick<Network, "request" | "onRequest" | "onPeerChange" | "peers" | "versions">;
+type Link = Pick<Network, "request" | "onRequest" | "onPeerChange" | "peers">;
 
 /** The parts that only a restored node has. */
 interface Restored {

@@ -26,7 +26,6 @@ import { defineRecordKind, type RecordKind } from "../api/restoreRules.ts";
 import { keyChanged } from "../federation/auditEntries.ts";
 import type { Logger } from "../logging/logger.ts";
 import { MachineDriver } from "../machineDriver.ts";
-import { isExcused } from "../network/excuses.ts";
 import type { Libp2pNetwork } from "../network/libp2p/index.ts";
 import type { DiskSpace } from "../store/diskSpace.ts";
 import type { Journal } from "../store/journal.ts";
@@ -104,7 +103,6 @@ export class Keyring {
 				try {
 					message = decodeKeyMessage(body);
 				} catch (error) {
-					if (isExcused(network, from, error)) return;
 					log.warn({ peer: from, err: error }, "a key message was dropped");
 					network.reportFault(from, "keys.malformed");
 					return;

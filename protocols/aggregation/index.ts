@@ -24,7 +24,7 @@ export type { BufferRules } from "./cohort/admission.ts";
 export { completeThreshold, graphSeedOf } from "./cohort/cohortGraph.ts";
 export { type CohortParameters, cohortParameters, corruptionAmong } from "./cohort/cohortParameters.ts";
 export { countNeeded, findShortfall, type Shortfall, type SumTerms } from "./cohort/roundNeeds.ts";
-export type { AggregationConfig, RelayingOptions } from "./configuration/configuration.ts";
+export type { AggregationConfig } from "./configuration/configuration.ts";
 export { MAX_SLICES } from "./fast/messages.ts";
 export { PairKeys } from "./fast/pairKeys.ts";
 export { lacksKeyHolders } from "./sum/beaconKey.ts";

@@ -3,7 +3,7 @@
  * delivers its messages.
  */
 
-import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import {
 	Decision,
@@ -14,12 +14,11 @@ import {
 	restoredState,
 	type SignedStatement,
 } from "../decision/index.ts";
-import { type ChainLink, type CharterChain, charterSlot, isVoted } from "./charter/chain.ts";
+import { type ChainLink, type CharterChain, charterSlot } from "./charter/chain.ts";
 import { type Charter, charterHash } from "./charter/charter.ts";
 import { isLarge } from "./charter/rules.ts";
-import { CLOCK_TOLERANCE_MS, EARLIER_VOTES_ITERATIONS, EXCHANGE_MS, PAUSE_MS } from "./constants.ts";
+import { CLOCK_TOLERANCE_MS, PAUSE_MS } from "./constants.ts";
 import type { Out } from "./outputs.ts";
-import { type EarlierVote, EarlierVotes } from "./version/earlierVotes.ts";
 import { Patience } from "./version/patience.ts";
 import {
 	checkProposal,
@@ -57,26 +56,13 @@ export class CharterDecision {
 	readonly #patience: Patience;
 	/** Validated proposals by hex charter hash. */
 	readonly #proposals = new Map<string, Proposal>();
-	readonly #earlier: EarlierVotes;
 	#offer: Proposal | undefined;
-	/**
-	 * The monotonic time in ms until which this member waits for earlier votes. Undefined before the first
-	 * tick.
-	 */
-	#exchangedAtMs: number | undefined;
-	#isExchanging: boolean;
 
 	constructor(options: CharterDecisionOptions) {
-		const { self, chain, verified } = options;
+		const { self, chain } = options;
 		this.#options = options;
 		this.version = chain.head.version + 1;
 		const writeAheads = options.journal.filter((writeAhead) => versionOf(writeAhead) === this.version);
-		const own = writeAheads.flatMap((writeAhead) =>
-			writeAhead.kind === "vote"
-				? [{ ballot: writeAhead.ballot, proposal: restoredProposal(chain, writeAhead.proposal) }]
-				: [],
-		);
-		this.#earlier = new EarlierVotes(chain, verified, own);
 		const kept = writeAheads.flatMap((writeAhead) => (writeAhead.kind === "decision" ? [writeAhead] : []));
 		for (const { proposal } of kept)
 			if (proposal !== undefined) this.#hold(restoredProposal(chain, proposal));
@@ -106,10 +92,6 @@ export class CharterDecision {
 			lostBefore: [...state.own.values()].filter(({ skip }) => skip).length,
 			passesOnTo: options.draw,
 		});
-		// Single-phase votes can be pending only if the newest version was certified that way, or nothing has
-		// been decided before.
-		this.#isExchanging =
-			state.own.size === 0 && (isVoted(chain.links.at(-1) as ChainLink) || this.#earlier.all.length > 0);
 	}
 
 	/**
@@ -118,40 +100,26 @@ export class CharterDecision {
 	 */
 	get isOpen(): boolean {
 		const { certificate, notarized } = this.#decision;
-		if (certificate !== undefined || notarized !== undefined || this.#earlier.all.length > 0) return true;
+		if (certificate !== undefined || notarized !== undefined) return true;
 		return [...this.#proposals.values()].some(({ charter }) => !this.#options.isOutdated(charter.changes));
 	}
 
 	/** Whether it is this member's turn to propose. */
 	get leads(): boolean {
-		return this.#decision.leads && this.#decision.isFree && !this.#decision.hasVoted && !this.#isExchanging;
+		return this.#decision.leads && this.#decision.isFree && !this.#decision.hasVoted;
 	}
 
 	/** The next link of the chain, once it is certified and known here. */
 	get link(): ChainLink | undefined {
 		const { certificate, value } = this.#decision;
 		const charter = value && this.#proposals.get(toHex(value))?.charter;
-		if (certificate === undefined) return this.hasFinalized ? undefined : this.#earlier.link;
+		if (certificate === undefined) return undefined;
 		return charter && { charter, founding: null, certificate };
 	}
 
 	/** Whether this member has signed FINAL. It then waits for the decision and ignores legacy certificates. */
 	get hasFinalized(): boolean {
 		return [...this.#decision.state.own.values()].some(({ final }) => final !== undefined);
-	}
-
-	/** The earlier votes, for members that may not have them. Empty once consensus has notarized a value. */
-	get earlierVotes(): readonly EarlierVote[] {
-		return this.#decision.notarized === undefined ? this.#earlier.all : [];
-	}
-
-	/**
-	 * The proposals with the most legacy votes, which take priority because a certificate for them may exist.
-	 * The priority expires, because corrupt members can show different votes to each member.
-	 */
-	get earlierFavourites(): readonly Proposal[] {
-		if (this.#decision.iteration >= EARLIER_VOTES_ITERATIONS) return [];
-		return this.#earlier.favourites((charter) => this.#isDated(charter));
 	}
 
 	/** Sets the proposal that this member makes when it leads. */
@@ -213,11 +181,6 @@ export class CharterDecision {
 		return this.#proposals.get(toHex(value));
 	}
 
-	/** @throws AlthingError `federation.invalid_proposal` */
-	learnEarlierVote(vote: EarlierVote): void {
-		this.#earlier.add(vote);
-	}
-
 	/** Sends the state of the instance to a newly linked member. */
 	greet(out: Out, peer: PeerId): void {
 		if (this.isOpen) this.#decision.repeat(this.#sink(out), [peer]);
@@ -226,8 +189,6 @@ export class CharterDecision {
 	/** Advances time. Call this every DECISION_TICK_MS while there is something to decide. */
 	tick(out: Out, nowMs: number): void {
 		const { isLinked, isQuorumLinked, unixMs } = this.#options;
-		this.#exchangedAtMs ??= nowMs + EXCHANGE_MS;
-		if (nowMs >= this.#exchangedAtMs) this.#isExchanging = false;
 		const { iteration, leader } = this.#decision;
 		const start = this.#patience.look(
 			iteration,
@@ -261,10 +222,8 @@ export class CharterDecision {
 
 	#isAcceptable(value: Uint8Array): boolean {
 		const proposal = this.#proposals.get(toHex(value));
-		if (proposal === undefined || this.#isExchanging || !this.#isDated(proposal.charter)) return false;
-		if (this.#options.isOutdated(proposal.charter.changes)) return false;
-		const first = this.earlierFavourites;
-		return first.length === 0 || first.some(({ charter }) => equalBytes(charterHash(charter), value));
+		if (proposal === undefined || !this.#isDated(proposal.charter)) return false;
+		return !this.#options.isOutdated(proposal.charter.changes);
 	}
 
 	/**

@@ -55,10 +55,6 @@ export const ABSENCE_MS = 12 * 3_600_000;
 export const DECISION_TICK_MS = 500;
 /** How long a leader waits for the decision on the preceding value, which is usually on its way. */
 export const PAUSE_MS = 2_000;
-/** How long members exchange legacy votes before running consensus. */
-export const EXCHANGE_MS = 10_000;
-/** The number of iterations in which only the value with the most legacy votes is acceptable. */
-export const EARLIER_VOTES_ITERATIONS = 3;
 /**
  * How far in the future a version may be dated in the first iteration. The tolerance quadruples with each
  * further iteration.

@@ -169,7 +169,6 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 				break;
 			case "decision":
 			case "proposal":
-			case "earlier_vote":
 				if (!this.isBound) this.#onDecision(out, chain, decision, from, message);
 				break;
 			case "consent":
@@ -365,7 +364,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 
 	#propose(out: Out, chain: CharterChain, decision: CharterDecision, nowMs: number): void {
 		if (!decision.leads) return;
-		const next = decision.earlierFavourites[0] ?? this.#approvals.proposal(chain, nowMs);
+		const next = this.#approvals.proposal(chain, nowMs);
 		if (next === undefined) return;
 		if ("waitMs" in next) out.timer(GATHER, next.waitMs);
 		else decision.propose(out, next);
@@ -444,7 +443,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		chain: CharterChain,
 		decision: CharterDecision,
 		from: PeerId,
-		message: Extract<FederationMessage, { kind: "decision" | "proposal" | "earlier_vote" }>,
+		message: Extract<FederationMessage, { kind: "decision" | "proposal" }>,
 	): void {
 		if (message.kind === "decision" && message.version !== decision.version) {
 			if (message.version > decision.version)
@@ -453,8 +452,7 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			return;
 		}
 		try {
-			if (message.kind === "earlier_vote") decision.learnEarlierVote(message.vote);
-			else if (message.kind === "proposal") decision.learn(out, message.proposal);
+			if (message.kind === "proposal") decision.learn(out, message.proposal);
 			else {
 				decision.receive(out, from, message.message, message.proposal);
 				const outline = decision.missing.length > 0 ? message.outline : undefined;
@@ -589,7 +587,6 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 		const [chain, decision] = [this.#chain, this.#decision];
 		if (chain === undefined || decision === undefined) return;
 		out.send(to, statusOf(chain, this.#approvals.pending, asks));
-		for (const vote of decision.earlierVotes) out.send(to, { kind: "earlier_vote", vote });
 		this.#handover?.repeat(out, to);
 	}
 

@@ -8,7 +8,6 @@ import { changeRequestSchema, verdictSchema } from "./charter/changeRequest.ts";
 import { federationIdText } from "./charter/declaration.ts";
 import { MAX_MEMBERS } from "./charter/rules.ts";
 import { MAX_CHAIN_LINKS, MAX_OPEN_REQUESTS } from "./constants.ts";
-import { earlierVoteSchema } from "./version/earlierVotes.ts";
 import { outlineSchema, proposalSchema } from "./version/proposal.ts";
 
 const version = z.int().min(1);
@@ -37,8 +36,6 @@ export const federationMessageSchema = z.discriminatedUnion("kind", [
 	/** Requests the proposal with a given version hash. */
 	z.strictObject({ kind: z.literal("proposal_request"), version, hash: hashBytes }),
 	z.strictObject({ kind: z.literal("proposal"), proposal: proposalSchema }),
-	/** A vote from before protocol 2, about a version that is not certified yet. */
-	z.strictObject({ kind: z.literal("earlier_vote"), vote: earlierVoteSchema }),
 	/** The sender's consent to a handover. Only members that have approved the succession are sent one. */
 	z.strictObject({
 		kind: z.literal("consent"),

@@ -6,7 +6,6 @@ import { AlthingError } from "../../crypto/error.ts";
 import { keptSchema, signedStatementSchema } from "../decision/index.ts";
 import { changeRequestSchema, verdictSchema } from "./charter/changeRequest.ts";
 import { organizationName } from "./charter/declaration.ts";
-import { earlierVoteRecordSchema } from "./version/earlierVotes.ts";
 import { proposalSchema } from "./version/proposal.ts";
 
 const version = z.int().min(1);
@@ -38,9 +37,8 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("consent"), version, request: changeRequestSchema }),
 	/** This node's own request to join, repeated until it is a member. */
 	z.strictObject({ kind: z.literal("joining"), request: changeRequestSchema }),
-	earlierVoteRecordSchema,
-	/** Obsolete. Written before protocol 2, when votes could prove that nothing would be decided. */
-	z.looseObject({ kind: z.literal("dead") }),
+	/** Written before protocol 2, when a version was decided in one phase. They bind nobody. */
+	z.looseObject({ kind: z.enum(["vote", "dead"]) }),
 ]);
 
 /** Earlier releases stored their own expulsions unchecked. No member read one with an invalid reason, so it binds nobody. */
@@ -58,7 +56,6 @@ export type FederationWriteAhead = z.infer<typeof writeAheadSchema>;
 
 /** Returns the charter version that a write-ahead record concerns, if any. */
 export function versionOf(writeAhead: FederationWriteAhead): number | undefined {
-	if (writeAhead.kind === "vote") return writeAhead.proposal.charter.version;
 	return "version" in writeAhead ? (writeAhead.version as number) : undefined;
 }
 

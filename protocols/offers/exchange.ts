@@ -6,15 +6,8 @@ import { equalBytes } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { Effects, Machine, PeerId } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
-import type { Capability } from "../version.ts";
 import type { OfferMessage } from "./messages.ts";
-import {
-	decodeOffers,
-	encodeOffers,
-	type OfferList,
-	readableWithout,
-	SCHEMA_CAPABILITIES,
-} from "./offerList.ts";
+import { decodeOffers, encodeOffers, type OfferList } from "./offerList.ts";
 
 /** Repairs lost messages. Changes and new links are acted on without waiting for it. */
 export const REFRESH_MS = 300_000;
@@ -34,9 +27,6 @@ type Collector = EffectCollector<OfferMessage, never, OffersChanged, never>;
 type Ask = Extract<OfferMessage, { kind: "ask" }>;
 type Answer = Extract<OfferMessage, { kind: "answer" }>;
 
-/** Whether a peer's hello omits a capability. */
-type Lacks = (peer: PeerId, capability: Capability) => boolean;
-
 interface Member {
 	held?: { readonly offers: OfferList; readonly hash: Uint8Array } | undefined;
 	/** The serial of the request that it has yet to answer. */
@@ -49,17 +39,13 @@ interface Member {
 
 export class OfferExchange implements Machine<OfferMessage, never, never, OffersChanged, never> {
 	readonly #run: number;
-	readonly #lacks: Lacks;
 	readonly #members = new Map<PeerId, Member>();
 	#own = withHash(encodeOffers(new Map()));
-	/** The part of the list that a build can read, by the capabilities that it lacks. */
-	readonly #readable = new Map<string, ReturnType<typeof withHash>>();
 	#serial = 0;
 
 	/** @param run a number that differs from that of this node's earlier runs, such as the start time */
-	constructor(run: number, lacks: Lacks) {
+	constructor(run: number) {
 		this.#run = run;
-		this.#lacks = lacks;
 	}
 
 	/** Returns a member's offers, or undefined if it has not sent a valid list. */
@@ -75,21 +61,10 @@ export class OfferExchange implements Machine<OfferMessage, never, never, Offers
 		return {};
 	}
 
-	#listFor(peer: PeerId): ReturnType<typeof withHash> {
-		const lacked = SCHEMA_CAPABILITIES.filter((capability) => this.#lacks(peer, capability));
-		if (lacked.length === 0) return this.#own;
-
-		const key = lacked.join();
-		if (!this.#readable.has(key))
-			this.#readable.set(key, withHash(encodeOffers(readableWithout(decodeOffers(this.#own.list), lacked))));
-		return this.#readable.get(key)!;
-	}
-
 	/** Replaces this node's offers. @param list the result of `encodeOffers` */
 	publish(list: Uint8Array): Step {
 		if (equalBytes(list, this.#own.list)) return {};
 		this.#own = withHash(list);
-		this.#readable.clear();
 		return { send: [...this.#members.keys()].map((to) => ({ to, message: { kind: "changed" } })) };
 	}
 
@@ -166,7 +141,7 @@ export class OfferExchange implements Machine<OfferMessage, never, never, Offers
 			return;
 		}
 		const { request, held } = member.unanswered;
-		const own = this.#listFor(peer);
+		const own = this.#own;
 		const list = held !== undefined && equalBytes(held, own.hash) ? undefined : own.list;
 		member.unanswered = undefined;
 		member.mayAnswerAtMs = nowMs + pauseMsAfter(list);

@@ -4,11 +4,8 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { descriptionsIn, withDescriptions } from "../../src/data/features/descriptions.ts";
-import { hasRevisedRules } from "../../src/data/features/embeddedColumns.ts";
-import { embeddedColumnsOf, hasRichColumns } from "../../src/data/features/featureColumns.ts";
 import { sharedSchema } from "../../src/data/formats/statedFormats.ts";
 import { type RegisteredSchema, registeredSchemaShape } from "../../src/data/schema.ts";
-import { UnreadMessage } from "../wire.ts";
 
 /** Schemas by dataset name. */
 export type OfferList = ReadonlyMap<string, RegisteredSchema>;
@@ -48,7 +45,7 @@ export function decodeOffers(encoded: Uint8Array): OfferList {
 	const value = orMalformed(() => decodeCanonical(encoded));
 	if (Array.isArray(value) && value.length > MAX_OFFERS) throw pastLimit(`${MAX_OFFERS} datasets`);
 	requireSmall(value);
-	const list = orMalformed(() => listSchema.parse(value), UnreadMessage);
+	const list = orMalformed(() => listSchema.parse(value));
 	if (
 		list.some(({ schema: { features } }) => "count" in features && features.count > MAX_POSITIONAL_FEATURES)
 	)
@@ -64,22 +61,6 @@ function offeredSchema(schema: RegisteredSchema): RegisteredSchema {
 /** Returns the schemas as jobs have them. */
 export function withoutDescriptions(offers: OfferList): OfferList {
 	return new Map([...offers].map(([name, schema]) => [name, sharedSchema(schema)]));
-}
-
-/** Whether a schema needs a capability. A build without it would refuse the whole list. */
-const NEEDS = {
-	embeddings: ({ features }: RegisteredSchema) => embeddedColumnsOf(features).length > 0,
-	"revised-embeddings": ({ features }: RegisteredSchema) => hasRevisedRules(embeddedColumnsOf(features)),
-	"disclosure-control": ({ identifying }: RegisteredSchema) => identifying !== undefined,
-	"rich-columns": ({ features }: RegisteredSchema) => hasRichColumns(features),
-	"column-descriptions": (schema: RegisteredSchema) => descriptionsIn(schema).length > 0,
-};
-export const SCHEMA_CAPABILITIES = Object.keys(NEEDS) as (keyof typeof NEEDS)[];
-
-/** Returns the offers that a build without these capabilities can read. */
-export function readableWithout(offers: OfferList, lacked: typeof SCHEMA_CAPABILITIES): OfferList {
-	const all = lacked.includes("column-descriptions") ? withoutDescriptions(offers) : offers;
-	return new Map([...all].filter(([, schema]) => !lacked.some((capability) => NEEDS[capability](schema))));
 }
 
 function requireSmall(root: unknown): void {
@@ -98,16 +79,16 @@ function requireSmall(root: unknown): void {
 	}
 }
 
-function orMalformed<T>(read: () => T, Refusal = AlthingError<string>): T {
+function orMalformed<T>(read: () => T): T {
 	try {
 		return read();
 	} catch {
-		throw malformed(Refusal);
+		throw malformed();
 	}
 }
 
-function malformed(Refusal = AlthingError<string>): AlthingError {
-	return new Refusal("offers.malformed", "The list of published schemas is not valid.");
+function malformed(): AlthingError {
+	return new AlthingError("offers.malformed", "The list of published schemas is not valid.");
 }
 
 function pastLimit(limit: string): AlthingError {

@@ -14,7 +14,6 @@ import type {
 	AggregationTaskResult,
 	FastOptions,
 	LeaderTiming,
-	RelayingOptions,
 } from "../aggregation/index.ts";
 import type { TreeProtocol } from "../aggregation/sum/treeProtocol.ts";
 import type { Effects, PersistedStep, RandomBytes } from "../contract.ts";
@@ -224,8 +223,6 @@ export interface JobParticipants {
 export interface PatienceOptions {
 	/** Whether deadlines wait for local training too. False if the job states how long that may take. */
 	readonly awaitsTraining: boolean;
-	/** Whether a participant has the capability `working-notices`. */
-	readonly isSpokenBy: (peer: PeerId) => boolean;
 	/** Returns the bytes that have crossed each peer's link in either direction, since any fixed time. */
 	readonly linkBytes: () => ReadonlyMap<PeerId, number>;
 }
@@ -263,10 +260,6 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly contributionTimeoutMs?: number | undefined;
 	/** Makes deadlines wait for participants that are still working (patience.ts). It excludes cohort trees. */
 	readonly patience?: PatienceOptions | undefined;
-	/** Enables reports of different results (resultComparison.ts). `isSpokenBy` tests for the capability `edition-5`. */
-	readonly comparison?: { readonly isSpokenBy: (peer: PeerId) => boolean } | undefined;
-	/** Lets the members of a large cohort pass shares and payloads to each other. */
-	readonly relaying?: RelayingOptions | undefined;
 	/** The beacon of the job's start. */
 	readonly seed: Uint8Array;
 	readonly initialState: JobState;

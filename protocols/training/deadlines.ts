@@ -1,6 +1,5 @@
 /** Applies patience.ts to a job: tells it what this node is doing, and moves the timers of the open rounds. */
 import type { PeerId } from "../contract.ts";
-import { quorum } from "../decision/index.ts";
 import type { Wait } from "../wait.ts";
 import type { CheckpointChain } from "./checkpointChain.ts";
 import type { Collector, JobEffects, PatienceOptions } from "./contract.ts";
@@ -25,7 +24,6 @@ interface DeadlineParts {
 
 export class Deadlines {
 	readonly #self: PeerId;
-	readonly #options: PatienceOptions;
 	readonly #parts: DeadlineParts;
 	readonly #patience: Patience;
 	/** For each running timer, how far its kind had been postponed when it was set. */
@@ -36,7 +34,6 @@ export class Deadlines {
 
 	constructor(self: PeerId, options: PatienceOptions, parts: DeadlineParts) {
 		this.#self = self;
-		this.#options = options;
 		this.#parts = parts;
 		this.#patience = new Patience(self, options);
 	}
@@ -101,10 +98,6 @@ export class Deadlines {
 		const { membership, chain, rounds, input } = this.#parts;
 		const { latest: participants, connected, others } = membership;
 		if (others.length >= MAX_PATIENT_PARTICIPANTS) return;
-		const { readers = [], older = [] } = Object.groupBy(
-			others.filter((peer) => connected.has(peer)),
-			(peer) => (this.#options.isSpokenBy(peer) ? "readers" : "older"),
-		);
 		const { round: number, survivors } = chain.head;
 		if (number !== this.#round) this.#patience.forgive(survivors, nowMs);
 		this.#round = number;
@@ -121,8 +114,6 @@ export class Deadlines {
 			participants,
 			invited: invited.length,
 			leads: round?.sum.leader === this.#self,
-			// A quorum of older builds would replace a leader that waits.
-			mayWait: older.length < quorum(participants.electorate),
 			connected,
 			computing,
 		} as const;
@@ -132,6 +123,9 @@ export class Deadlines {
 		round?.sum.excuse?.(this.#runs(PREPARATION) ? Infinity : excusedMs, moving, nowMs);
 		if (round?.decidedMs !== undefined) round.decidedMs += excusedMs;
 		if (activity === undefined) return;
-		out.sendAll(readers, { kind: "working", activity });
+		out.sendAll(
+			others.filter((peer) => connected.has(peer)),
+			{ kind: "working", activity },
+		);
 	}
 }

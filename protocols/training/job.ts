@@ -70,7 +70,7 @@ export class TrainingJob
 	readonly #catchUp: CatchUp;
 	readonly #lifecycle: RoundLifecycle;
 	readonly #recovery: Recovery;
-	readonly #comparison: ResultComparison | undefined;
+	readonly #comparison: ResultComparison;
 	/** Delivers the results to the job's recipient. Absent if the job has none. */
 	readonly #sender: ResultSender | undefined;
 	/** Extends deadlines while participants are busy. Absent if the deadlines are fixed. */
@@ -107,9 +107,7 @@ export class TrainingJob
 		);
 		const consent = new Consent(hasNoise, { agreed, interrupted });
 		const rounds = new OpenRounds(options, membership, sums, (round) => consent.has(round));
-		const comparison =
-			options.comparison &&
-			new ResultComparison({ ...options.comparison, self: self.peer, membership, chain, catchUp });
+		const comparison = new ResultComparison({ self: self.peer, membership, chain });
 		this.#options = options;
 		this.#comparison = comparison;
 		this.#membership = membership;
@@ -246,7 +244,7 @@ export class TrainingJob
 		return this.#collect((out) => {
 			const lost = this.#lost;
 			const round = this.roundInFlight;
-			this.#comparison?.noteHead(out);
+			this.#comparison.noteHead(out);
 			if (lost !== undefined) {
 				// The state is fetched from a peer, because resuming from an earlier round would charge the budget
 				// for the same rounds again.
@@ -322,7 +320,7 @@ export class TrainingJob
 			else if (message.kind === "sum") this.#lifecycle.deliver(out, from, message, nowMs, blob);
 			else if (message.kind === "working") this.#deadlines?.noteBusy(from, message.activity, nowMs);
 			else {
-				this.#comparison?.receive(out, from, message);
+				this.#comparison.receive(out, from, message);
 				if (message.kind !== "result") this.#recovery.receive(out, from, message, nowMs, blob);
 			}
 		});
@@ -337,7 +335,7 @@ export class TrainingJob
 	expired(timerId: string, nowMs: number): JobEffects {
 		const [kind, round, ...id] = timerId.split("/");
 		if (kind === COMPARISON_TIMER)
-			return this.#collect((out) => this.#comparison?.expired(out, Number(round)));
+			return this.#collect((out) => this.#comparison.expired(out, Number(round)));
 		// A finished job only answers requests. It needs no timers, because a node that is behind fetches the
 		// final result and needs no sum.
 		if (this.done) return {};

@@ -31,9 +31,9 @@ export const trainingMessageSchema = z.discriminatedUnion("kind", [
 		/** Whether the receiver should reply with its own position. */
 		asks: z.boolean(),
 	}),
-	/** The sender is busy, or waits as the leader (patience.ts). Needs the capability `working-notices`. */
+	/** The sender is busy, or waits as the leader (patience.ts). */
 	z.strictObject({ kind: z.literal("working"), activity: z.enum([...ACTIVITIES, "waiting"]) }),
-	/** The released result that the sender computed for a round (resultComparison.ts). Needs the capability `edition-5`. */
+	/** The released result that the sender computed for a round (resultComparison.ts). */
 	z.strictObject({
 		kind: z.literal("result"),
 		round,

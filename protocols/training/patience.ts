@@ -41,7 +41,6 @@ export interface Situation {
 	/** The number of participants that the round asks for an input. */
 	readonly invited: number;
 	readonly leads: boolean;
-	readonly mayWait: boolean;
 	/** Includes this node. */
 	readonly connected: ReadonlySet<PeerId>;
 	/** What this node is computing, if anything. */
@@ -152,7 +151,7 @@ export class Patience {
 		for (const [peer, untilMs] of this.#lateUntilMs)
 			if (untilMs < nowMs || !now.connected.has(peer)) this.#lateUntilMs.delete(peer);
 
-		const awaited = now.mayWait ? this.#awaited(now, elapsedMs, nowMs) : [];
+		const awaited = this.#awaited(now, elapsedMs, nowMs);
 		const excusedMs = awaited.length > 0 ? elapsedMs : 0;
 		this.#spent.excusedMs += excusedMs;
 		this.postponed.deadlinesMs += excusedMs;

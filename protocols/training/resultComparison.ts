@@ -13,7 +13,6 @@ import type { CheckpointChain } from "./checkpointChain.ts";
 import type { Collector, ResultSplit } from "./contract.ts";
 import type { Membership } from "./membership.ts";
 import type { TrainingMessage } from "./messages.ts";
-import type { CatchUp } from "./recovery/catchUp.ts";
 import { type RoundResult, resultHash } from "./result.ts";
 
 export const COMPARISON_TIMER = "comparison";
@@ -55,9 +54,6 @@ interface ComparisonParts {
 	readonly self: PeerId;
 	readonly membership: Pick<Membership, "others">;
 	readonly chain: Pick<CheckpointChain, "head">;
-	readonly catchUp: Pick<CatchUp, "sendStatus">;
-	/** Whether a participant reads the message `result`. */
-	readonly isSpokenBy: (peer: PeerId) => boolean;
 }
 
 export class ResultComparison {
@@ -191,19 +187,11 @@ export class ResultComparison {
 	}
 
 	#ask(out: Collector, round: ComparedRound, peer: PeerId): void {
-		const { isSpokenBy, catchUp } = this.#parts;
 		const claim = round.claims.get(peer);
 		const isSettled = claim?.basis !== undefined || claim?.isVoid || isComparable(claim, round.own!);
-		if (isSpokenBy(peer)) {
-			if (isSettled && round.informed.has(peer)) return;
-			this.#sendOwn(out, round, peer, true);
-		} else if (claim === undefined) {
-			// Its position decides what to ask next, so it does not count as asked.
-			if (!round.isGathering) catchUp.sendStatus(out, peer, true);
-			return;
-		} else if (isSettled) return;
-		// An earlier build reveals a result only together with its state.
-		else out.send(peer, { kind: "state_request", hash: claim.hash });
+		if (isSettled && round.informed.has(peer)) return;
+
+		this.#sendOwn(out, round, peer, true);
 		round.asked.add(peer);
 	}
 

@@ -157,9 +157,8 @@ export class RoundRules {
 		const cohorts = cohortsOf(this.#options);
 		if (cohorts === undefined) return undefined;
 		const { federationId, jobId, configHash, length, modulusBits, phaseTimeoutMs, random } = this.#options;
-		const { relaying } = this.#options;
 		const { round, excluded } = this.#checkpoint;
-		const rules = { federationId, round, configHash, length, modulusBits, phaseTimeoutMs, relaying, random };
+		const rules = { federationId, round, configHash, length, modulusBits, phaseTimeoutMs, random };
 		const cohortLeaderOf = (cohort: Electorate, iteration: number) =>
 			this.#leadersIn(cohort)[iteration % cohort.members.length] as PeerId;
 		return { federationId, jobId, round, cohorts, excluded, cohortLeaderOf, rules };
@@ -180,7 +179,7 @@ export class RoundRules {
 	 */
 	sessionRules(iteration: number): SessionRules {
 		const { federationId, jobId, configHash, length, modulusBits, phaseTimeoutMs } = this.#options;
-		const { random, enoughInputs, publicBytes, contributionTimeoutMs, relaying } = this.#options;
+		const { random, enoughInputs, publicBytes, contributionTimeoutMs } = this.#options;
 		const { excluded, round } = this.#checkpoint;
 		const rules = this.#screening;
 		const selected = this.invitedTo(iteration);
@@ -201,7 +200,6 @@ export class RoundRules {
 			modulusBits,
 			phaseTimeoutMs,
 			contributionTimeoutMs,
-			relaying,
 			random,
 		};
 	}

@@ -1,4 +1,4 @@
-/** How a state that is longer than one part is cut up and described (capability `state-parts`). */
+/** How a state that is longer than one part is cut up and described. */
 
 /** The smallest payload limit that a node can have, so every node accepts a part. */
 export const STATE_PART_BYTES = 2 ** 20;

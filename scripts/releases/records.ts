@@ -4,7 +4,6 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { RELEASED_COMMITS } from "../../test/released/commits.ts";
 import { STUDIES_FILE } from "../../test/released/studies/recording.ts";
-import { EXTENSION } from "../../test/released/wire/recording.ts";
 
 /** Records are named after this many digits of their commit. */
 const NAME_DIGITS = 8;
@@ -29,7 +28,7 @@ export function requirePreviousRelease(root: string, commit: string, version: st
 
 export function requireRecords(root: string, commit: string): void {
 	const name = commit.slice(0, NAME_DIGITS);
-	const missing = [...FILES.map((file) => `${name}/${file}`), `wire/${name}${EXTENSION}`]
+	const missing = FILES.map((file) => `${name}/${file}`)
 		.map((file) => `test/released/${file}`)
 		.filter((file) => !existsSync(join(root, file)));
 	if (!RELEASED_COMMITS.some((listed) => listed === name))

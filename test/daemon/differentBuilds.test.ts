@@ -1,17 +1,12 @@
-/**
- * Four daemons, of which some run a copy of the sources that computes other results. West announces the capabilities of
- * version 0.4.0, so that studies have revision 4, whose certified state holds sentences.
- */
-import { mkdir, rm, symlink, writeFile } from "node:fs/promises";
+/** Four daemons, of which some run a copy of the sources that computes other results. */
+import { mkdir, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { SOFTWARE } from "../../node/version.ts";
 import { DEFAULT_TIMING } from "../../protocols/aggregation/sum/sumDecision.ts";
-import { SPOKEN } from "../../protocols/version.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { QUERY } from "../node/jobs/runs/wardJobs.ts";
 import { buildAltered, replaceInSources } from "./alteredBuild.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 import { approveIfHeld, completeEverywhere } from "./generatedStudies.ts";
@@ -30,11 +25,7 @@ let fleet: Fleet;
 const linkPath = (organization: string) => join(fleet.base, `${organization}.mjs`);
 
 async function alterSources(copy: string): Promise<void> {
-	await replaceInSources(
-		join(copy, "src/techniques/study/released"),
-		"the estimates toward 0",
-		"the estimates towards 0",
-	);
+	await replaceInSources(join(copy, "src/techniques/study"), '"study.ridge"', '"study.shrunk"');
 	const step = "const stepped = globalOptimizerOf(spec, plan).step(state, released);";
 	await replaceInSources(
 		join(copy, "src/techniques/training/release"),
@@ -45,21 +36,15 @@ async function alterSources(copy: string): Promise<void> {
 
 beforeAll(async () => {
 	fleet = await Fleet.empty();
-	const [copy, release] = [join(fleet.base, "copy"), join(fleet.base, "release.json")];
+	const copy = join(fleet.base, "copy");
 	await mkdir(copy);
 	const altered = await buildAltered(copy, () => alterSources(copy));
-	await writeFile(
-		release,
-		JSON.stringify({ capabilities: SPOKEN.capabilities!.filter((name) => name !== "edition-5") }),
-	);
-	const preload = `${new URL("./otherRelease.mjs", import.meta.url)}?file=${encodeURIComponent(release)}`;
 
 	for (const [index, organization] of ORGANIZATIONS.entries()) {
 		await symlink(index < 2 ? builtProgram("althing.mjs") : altered, linkPath(organization));
 		await fleet.add({
 			organization,
 			program: linkPath(organization),
-			...(organization === "West" && { preload }),
 		});
 	}
 	await Promise.all(fleet.nodes.map((node) => node.start()));
@@ -110,17 +95,6 @@ async function installOriginal(node: FleetNode): Promise<void> {
 	await fleet.connected();
 }
 
-it("names the member that must upgrade before a member without records can be marked or get a result", async () => {
-	const node = fleet.node(0);
-	const rules = { membersWithoutRecords: [node.organization] };
-	await expect(node.call("federation.amend", { rules })).rejects.toThrow(/First, West must connect/);
-
-	await expect(node.call("job.submit", { spec: QUERY })).rejects.toMatchObject({
-		code: "job.upgrade_needed",
-		message: expect.stringContaining("West must upgrade"),
-	});
-});
-
 it("a training job that two builds compute differently stalls, and every participant says why", async () => {
 	const job = await submit(digitsJob());
 
@@ -142,14 +116,14 @@ it("a training job that two builds compute differently stalls, and every partici
 	for (const node of fleet.nodes) await node.untilJob(job, ({ state }) => state === "aborted");
 });
 
-it("a changed sentence of revision 4 is reported, also after a restart, and the remedy works", async () => {
+it("a study's different result is reported, also after a restart, and the remedy works", async () => {
 	const [north, south, east, west] = fleet.nodes as [FleetNode, FleetNode, FleetNode, FleetNode];
 	const stalled = await submit(RIDGE);
 
 	const splits = await Promise.all(fleet.nodes.map((node) => untilSplit(node, stalled)));
 	const { resultSplit } = splits[0]!;
 	for (const [index, detail] of splits.entries()) {
-		expect(detail).toMatchObject({ spec: { revision: 4 }, resultSplit });
+		expect(detail).toMatchObject({ resultSplit });
 		expect(groupMembers(detail, "resultHash")).toEqual(HALVES);
 		expect(groupMembers(detail, "build")).toEqual(HALVES);
 		expect(listLogged(fleet.node(index), stalled)[0]?.msg).toContain("computed different results");

@@ -1,32 +1,18 @@
 /** Three daemons make their federation large, admit a fourth and train without a key. */
-import { readdir, rm, writeFile } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { builtProgram } from "../../scripts/builtPackage.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { digitsJob, Fleet } from "./fleet.ts";
 
-const OTHER_RELEASE = new URL("./otherRelease.mjs", import.meta.url);
-
-it("a federation becomes large once every member has upgraded", { timeout: 600_000 }, async () => {
+it("a federation becomes large, and then trains without a key", { timeout: 600_000 }, async () => {
 	const fleet = await Fleet.empty();
 	onTestFinished(() => fleet.end());
-	const release = join(fleet.base, "release.json");
-	await writeFile(release, JSON.stringify({ capabilities: [] }));
-	const [north, south] = [await fleet.add(), await fleet.add()];
-	const preload = `${OTHER_RELEASE}?file=${encodeURIComponent(release)}`;
-	const west = await fleet.add({ organization: "West", preload, program: builtProgram("althing.mjs") });
+	const [north, south] = [await fleet.add(), await fleet.add(), await fleet.add()];
 	await Promise.all(fleet.nodes.map((node) => node.start()));
 	await fleet.found();
 	await north.untilFederation("a signature", ({ signature }) => signature !== undefined);
-	const amend = () => north.call("federation.amend", { rules: { maximumMembers: 1024 } });
-	await expect(amend()).rejects.toThrow("First, West must connect");
-
-	await west.stop();
-	await rm(release);
-	await west.start();
-	await fleet.connected();
-	const { requestId } = await amend();
+	const { requestId } = await north.call("federation.amend", { rules: { maximumMembers: 1024 } });
 	await south.untilFederation("the request", ({ pending }) => pending.length > 0);
 	await south.call("federation.approve", { requestId });
 	for (const node of fleet.nodes)

@@ -1,6 +1,6 @@
 /**
- * Preloaded into a daemon, so that its hello announces another release. The JSON file named in `?file=` holds the fields
- * of `SPOKEN` (protocols/version.ts) to replace. Without that file, the daemon is unchanged.
+ * Preloaded into a daemon, so that it speaks the protocol version in the file that `?file=` names. Without that file, the
+ * daemon is unchanged.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
@@ -8,12 +8,13 @@ import { registerHooks } from "node:module";
 const file = new URL(import.meta.url).searchParams.get("file") ?? "";
 
 if (existsSync(file)) {
-	const fields = readFileSync(file, "utf8");
+	const version = readFileSync(file, "utf8");
 	registerHooks({
 		load(url, context, next) {
 			const loaded = next(url, context);
-			if (!url.includes("/dist/") || !/\b(const|var) SPOKEN =/.test(loaded.source)) return loaded;
-			return { ...loaded, source: `${loaded.source}\nObject.assign(SPOKEN, ${fields});` };
+			if (!url.includes("/dist/")) return loaded;
+			const source = String(loaded.source).replace(/\b(?<=PROTOCOL_VERSION = )\d+/, version);
+			return { ...loaded, source };
 		},
 	});
 }

@@ -1,107 +1,62 @@
-/**
- * A rolling upgrade from a release without capabilities. That release is this build with another hello, so the test needs
- * no git history. Restarts are costly, so North and South are upgraded from the start. scripts/rolling-upgrade.ts
- * upgrades all four from a real commit.
- */
+/** A member on another protocol version, which is this build with another number in its hello. */
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { SOFTWARE } from "../../node/version.ts";
-import type { Spoken } from "../../protocols/version.ts";
+import { PROTOCOL_VERSION } from "../../protocols/version.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
-import { ORGANIZATIONS, rollingUpgrade, STUDY } from "./rollingUpgrade.ts";
+import { runCli } from "../node/cli/cli.ts";
+import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const MODULE = new URL("./otherRelease.mjs", import.meta.url);
 
-let fleet: Fleet;
-
-const releaseOf = (organization: string) => join(fleet.base, `${organization}.json`);
-const announce = (organization: string, spoken: Partial<Spoken>) =>
-	writeFile(releaseOf(organization), JSON.stringify(spoken));
-
-beforeAll(async () => {
-	fleet = await Fleet.empty();
-	for (const organization of ORGANIZATIONS) {
-		const preload = `${MODULE}?file=${encodeURIComponent(releaseOf(organization))}`;
-		await fleet.add({ organization, preload, program: builtProgram("althing.mjs") });
-	}
-	for (const organization of ["East", "West"]) await announce(organization, { capabilities: [] });
-	await Promise.all(fleet.nodes.map((node) => node.start()));
-});
-
-afterAll(() => fleet?.end());
-
-async function versionChecks(node: FleetNode) {
+async function listVersionChecks(node: FleetNode) {
 	return (await node.call("node.doctor", {})).checks.filter(({ name }) => name === "versions");
 }
 
-async function peerOf(node: FleetNode, { peer }: FleetNode) {
-	return (await node.call("peer.list", {})).peers.find((state) => state.peer === peer);
-}
+// Spec: VER-1
+it("is absent, and every status names it until it has upgraded", { timeout: 300_000 }, async () => {
+	const fleet = await Fleet.empty();
+	onTestFinished(() => fleet.end());
+	const versionPath = join(fleet.base, "version");
+	const preload = `${MODULE}?file=${encodeURIComponent(versionPath)}`;
+	const [north] = [await fleet.add({ organization: "North" }), await fleet.add({ organization: "South" })];
+	const west = await fleet.add({ organization: "West", preload, program: builtProgram("althing.mjs") });
+	await Promise.all(fleet.nodes.map((node) => node.start()));
+	await fleet.found();
+	await fleet.addDigits();
 
-it("a job survives an upgrade of one node at a time, and a study names who must upgrade", {
-	timeout: 300_000,
-}, async () => {
-	const [north, south, west] = [fleet.node(0), fleet.node(1), fleet.node(3)];
-	const westMust = expect.stringContaining("West must upgrade to take part");
-	let study = "";
-	const steps: Record<number, () => Promise<void>> = {
-		async 2() {
-			const { problems } = await north.call("job.check", { file: JSON.stringify(STUDY) });
-			expect(problems).toMatchObject([{ code: "job.upgrade_needed", message: westMust }]);
-			await expect(north.call("job.submit", { spec: STUDY })).rejects.toThrow(
-				"needs 3 members, and only 2 can",
-			);
-			expect(await peerOf(north, west)).toMatchObject({
-				connected: true,
-				protocolVersion: 4,
-				build: expect.stringMatching(/^[0-9a-f]{12}$/),
-				lacks: expect.arrayContaining(["studies"]),
-			});
-		},
-		async 3() {
-			const submitted = await north.call("job.submit", { spec: STUDY });
-			study = submitted.id;
-			expect(submitted.notices).toContainEqual(westMust);
-			expect((await north.call("job.status", { job: study })).now?.message).toEqual(westMust);
-			expect((await north.call("job.show", { job: study })).notices).toContainEqual(westMust);
-			expect(await Promise.all([north, west].map(versionChecks))).toMatchObject([
-				[{ state: "warning", detail: expect.stringMatching(/^West must upgrade/) }],
-				[{ detail: expect.stringMatching(/^This node must upgrade/) }],
-			]);
-			await expect(west.call("job.show", { job: study })).rejects.toMatchObject({ code: "job.not_found" });
-		},
-	};
-	await rollingUpgrade(fleet, {
-		rounds: 9,
-		upgradedBefore: 2,
-		// With f = 0, a new job would need every node upgraded.
-		rules: { assumedCorruptFraction: 0.25 },
-		install: ({ organization }) => rm(releaseOf(organization)),
-		// Both jobs need South. While it stands still, the short job keeps its rounds and the study stays proposed.
-		upgraded: async (count) => await (steps[count] && south.frozenWhile(steps[count])),
-		async completed() {
-			expect(await versionChecks(north)).toEqual([]);
-			await north.untilCompleted(study);
-		},
-	});
-});
-
-it("a protocol version with known attacks is refused, and both operators learn who must upgrade", async () => {
-	const [north, west] = [fleet.node(0), fleet.node(3)];
-	await Promise.all(fleet.nodes.map((node) => node.stop()));
-	await announce("West", { protocolVersion: 2, newestProtocolVersion: 2 });
-	await Promise.all([north.start(), west.start()]);
-	await north.untilLogged(
-		({ msg }) => msg?.startsWith(`These peers must upgrade to ${SOFTWARE} or later: West.`) === true,
-	);
+	await west.stop();
+	const { id: job } = await north.call("job.submit", { spec: digitsJob({ rounds: 1 }) });
+	await writeFile(versionPath, String(PROTOCOL_VERSION - 1));
+	await west.start();
+	const note = `These peers must upgrade to ${SOFTWARE}: West.`;
+	await north.untilLogged(({ msg }) => msg?.startsWith(note) === true);
 	await west.untilLogged(({ msg }) => msg?.startsWith("This node must upgrade") === true);
-	expect(await peerOf(north, west)).toMatchObject({
-		connected: false,
-		upgrade: { who: "peer", to: SOFTWARE },
+
+	expect((await north.call("peer.list", {})).peers).toContainEqual(
+		expect.objectContaining({ peer: west.peer, connected: false, upgrade: { who: "peer", to: SOFTWARE } }),
+	);
+	expect(await listVersionChecks(north)).toMatchObject([
+		{ state: "warning", detail: expect.stringContaining(note) },
+	]);
+	expect(await listVersionChecks(west)).toMatchObject([{ state: "failed" }]);
+	for (const command of [["status"], ["peers"], ["federation", "show"], ["job", "show", job]]) {
+		const { stdout } = await runCli(["--data-dir", north.directory, ...command]);
+		expect(stdout.replace(/\s+/g, " "), command.join(" ")).toContain(note);
+	}
+	const westMust = expect.stringContaining(`West must upgrade to ${SOFTWARE} to take part`);
+	await vi.waitFor(async () =>
+		expect((await north.call("job.status", { job })).now?.message).toEqual(westMust),
+	);
+	await expect(north.call("job.submit", { spec: digitsJob() })).rejects.toMatchObject({
+		code: "job.upgrade_needed",
+		message: westMust,
 	});
-	expect(await versionChecks(north)).toMatchObject([{ state: "warning" }]);
-	expect(await versionChecks(west)).toMatchObject([{ state: "failed" }]);
-	for (const node of [north, west]) expect((await node.stop()).stderr).not.toContain("peer violated");
+
+	expect((await west.stop()).stderr).not.toContain("peer violated");
+	await rm(versionPath);
+	await west.start();
+	await north.untilCompleted(job);
+	expect(await listVersionChecks(north)).toEqual([]);
 });

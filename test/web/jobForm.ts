@@ -22,7 +22,6 @@ import type { Member, Surroundings } from "../../web/pages/newJob/surroundings.t
 export const MEMBERS: readonly Member[] = ["North", "South", "West"].map((organization, at) => ({
 	peer: signingKeyFromSeed(new Uint8Array(32).fill(at)).peer,
 	organization,
-	lacks: [],
 }));
 
 /** As under the default charter, for a data scientist. */

@@ -120,6 +120,9 @@ export const federationView = z.object({
 	protection: z.string(),
 	/** A warning, until the operator of a new member has confirmed the charter. `protection` depends on that. */
 	unconfirmed: z.string().optional(),
+	/** Says which nodes must upgrade, because their protocol versions differ. Absent if none must. */
+	upgrades: z.array(z.string()).optional(),
+
 	pending: z.array(pendingRequest),
 	/** The charter's rules as agreed: minimum cohort, aggregation threshold, privacy floor, techniques. */
 	rules: jsonObject,

@@ -34,6 +34,8 @@ export const nodeStatus = z.object({
 	pausedRenewal: z.string().optional(),
 	/** Present while the disk is full, with the remedy. */
 	diskFull: z.string().optional(),
+	/** Says which nodes must upgrade, because their protocol versions differ. Absent if none must. */
+	upgrades: z.array(z.string()).optional(),
 	connectedPeers: count,
 	/** The pairs of running members that have no direct link. Absent if there are none. */
 	brokenLinks: z.array(brokenLink).optional(),
@@ -84,14 +86,15 @@ export const peerView = z.object({
 	bytesOut: count,
 	/** The peer's software name and version, once it has reported them. */
 	software: z.string().optional(),
-	/** The digest of the peer's code. Older builds, which do not announce capabilities, do not report it. */
+	/** The digest of the peer's code. */
 	build: z.string().optional(),
-	/** The newest protocol version that both nodes speak. */
+	/** The peer's protocol version. The nodes link only if theirs are equal. */
 	protocolVersion: count.optional(),
+	/** Contains `fast-rounds` if the peer's operator allows them. */
 	capabilities: z.array(z.string()).optional(),
-	/** This node's capabilities that the peer lacks. */
+	/** Always empty, because linked nodes have the same features. See `upgrade`. */
 	lacks: z.array(z.string()).optional(),
-	/** The peer's capabilities that this node lacks. */
+	/** Always empty, like `lacks`. */
 	lackedHere: z.array(z.string()).optional(),
 	upgrade: upgradeNeeded.optional(),
 	failure: linkFailure.optional(),

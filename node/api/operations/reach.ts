@@ -79,7 +79,7 @@ const memberReach = z.object({
 	/** How the member reaches this node. `direct` includes the member's own proxy. */
 	inbound: z.enum(["direct", "relay", "failed", "unknown"]),
 	/** Why `inbound` is unknown. */
-	untested: z.enum(["not_member", "not_connected", "older_release", "no_answer", "not_asked"]).optional(),
+	untested: z.enum(["not_member", "not_connected", "no_answer", "not_asked"]).optional(),
 	/** How far the member's clock is ahead of this machine's. */
 	clockAheadSeconds: z.number().optional(),
 });

@@ -173,11 +173,8 @@ export class Reconciliation {
 	#exchange(peer: PeerId, member: Member): Promise<void> | undefined {
 		const { receiver } = member;
 		if (member.exchange !== undefined || receiver.isSettled) return member.exchange;
-		const isNewer = () => this.#options.network.versions?.excuses(peer) === true;
 		member.exchange = this.#ask(peer, receiver.ask(this.#options.cosigned(peer)))
-			.then((answer) =>
-				this.#enter(answer === undefined ? receiver.unanswered() : receiver.answered(answer, isNewer)),
-			)
+			.then((answer) => this.#enter(answer === undefined ? receiver.unanswered() : receiver.answered(answer)))
 			.finally(() => {
 				member.exchange = undefined;
 			});

@@ -28,9 +28,7 @@ import { consistencyProof } from "#src/audit/tree/proofs.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { MachineDriver } from "../../machineDriver.ts";
-import { isExcused } from "../../network/excuses.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
-import type { Network } from "../../network/port.ts";
 import type { Collection } from "../../store/collection.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
@@ -61,8 +59,7 @@ export interface CheckpointsOptions {
 }
 
 interface Membership {
-	readonly network: Pick<Libp2pNetwork, "send" | "onMessage" | "onPeerChange" | "peers" | "reportFault"> &
-		Pick<Network, "versions">;
+	readonly network: Pick<Libp2pNetwork, "send" | "onMessage" | "onPeerChange" | "peers" | "reportFault">;
 	readonly federation: {
 		readonly chain: CharterChain | undefined;
 		organizations(): ReadonlyMap<PeerId, string>;
@@ -237,7 +234,6 @@ export class Checkpoints {
 			this.#driver.deliver(body.length, (nowMs) => this.#machine.receive(from, message, nowMs));
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;
-			if (isExcused(this.#membership?.network, from, error)) return;
 			this.#onFault({ peer: from, code: error.code, message: error.message, proof: false });
 		}
 	}

@@ -4,7 +4,6 @@ import { type Command, Option } from "commander";
 import type { DoctorReport, NodeStatus } from "../../api/operations/node.ts";
 import { commitText } from "../../build.ts";
 import { failureNote, groupFailures, listLinkNotes } from "../../network/diagnosis/failureText.ts";
-import { capabilityNotes, upgradeNotes } from "../../network/upgrades.ts";
 import { repeated } from "../common/arguments.ts";
 import { formatCommand } from "../common/commandLine.ts";
 import { exitCodes } from "../common/exitCodes.ts";
@@ -184,7 +183,7 @@ export function registerNode(program: Command, bind: Bind): void {
 
 	bind(program.command("peers").description("list peers and their connections"), async ({ client, out }) => {
 		const answer = await (await client()).call("peer.list", {});
-		const { brokenLinks } = await (await client()).call("node.status", {});
+		const { brokenLinks, upgrades = [] } = await (await client()).call("node.status", {});
 		const nameOf = (id: string) =>
 			answer.peers.find(({ peer }) => peer === id)?.organization ?? shortPeer(id);
 		out.result(answer, ({ peers }) =>
@@ -205,16 +204,11 @@ export function registerNode(program: Command, bind: Bind): void {
 					"No peers known yet.",
 					out.colors.bold,
 				),
-				...capabilityNotes(
-					peers.map((peer) => ({ ...peer, name: printable(peer.organization ?? peer.peer) })),
-				),
 				...groupFailures(peers.map((peer) => ({ ...peer, name: peer.organization ?? peer.peer }))).map(
 					({ names, failure }) => printable(failureNote(names, failure)),
 				),
 				...listLinkNotes(brokenLinks).map((note) => printable(note)),
-				...upgradeNotes(
-					peers.map(({ organization, peer, upgrade }) => ({ name: organization ?? peer, upgrade })),
-				),
+				...upgrades.map((note) => printable(note)),
 			].join("\n"),
 		);
 	});
@@ -247,6 +241,7 @@ function statusText(status: NodeStatus, waits: readonly string[]): string {
 		...(status.pausedRenewal ? [["warning", status.pausedRenewal] as const] : []),
 		...(status.diskFull ? [["warning", status.diskFull] as const] : []),
 		["connected peers", status.connectedPeers],
+		...(status.upgrades ?? []).map((note) => ["warning", note] as const),
 		...listLinkNotes(status.brokenLinks).map((note) => ["warning", note] as const),
 		...(status.carriedLinks ?? []).map(({ pair, sizeBytes }) => {
 			const names = pair.map(({ organization }) => organization).sort();

@@ -108,6 +108,7 @@ export function federationText(view: FederationView, out: Output): string {
 			["charter hash", view.charterHash],
 			["this node", view.standing],
 			["members", `${members}, ${connected} connected`],
+			...(view.upgrades ?? []).map((note) => ["warning", note] as const),
 			["assumed corrupt (f)", view.corruption],
 			["quorum (q)", `${view.quorum} of ${members}`],
 			["may be down", view.mayBeDown > 0 ? `${view.mayBeDown} for decisions` : 0],

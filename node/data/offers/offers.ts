@@ -22,9 +22,7 @@ import type {
 import { peerNamed, rosterOf } from "../../federation/roster.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { MachineDriver } from "../../machineDriver.ts";
-import { isExcused } from "../../network/excuses.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
-import type { Network } from "../../network/port.ts";
 import type { Datasets } from "../datasets.ts";
 import { listColumns } from "../datasetViews.ts";
 import { looksMeasured } from "../measuring/measuredSchema.ts";
@@ -46,18 +44,14 @@ interface OffersOptions {
 }
 
 interface Membership {
-	readonly network: Pick<Libp2pNetwork, "send" | "onMessage" | "onPeerChange" | "peers" | "reportFault"> &
-		Pick<Network, "versions">;
+	readonly network: Pick<Libp2pNetwork, "send" | "onMessage" | "onPeerChange" | "peers" | "reportFault">;
 	readonly federation: { readonly chain: CharterChain | undefined };
 	readonly unsubscribe: readonly (() => void)[];
 }
 
 export class Offers implements OfferService {
 	readonly #options: OffersOptions;
-	readonly #machine = new OfferExchange(
-		Date.now(),
-		(peer, capability) => this.#membership?.network.versions?.of(peer).lacks?.includes(capability) ?? false,
-	);
+	readonly #machine = new OfferExchange(Date.now());
 	readonly #driver: MachineDriver<OfferMessage, never, never, OffersChanged, never>;
 	#membership: Membership | undefined;
 
@@ -69,9 +63,7 @@ export class Offers implements OfferService {
 			send: async (to, message) =>
 				this.#membership?.network.send(to, CHANNEL, { body: encodeCanonical(message) }),
 			onOutput: ({ member }) => this.#announce(member),
-			onFault: ({ peer, code, isUnread }) => {
-				if (!(isUnread && this.#membership?.network.versions?.excuses(peer))) this.#onFault(peer, code);
-			},
+			onFault: ({ peer, code }) => this.#onFault(peer, code),
 			onError: options.onError,
 			survivesErrors: true,
 			nowMs: () => performance.now(),
@@ -249,7 +241,7 @@ export class Offers implements OfferService {
 			this.#driver.deliver(body.length, (nowMs) => this.#machine.receive(from, message, nowMs));
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;
-			if (!isExcused(this.#membership?.network, from, error)) this.#onFault(from, error.code);
+			this.#onFault(from, error.code);
 		}
 	}
 

@@ -16,8 +16,6 @@ interface LinkedMember {
 	readonly report: LinkReport | undefined;
 	/** The members that it does not reach, or has only just reached again. */
 	readonly missed: readonly PeerId[];
-	/** Whether its release sends reports. */
-	readonly reports: boolean;
 	/** Whether it has been linked here for long enough to have reached the others, or to have reported them. */
 	readonly isSettled: boolean;
 }
@@ -49,7 +47,7 @@ export function findBrokenPairs({ self, members, own, longMissing, linked }: Kno
 
 	const missingAt = new Map([...linked].map(([peer, { report }]) => [peer, new Set(report?.missing)]));
 	for (const { peer, via } of own.relayed) add(self, peer, via);
-	const witnesses = [...linked].filter(([, { reports, isSettled }]) => reports && isSettled);
+	const witnesses = [...linked].filter(([, { isSettled }]) => isSettled);
 	for (const peer of longMissing) {
 		const [witness] = witnesses.find(([, { missed }]) => !missed.includes(peer)) ?? [];
 		if (witness !== undefined) add(self, peer, undefined, witness);
@@ -60,7 +58,7 @@ export function findBrokenPairs({ self, members, own, longMissing, linked }: Kno
 		if (!isSettled) continue;
 		for (const peer of report?.missing ?? []) {
 			const other = linked.get(peer);
-			if (other?.isSettled && (!other.reports || missingAt.get(peer)?.has(reporter))) add(reporter, peer);
+			if (other?.isSettled && missingAt.get(peer)?.has(reporter)) add(reporter, peer);
 		}
 	}
 	return [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, pair]) => pair);
@@ -84,7 +82,7 @@ export function describeBrokenLink(
 		return {
 			...facts,
 			message: `${first} and ${second} have no link to each other${source}, and no member relays between them.${evidence}`,
-			remedy: `${repair} Until then, a member that reaches both can relay their traffic, if it runs version 0.5.0 or later without \`network.relay.forward: false\`.`,
+			remedy: `${repair} Until then, a member that reaches both can relay their traffic, unless it has \`network.relay.forward: false\`.`,
 		};
 	return {
 		...facts,

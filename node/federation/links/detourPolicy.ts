@@ -5,7 +5,6 @@
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
-import { lackedBy } from "#protocols/version.ts";
 import type { Detours, Network } from "../../network/port.ts";
 import type { LinkReport } from "./linkReports.ts";
 
@@ -15,8 +14,6 @@ const REDIAL_MS = 3_000;
 const FIRST_DIAL_MS = 6_000;
 /** The member with the greater id waits this much longer, so that the two do not both open a circuit. */
 const STAGGER_MS = 2_000;
-/** Version 0.4.0 would take the bytes of a circuit as a sign that its dead connection lives, so it must time out first. */
-const OLD_RELEASE_MS = 40_000;
 /** After this long, redialing has slowed down, so the direct path is tried again before a detour. */
 const SLOW_REDIAL_MS = 10_000;
 const DIRECT_HEAD_START_MS = 2_000;
@@ -51,14 +48,9 @@ interface Track {
 }
 
 interface PolicyDeps {
-	readonly network: Pick<Network, "self" | "versions" | "detours" | "peers">;
+	readonly network: Pick<Network, "self" | "detours" | "peers">;
 	readonly reportOf: (peer: PeerId) => LinkReport | undefined;
 	readonly nowMs: () => number;
-}
-
-/** Whether the member's release relays for others and reports its links. */
-export function sharesLinks({ versions }: Pick<Network, "versions">, peer: PeerId): boolean {
-	return versions === undefined || lackedBy(versions.of(peer), ["edition-5"]).length === 0;
 }
 
 export class DetourPolicy {
@@ -138,15 +130,13 @@ export class DetourPolicy {
 		track.state = { kind: "down", sinceMs: nowMs };
 		if (kind === "direct") track.breaks = nowMs - sinceMs < STABLE_MS ? track.breaks + 1 : 1;
 		const isFlapping = kind === "direct" && track.breaks >= FLAPPING_BREAKS;
-		if (isFlapping && sharesLinks(this.#deps.network, peer)) void this.#leaveFlapping(peer, track);
+		if (isFlapping) void this.#leaveFlapping(peer, track);
 		else this.#awaitRedial(peer, track, REDIAL_MS);
 	}
 
 	#awaitRedial(peer: PeerId, track: Track, redialMs: number): void {
-		const { network, nowMs } = this.#deps;
-		const isOld = network.versions?.of(peer).software !== undefined && !sharesLinks(network, peer);
-		const delayMs = this.#stagger(peer, isOld ? OLD_RELEASE_MS : redialMs);
-		track.earliestMs = nowMs() + delayMs;
+		const delayMs = this.#stagger(peer, redialMs);
+		track.earliestMs = this.#deps.nowMs() + delayMs;
 		this.#schedule(peer, track, delayMs);
 	}
 
@@ -214,7 +204,7 @@ export class DetourPolicy {
 		const { network, reportOf } = this.#deps;
 		return [...this.#tracks]
 			.filter(([carrier, { state }]) => carrier !== peer && state.kind === "direct")
-			.filter(([carrier]) => sharesLinks(network, carrier) && !reportOf(carrier)?.missing.includes(peer))
+			.filter(([carrier]) => !reportOf(carrier)?.missing.includes(peer))
 			.map(([carrier]) => ({
 				carrier,
 				askedMs: askedMs.get(carrier) ?? -1,

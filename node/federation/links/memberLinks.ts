@@ -3,7 +3,7 @@ import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { BrokenLink, CarriedLinkView } from "../../api/federation/links.ts";
 import type { Network } from "../../network/port.ts";
 import { describeBrokenLink, findBrokenPairs } from "./brokenLinks.ts";
-import { DetourPolicy, sharesLinks } from "./detourPolicy.ts";
+import { DetourPolicy } from "./detourPolicy.ts";
 import { type LinkReport, LinkReports } from "./linkReports.ts";
 
 /** A link is reported as missing after this long, so that a restart or a quick detour causes no report. */
@@ -18,10 +18,9 @@ const SILENT_PEER_MS = 60_000;
 const SETTLE_MS = 2 * MISSING_MS;
 
 interface MemberLinksDeps {
-	readonly network: Pick<
-		Network,
-		"self" | "versions" | "detours" | "peers" | "onPeerChange" | "send" | "onMessage"
-	> & { reportFault(peer: PeerId, code: string): void };
+	readonly network: Pick<Network, "self" | "detours" | "peers" | "onPeerChange" | "send" | "onMessage"> & {
+		reportFault(peer: PeerId, code: string): void;
+	};
 	readonly members: () => readonly { readonly peer: PeerId; readonly organization: string }[];
 	/** Monotonic. */
 	readonly nowMs: () => number;
@@ -83,7 +82,6 @@ export class MemberLinks {
 					{
 						report: this.#reports.of(peer),
 						missed: this.#reports.listMissed(peer, SETTLE_MS),
-						reports: sharesLinks(network, peer),
 						isSettled: nowMs() - sinceMs >= SETTLE_MS,
 					},
 				]),
@@ -122,9 +120,7 @@ export class MemberLinks {
 	#review(): void {
 		this.#timer = undefined;
 		const states = [...this.#policy.states()];
-		const readers = states.flatMap(([peer, { kind }]) =>
-			kind !== "down" && sharesLinks(this.#deps.network, peer) ? [peer] : [],
-		);
+		const readers = states.flatMap(([peer, { kind }]) => (kind !== "down" ? [peer] : []));
 		const isBusy = this.#reports.publish(this.#ownReport(MISSING_MS), readers);
 		if (isBusy || states.some(([, { kind }]) => kind === "down")) this.#scheduleReview();
 	}

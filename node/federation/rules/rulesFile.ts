@@ -58,7 +58,7 @@ export const rulesFileSchema = rulesSchema.extend({
 		.max(MAX_WITHOUT_RECORDS)
 		.default([])
 		.describe(
-			"The names of the organizations that hold no records, such as a coordinating centre. They can submit jobs and vote on the charter, but jobs neither ask for their records nor count them. A name can be listed before its organization joins. Adding or removing a current member needs the approval of every member. Version 0.4.0 cannot read a charter that has, or ever had, this rule.",
+			"The names of the organizations that hold no records, such as a coordinating centre. They can submit jobs and vote on the charter, but jobs neither ask for their records nor count them. A name can be listed before its organization joins. Adding or removing a current member needs the approval of every member. ",
 		),
 	basedOnVersion: z
 		.int()
@@ -84,7 +84,7 @@ export function foundingRules(file: object): Rules {
  */
 export function amendedRules(before: Rules, file: object): Rules {
 	const values = merged(before, valuesIn(file));
-	// An optional rule stays out of the charter until it matters, because earlier releases refuse keys they do not know.
+	// An optional rule stays out of the charter until it matters, so that an unedited rules file changes nothing.
 	for (const [key, { unstated }] of RULES)
 		if (statedValue(before, key) === undefined && values.get(key) === unstated) values.delete(key);
 	return rulesFrom(values);
@@ -139,7 +139,7 @@ function merged(before: Rules, given: Values): Values {
 	return values;
 }
 
-/** The list is a set, and an empty one stays out of the charter so that earlier releases can read it. */
+/** The list is a set, and an empty one stays out of the charter, like any unstated rule. */
 function normalizeMarks(values: Values): void {
 	const names = values.get("membersWithoutRecords");
 	if (!Array.isArray(names)) return;

@@ -42,8 +42,6 @@ export function termsOf(rules: Rules): Terms {
 				"With two participants in a computation, each can subtract its own part from the result.",
 			rules.jobDefaults?.waitFor === "all" &&
 				"A job waits for every member's answer, unless its submitter chooses otherwise.",
-			rules.jobDefaults !== undefined &&
-				"Older versions of Althing cannot read a charter that says how long jobs wait, so a node that runs one must be upgraded before it can join.",
 			rules.maximumMembers !== undefined &&
 				"There is no threshold key, so the federation cannot sign or decrypt anything.",
 		),

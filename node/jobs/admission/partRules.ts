@@ -195,7 +195,7 @@ export function declinedAnalyses(job: Job, without: readonly number[]): number[]
 		new AlthingError("job.invalid", message, { job: job.jobId, key: "without" });
 	if (!mayHavePart(job))
 		throw invalid(
-			"A job can be approved in part only if it is an exact study with several analyses, and the federation has at most 256 members, all with the capability `true-centres`. Approve or reject the whole job.",
+			"A job can be approved in part only if it is an exact study with several analyses, and the federation has at most 256 members. Approve or reject the whole job.",
 		);
 
 	const { length } = job.spec.analyses;

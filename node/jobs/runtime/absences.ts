@@ -10,7 +10,6 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
-import { type Capability, lackedBy } from "#protocols/version.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network } from "../../network/port.ts";
 import { allowForRoundTrip } from "../../network/roundTrips.ts";
@@ -67,13 +66,7 @@ export class Absences {
 			const jobIds = questionSchema.parse(decodeCanonical(body, MAX_BODY_BYTES));
 			const absences = await Promise.all(jobIds.map((jobId) => ownAbsence(jobId, from)));
 
-			const told = absences.map((absence) => {
-				if (absence === "removed" && !this.#announces(from, "removed-jobs")) return "failed";
-				if (absence === "disk_full" && !this.#announces(from, "edition-5")) return "failed";
-				if (absence === "queued" && !this.#announces(from, "edition-5")) return null;
-				return absence ?? null;
-			});
-			return { body: encodeCanonical(told) };
+			return { body: encodeCanonical(absences.map((absence) => absence ?? null)) };
 		});
 	}
 
@@ -130,15 +123,8 @@ export class Absences {
 				if (TEMPORARY.includes(absence) && !linked.has(peer)) absences.delete(peer);
 	}
 
-	#announces(peer: PeerId, capability: Capability): boolean {
-		const { versions } = this.#network;
-		return versions === undefined || lackedBy<Capability>(versions.of(peer) ?? {}, [capability]).length === 0;
-	}
-
 	#listAnswering(): PeerId[] {
-		return this.#network
-			.peers()
-			.flatMap(({ peer, connected }) => (connected && this.#announces(peer, METHOD) ? peer : []));
+		return this.#network.peers().flatMap(({ peer, connected }) => (connected ? peer : []));
 	}
 
 	#nextPeers(): PeerId[] {

@@ -81,7 +81,7 @@ function withoutOffer(offers: OfferList | undefined, set: string): Fit {
 	if (offers === undefined)
 		return {
 			fit: "unknown",
-			message: "has sent no valid list of schemas; it may be offline or run an older release",
+			message: "has sent no valid list of schemas; it may be offline or run another version",
 		};
 	return {
 		fit: "unpublished",

@@ -16,7 +16,6 @@ const ROUTES: Partial<Record<MemberReach["outbound"], string>> = {
 const UNTESTED: Readonly<Record<NonNullable<MemberReach["untested"]>, string>> = {
 	not_member: "this node is not a member yet",
 	not_connected: "not connected",
-	older_release: "the test needs version 0.5.0 there",
 	no_answer: "no answer, so try again in a minute",
 	not_asked: "enough others were asked",
 };

@@ -1,7 +1,6 @@
 /** Tests whether members can open a connection to this node, and explains a failure from what this node can observe. */
 import { isIP } from "node:net";
 import type { PeerId } from "#crypto/primitives/identity.ts";
-import { lackedBy } from "#protocols/version.ts";
 import type { MemberReach, Obstacle, ReachReport } from "../../api/operations/reach.ts";
 import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { askDialBack } from "../../federation/dialBack.ts";
@@ -49,7 +48,6 @@ export class InboundTest {
 		const undialed = isRelayedLink && network.addresses().some(isRelayed) ? "relay" : "failed";
 		if (network.listenAddresses.length === 0) return { inbound: undialed };
 		if (!network.isLinked(peer)) return { inbound: "unknown", untested: "not_connected" };
-		if (!isUpgraded(network, peer)) return { inbound: "unknown", untested: "older_release" };
 		this.#asked += 1;
 		if (this.#asked > MAX_ASKED) return { inbound: "unknown", untested: "not_asked" };
 
@@ -74,11 +72,6 @@ export class InboundTest {
 		const arePrivate = await Promise.all(dialed.map(({ remoteAddr }) => prober.isPrivate(remoteAddr)));
 		return arePrivate.includes(true) ? seenAs : undefined;
 	}
-}
-
-/** Whether a member dials back, and tells a candidate its time. */
-export function isUpgraded({ versions }: Libp2pNetwork, peer: PeerId): boolean {
-	return lackedBy(versions.of(peer), ["edition-5"]).length === 0;
 }
 
 /**

@@ -6,7 +6,7 @@ import { chooseFailure, classifyHost, showAddress } from "../../network/libp2p/d
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
 import { byRelay } from "../../network/libp2p/wire/circuits.ts";
 import { blameClock, findSkewSeconds } from "./clock.ts";
-import { explainInbound, InboundTest, isUpgraded } from "./inbound.ts";
+import { explainInbound, InboundTest } from "./inbound.ts";
 import { type Machine, readEndpoints } from "./machine.ts";
 import { OutboundTest } from "./outbound.ts";
 import { writeRequest } from "./requestText.ts";
@@ -115,13 +115,10 @@ async function testRelays(network: Libp2pNetwork, outbound: OutboundTest): Promi
 
 /** Returns how many seconds each connected member's clock is ahead of this machine's. */
 async function compareClocks(
-	{ network, isMember, nowMs }: ReachSubject,
+	{ network, nowMs }: ReachSubject,
 	members: ReadonlySet<PeerId>,
 ): Promise<Map<PeerId, number>> {
-	// Earlier releases count a candidate's request for the time as a fault.
-	const asked = network
-		.peers()
-		.filter(({ peer }) => members.has(peer) && (isMember || isUpgraded(network, peer)));
+	const asked = network.peers().filter(({ peer }) => members.has(peer));
 	const aheadMs = await askTime({ peers: () => asked, request: network.request.bind(network) }, nowMs);
 	return new Map([...aheadMs].map(([peer, ms]) => [peer, Math.round(ms / 1000) || 0]));
 }

@@ -205,7 +205,6 @@ export class LinkPool {
 				heartbeat: this.#heartbeat,
 				members: () => this.#deps.membership.members().length,
 				lastSeenMs: () => lastSeenOn(connection),
-				excuses: (from) => versions.excuses(from),
 				onClose: (closed) => this.#remove(closed),
 			});
 		} catch (error) {

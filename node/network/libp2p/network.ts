@@ -3,7 +3,7 @@ import { performance } from "node:perf_hooks";
 import type { Connection } from "@libp2p/interface";
 import { AlthingError } from "#crypto/error.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
-import { SPOKEN } from "#protocols/version.ts";
+import { PROTOCOL_VERSION } from "#protocols/version.ts";
 import { buildId } from "../../build.ts";
 import { Handlers, type Openness } from "../channels.ts";
 import { PayloadLimits } from "../payloadLimits.ts";
@@ -110,8 +110,9 @@ export class Libp2pNetwork implements Network {
 		const classify = (peer: PeerId): PeerClass => membership.classify(peer);
 		const nameOf = (peer: PeerId): string =>
 			membership.members().find((member) => member.peer === peer)?.organization ?? peer;
-		const ours = { ...SPOKEN, softwareVersion: options.softwareVersion, build: buildId() };
-		this.versions = new PeerVersions({ ours, withheld: options.withheld, log, nameOf, nowMs: this.#nowMs });
+		const { softwareVersion, fastRounds = true } = options;
+		const ours = { protocolVersion: PROTOCOL_VERSION, softwareVersion, build: buildId(), fastRounds };
+		this.versions = new PeerVersions({ ours, log, nameOf });
 		this.failures = new LinkFailures({ log, nameOf, isRelay: (peer) => this.relays.uses(peer) });
 		this.prober = new Prober({
 			privateKey: () => privateKeyOf(options.identitySeed),
@@ -193,7 +194,6 @@ export class Libp2pNetwork implements Network {
 			log,
 			handlers: this.#handlers,
 			conduct: this.#conduct,
-			versions: this.versions,
 			payloads: new AheadReceiver({ payloads: this.#received, conduct: this.#conduct, members }),
 			classify,
 			introduce: (peer, introduction) => membership.introduce?.(peer, introduction),
@@ -421,7 +421,7 @@ export class Libp2pNetwork implements Network {
 				lastSeenMs,
 				addresses,
 				bytesIn,
-				bytesOut: this.#traffic.deliveredTo(peer, link?.window?.unconfirmedBytes ?? 0),
+				bytesOut: this.#traffic.deliveredTo(peer, link?.window.unconfirmedBytes ?? 0),
 				...this.versions.of(peer),
 				...(link === undefined && { failure: this.failures.of(peer) }),
 			};

@@ -2,7 +2,6 @@
 
 import type { Registry } from "prom-client";
 import type { PeerId } from "#crypto/primitives/identity.ts";
-import type { OptionalCapability } from "#protocols/version.ts";
 import type { Connector } from "../../outbound/connector.ts";
 import type { ServerCertificate } from "../../outbound/serverCertificate.ts";
 import { MAX_JOB_PAYLOAD_BYTES } from "../port.ts";
@@ -156,7 +155,7 @@ export interface NetworkOptions {
 	readonly metrics?: Registry;
 	/** Sent to peers in the hello. */
 	readonly softwareVersion: string;
-	/** The capabilities that the hello leaves out. */
-	readonly withheld?: readonly OptionalCapability[];
+	/** Whether this node takes part in fast rounds, which its hello states. Defaults to true. */
+	readonly fastRounds?: boolean | undefined;
 	readonly charterVersion: () => number;
 }

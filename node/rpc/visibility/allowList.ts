@@ -167,14 +167,14 @@ const AUDITOR_FIELDS: Readonly<Record<string, string>> = {
 export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	...AUDITOR_FIELDS,
 	"node.status": `${MEMBER} version commit{ hash modified } startedAt dataDirectory addresses backend ready
-		federation{ id name charterVersion unconfirmed } pausedRenewal diskFull connectedPeers runningJobs queuedJobs
+		federation{ id name charterVersion unconfirmed } pausedRenewal diskFull upgrades connectedPeers runningJobs queuedJobs
 		brokenLinks{ ${BROKEN_LINK} } carriedLinks{ pair{ ${MEMBER} } sizeBytes }
 		work{ job outstanding tasks threadSeconds longestWaitSeconds }`,
 	"peer.list": `peers{ ${MEMBER} member connected via rttMs lastSeenAt addresses bytesIn bytesOut software build
 		protocolVersion capabilities lacks lackedHere ${UPGRADE} failure{ step address reason advice
 		obstacle{ code host port proxy status issuer validFrom validTo skewSeconds } } }`,
 	"federation.show": `id name charterVersion charterHash standing members{ ${MEMBER} connected self withoutRecords } corruption
-		quorum mayBeDown neededForRounds protection unconfirmed pending{ ${PENDING} } *rules ${SIGNATURE}`,
+		quorum mayBeDown neededForRounds protection unconfirmed upgrades pending{ ${PENDING} } *rules ${SIGNATURE}`,
 	"federation.charter": `version charter ${SIGNATURE}`,
 	"federation.rules": "charterVersion file",
 	"federation.preview": `${REVIEW} charterVersion approvalsNeeded`,

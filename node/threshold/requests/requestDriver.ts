@@ -21,14 +21,13 @@ import {
 } from "#protocols/threshold/requests/index.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { MachineDriver } from "../../machineDriver.ts";
-import { isExcused } from "../../network/excuses.ts";
 import type { Network } from "../../network/port.ts";
 
 const CHANNEL = "key-requests";
 
 export interface RequestDriverOptions {
 	readonly self: SigningKey;
-	readonly network: Pick<Network, "send" | "onMessage" | "versions"> & {
+	readonly network: Pick<Network, "send" | "onMessage"> & {
 		reportFault?(peer: PeerId, code: string): void;
 	};
 	/** Returns the key's current epoch, with this node's share. */
@@ -85,7 +84,6 @@ export class RequestDriver {
 			try {
 				message = decodeKeyRequestMessage(body);
 			} catch (error) {
-				if (isExcused(network, from, error)) return;
 				log.warn({ peer: from, err: error }, "a key request was dropped");
 				network.reportFault?.(from, "threshold.malformed");
 				return;

@@ -16,11 +16,6 @@ import type { PublicComputations } from "../wire/computations.ts";
 import { MAX_COHORT } from "../wire/limits.ts";
 import { projectionBits, type ValidationOutcome, type ValidationRules } from "./validationRules.ts";
 
-export interface RelayingOptions {
-	/** Whether a member has the capability `edition-5`. */
-	readonly isSpokenBy: (peer: PeerId) => boolean;
-}
-
 export interface AggregationConfig {
 	/** Hex id of the federation. */
 	readonly federationId: string;
@@ -75,11 +70,6 @@ export interface AggregationConfig {
 	readonly keptInputBytes?: number | undefined;
 	/** Whether to derive the pair keys that fast sessions need. Members need not agree on this value. */
 	readonly keepsPairKeys?: boolean | undefined;
-	/**
-	 * Lets the members of a ring pass shares and payloads to each other, which spares the coordinator's link. Members
-	 * need not agree on this value.
-	 */
-	readonly relaying?: RelayingOptions | undefined;
 	/** The stored state of the session from before a restart: the `held` of an accepted proposal. */
 	readonly held?: ByteParts | undefined;
 	readonly random: RandomBytes;

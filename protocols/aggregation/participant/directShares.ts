@@ -25,8 +25,6 @@ export function sendDirectShares(
 	out: Outbox,
 ): void {
 	const { graph, self, coordinator } = context;
-	// Any other coordinator forwards every share itself.
-	if (self !== coordinator && !context.relaysWith(coordinator)) return;
 	const receivers = graph
 		.neighboursOf(self)
 		.filter((peer) => peer !== coordinator && roster.adverts.has(peer) && context.relaysWith(peer));

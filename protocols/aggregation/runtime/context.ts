@@ -48,7 +48,7 @@ export class Context {
 
 	/** Whether this node may send another member the messages of AGG-15 and AGG-16. */
 	relaysWith(peer: PeerId): boolean {
-		return this.isSparse && peer !== this.self && this.config.relaying?.isSpokenBy(peer) === true;
+		return this.isSparse && peer !== this.self;
 	}
 
 	/** The electorate. */

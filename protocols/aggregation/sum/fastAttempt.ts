@@ -64,7 +64,7 @@ export class FastAttempt {
 
 	relay(out: SumCollector, effects: FastEffects = {}): void {
 		for (const { to, message, blob } of effects.send ?? [])
-			if (this.#options.fast?.isSpokenBy(to)) out.send(to, { kind: "fast", body: canonical(message) }, blob);
+			if (this.#options.fast?.isAllowedBy(to)) out.send(to, { kind: "fast", body: canonical(message) }, blob);
 		relayLocal(out, FAST, effects);
 		// The leader cannot check this node's shares, so their dealer could get one leader after another replaced.
 		if (this.#path?.session?.hasBadShare) this.#options.fast?.keys.forgo();

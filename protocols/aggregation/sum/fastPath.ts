@@ -21,8 +21,8 @@ export interface FastOptions extends Pick<FastConfig, "isPipelined" | "minimumSc
 	readonly keys: PairKeys;
 	/** The survivors of the previous round; empty if it has no sum. */
 	readonly survivors: readonly PeerId[];
-	/** Whether a member has announced the capability. */
-	readonly isSpokenBy: (member: PeerId) => boolean;
+	/** Whether a member's operator allows fast rounds. */
+	readonly isAllowedBy: (member: PeerId) => boolean;
 }
 
 /** Returns the configuration of a round's fast session, or undefined if it can have none. All members agree on this. */
@@ -98,17 +98,19 @@ export class FastPath {
 	}
 
 	/**
-	 * Begins the session. A linked member outside U forces a full round, so that no omission lasts. Absent members must have
-	 * the capability too, because they may return and need this round's result.
+	 * Begins the session. A linked member outside U forces a full round, so that no omission lasts. Absent members must allow
+	 * fast rounds too, because they may return and need this round's result.
 	 * @param linked the connected members, and this node
 	 * @returns undefined if this node is not ready
 	 */
 	begin(linked: ReadonlySet<PeerId>): FastEffects | undefined {
 		const { electorate, selected, self, round } = this.#config;
-		const isSpoken = electorate.members.every((peer) => peer === self.peer || this.#options.isSpokenBy(peer));
+		const isAllowed = electorate.members.every(
+			(peer) => peer === self.peer || this.#options.isAllowedBy(peer),
+		);
 		const isWhole = electorate.members.every((peer) => linked.has(peer) === selected.includes(peer));
 		const mates = selected.filter((peer) => peer !== self.peer);
-		const keys = isSpoken && isWhole ? this.#options.keys.take(round, mates) : undefined;
+		const keys = isAllowed && isWhole ? this.#options.keys.take(round, mates) : undefined;
 		if (keys === undefined) return undefined;
 		this.#session = new FastSession(this.#config, { keys });
 		for (const key of keys.values()) key.fill(0);

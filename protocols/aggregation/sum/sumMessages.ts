@@ -25,7 +25,7 @@ export const sumMessages = [
 	z.strictObject({ kind: z.literal("cohort"), message: z.discriminatedUnion("kind", [...messages]) }),
 	/** A message of the cohort tree, above the cohorts' own sums. */
 	z.strictObject({ kind: z.literal("tree"), body: bytesUpTo(MAX_SESSION_BYTES) }),
-	/** A message of the fast session, with any statement that the same step signed. Needs the capability `fast-rounds`. */
+	/** A message of the fast session, with any statement that the same step signed. */
 	z.strictObject({
 		kind: z.literal("fast"),
 		body: bytesUpTo(MAX_SESSION_BYTES),

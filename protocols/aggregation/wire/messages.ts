@@ -180,7 +180,7 @@ const openedPart = z.strictObject({
 
 const edgeSeeds = perNeighbour(z.strictObject({ peer, seed: hash }));
 
-/** The member to ask for the payload, which is then left out. Needs the capability `edition-5`. */
+/** The member to ask for the payload, which is then left out. */
 const relay = peer.optional();
 
 const header = z.discriminatedUnion("kind", [rosterHeader, shareSetHeader, proposalHeader]);
@@ -239,7 +239,7 @@ function messageSchema(computations: PublicComputations) {
 			/** `sealed` is empty for a mate whose shares the receiver does not hold. */
 			dealt: perNeighbour(z.strictObject(dealt)),
 		}),
-		/** One entry of `shares`, sent by its dealer. Needs the capability `edition-5`, like the next two. */
+		/** One entry of `shares`, sent by its dealer. */
 		z.strictObject({ kind: z.literal("directShare"), ...dealt }),
 		/** The hash of each neighbor's bundle, in graph order. It is all zeros for a neighbor that has not shared. */
 		z.strictObject({

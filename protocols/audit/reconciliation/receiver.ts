@@ -73,21 +73,16 @@ export class Receiver {
 		return { cursor: this.#cursor, prove: this.#claims.ask(cosigned) };
 	}
 
-	/**
-	 * @param isNewer whether the sender's build may write entries that this one cannot read. Messages that such an answer
-	 *   leaves out are unconfirmed, as if it had not answered. Its readable entries are checked as always.
-	 */
-	answered({ cursor, statements, underWay, proofs }: Answer, isNewer = () => false): Finding[] {
+	answered({ cursor, statements, underWay, proofs }: Answer): Finding[] {
 		this.#lastAnswered = this.#questions;
 		if (this.#forgotten > 0) return this.giveUp();
 		const isUnbroken =
 			cursor.session === this.#cursor?.session && cursor.next - statements.length === this.#cursor.next;
 		this.#cursor = cursor;
 		const unproven = this.#claims.check(proofs);
-		const { counterparts, missing, unclaimed, hasIgnored } = this.#take(statements);
+		const { counterparts, missing, unclaimed } = this.#take(statements);
 		const unstated = this.#arrived.splice(0, this.#early).filter((hash) => !this.#expected.take(hash));
-		const isComplete = isUnbroken && !(hasIgnored && statements.some((one) => !readEntry(one)) && isNewer());
-		const unexcused = isComplete ? unstated.filter((hash) => !this.#excused.take(hash)).length : 0;
+		const unexcused = isUnbroken ? unstated.filter((hash) => !this.#excused.take(hash)).length : 0;
 		// An excused message still counts as unstated, so a sender that fakes a restart cannot hide it as in
 		// flight.
 		if (!isUnbroken) for (const hash of [...underWay, ...this.#arrived]) this.#excused.add(hash);
@@ -127,7 +122,6 @@ export class Receiver {
 		counterparts: Finding[];
 		missing: number;
 		unclaimed: number;
-		hasIgnored: boolean;
 	} {
 		const here = new Tally();
 		for (const hash of this.#arrived) here.add(hash);
@@ -156,7 +150,7 @@ export class Receiver {
 			const own = { ...facts, peer: this.#peer, messages, senderIndex: index, senderLeafHash: toHex(hash) };
 			if (messages > 0) counterparts.push({ type: "messages.received", job, facts: own });
 		}
-		return { counterparts, missing, unclaimed, hasIgnored: opened.length < statements.length };
+		return { counterparts, missing, unclaimed };
 	}
 
 	/**

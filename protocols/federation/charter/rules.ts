@@ -119,9 +119,7 @@ export const rulesSchema = z.strictObject({
 				.describe("How long a proposal stays open, such as `14d`, unless the job has its own `expires`."),
 		})
 		.optional()
-		.describe(
-			"What the submitting node writes into a new job. A build without the capability `waiting` cannot read a charter that has, or ever had, this rule.",
-		),
+		.describe("What the submitting node writes into a new job."),
 	thresholdKey: z
 		.strictObject({
 			threshold: z

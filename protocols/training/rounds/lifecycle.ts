@@ -47,7 +47,7 @@ interface LifecycleParts {
 	readonly rounds: OpenRounds;
 	readonly consent: Consent;
 	readonly catchUp: Pick<CatchUp, "sendStatus" | "prove" | "proofOf">;
-	readonly comparison: ResultComparison | undefined;
+	readonly comparison: ResultComparison;
 	/** The rounds whose sums this node had given up before it restarted. */
 	readonly closed: ReadonlySet<number>;
 }
@@ -198,7 +198,7 @@ export class RoundLifecycle {
 	/** Continues from a result that this node computed. The next round's decision certifies it. */
 	computed(out: Collector, content: RoundResult, state: JobState, nowMs: number): void {
 		const next = checkpointAfter(content, state);
-		this.#parts.comparison?.noteComputed(out, content);
+		this.#parts.comparison.noteComputed(out, content);
 		if (this.#parts.chain.accepts(next)) this.advance(out, { kind: "computed", content }, next, nowMs);
 	}
 
@@ -230,7 +230,7 @@ export class RoundLifecycle {
 		// A round's rules derive from its starting checkpoint, so the round is rebuilt when that is replaced.
 		if (chain.head.round === head.round) rounds.suspend(head.round);
 		chain.advance(head);
-		comparison?.noteHead(out, before);
+		comparison.noteHead(out, before);
 		rounds.dropBefore(out, head.round - 1);
 		this.certifyIfProven(out, record.kind === "certified");
 		if (!chain.done) this.enter(out, nowMs);
@@ -264,7 +264,7 @@ export class RoundLifecycle {
 		const { impliedResult } = chain;
 		if (impliedResult !== undefined) this.#report(out, impliedResult);
 		chain.certifyHead(proof);
-		comparison?.noteCertified(out);
+		comparison.noteCertified(out);
 		if (head.round <= chain.recorded) out.output({ kind: "recovered", content: last });
 		else this.#report(out, last);
 		if (!chain.done) return;

@@ -14,7 +14,6 @@ const NAMES = {
 	"by statement": "SignedStatement",
 	"slot value votes": "OnePhaseCertificate",
 	"voter signature": "OnePhaseVote",
-	"ballot proposal": "EarlierVote",
 	votes: "OnePhaseProof",
 	"id approvals": "PendingRequest",
 	"charter approvals": "CharterProposal",

@@ -85,11 +85,6 @@ export function rulesOf({ version }: Pick<EmbeddedEntry, "version">): RulesVersi
 	return version ?? 1;
 }
 
-/** Whether only a build with the capability `revised-embeddings` knows the rules of one of these columns. */
-export function hasRevisedRules(columns: readonly EmbeddedEntry[]): boolean {
-	return columns.some((column) => rulesOf(column) > 1);
-}
-
 /** Describes a column for people, such as `text, as 384 numbers from Xenova/all-MiniLM-L6-v2`. */
 export function embeddingText({ kind, width, encoder }: EmbeddedColumn): string {
 	return `${kind}, as ${width} numbers from ${encoder?.name ?? "hashed words"}`;

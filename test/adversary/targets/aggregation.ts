@@ -233,7 +233,6 @@ const scenarios = [
 		],
 		{
 			options: RING,
-			rules: () => ({ relaying: { isSpokenBy: () => true } }),
 			script(cohort) {
 				for (const dealer of cohort.peers.keys()) lose(cohort, dealer, 6, "directShare", PHASE_MS);
 			},

@@ -11,7 +11,7 @@ const PHASE_MS = 3000;
 const KEY = new Uint8Array(32).fill(6);
 /** With this seed the leader owns a slice too. */
 const SCATTERED: Setting = {
-	options: { seed: new Uint8Array(32).fill(2), fast: { isSpokenBy: () => true, minimumScatteredLength: 1 } },
+	options: { seed: new Uint8Array(32).fill(2), fast: { isAllowedBy: () => true, minimumScatteredLength: 1 } },
 };
 const BOUND = { coordinates: 20, privateInputs: true, normBound: 255_000 * Math.sqrt(20) };
 /** Proofs dominate a run's time, so there are only four members, and round 0, whose state is zero, has none. */
@@ -29,7 +29,7 @@ const PIPELINED: Setting = {
 	...VALIDATED,
 	options: {
 		...VALIDATED.options,
-		fast: { isSpokenBy: () => true, minimumScatteredLength: 1, isPipelined: true },
+		fast: { isAllowedBy: () => true, minimumScatteredLength: 1, isPipelined: true },
 	},
 };
 const SEVEN: Setting = { job: { members: 7, corruption: 2 } };

@@ -1,10 +1,7 @@
-/** Changes of the charter: new rules, an expulsion, a join, a handover, and votes left open by an upgrade. */
-import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import type { SigningKey } from "#crypto/primitives/identity.ts";
 import type { Ballot } from "#protocols/decision/index.ts";
 import {
 	type ChangeRequest,
-	requestIdOf,
 	signChangeRequest,
 	signVerdict,
 	type Verdict,
@@ -33,7 +30,7 @@ import { leadersOf } from "#protocols/federation/version/proposal.ts";
 import { type Envelope, MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
 import { castBallot } from "../../protocols/decision/castBallots.ts";
-import { decided, voted } from "../../protocols/federation/links.ts";
+import { decided } from "../../protocols/federation/links.ts";
 import { declarationOf, START, seededRandomForTests } from "../../protocols/federation/simulation.ts";
 import { isSame } from "../harness/changes.ts";
 import type { Run, Scenario, Signer, Target } from "../harness/target.ts";
@@ -80,7 +77,6 @@ const JOINS = MEMBERS.slice(1).map((index) =>
 );
 const SECOND_VERSION = FOUNDED.next(JOINS, AT);
 const DECIDED = FOUNDED.extend(decided(FOUNDED, SECOND_VERSION, KEYS));
-const VOTED = FOUNDED.extend(voted(FOUNDED, SECOND_VERSION, KEYS));
 
 function chainOf(members: number, assumedCorruptFraction: number): CharterChain {
 	const rules = { ...RULES, assumedCorruptFraction };
@@ -327,26 +323,6 @@ function handover(cheaters: readonly number[], chain: CharterChain): Run<Federat
 	);
 }
 
-/** Before an upgrade from protocol 1, the first members had voted for new rules. */
-function upgrade(cheaters: readonly number[], voters: number): Run<FederationMessage> {
-	const request = signChangeRequest(keyOf(1), federationId, AT, { kind: "rules", rules: NEW_RULES });
-	const charter = VOTED.next([request], AT);
-	const approvals = MEMBERS.slice(1).map((index) =>
-		signVerdict(keyOf(index), federationId, requestIdOf(request), true),
-	);
-	const proposal = { charter, approvals, attempt: 0, proposer: peerOf(0), signature: new Uint8Array(64) };
-	const slot = { ...charterSlot(federationId, 3), attempt: 0 };
-	const voteOf = (index: number) =>
-		encodeCanonical({
-			kind: "vote",
-			ballot: castBallot(keyOf(index), slot, charterHash(charter)),
-			proposal,
-		} as never);
-	return new Federation(VOTED, cheaters, (index) => (index < voters ? [voteOf(index)] : [])).runUntil(
-		hasNewRules,
-	);
-}
-
 const leaderOf = (chain: CharterChain, turn = 0) =>
 	KEYS.findIndex(({ peer }) => peer === leadersOf(chain)[turn]);
 const eachOf = (indices: readonly number[]) => indices.map((index) => [index]);
@@ -377,18 +353,6 @@ const scenarios: Scenario<FederationMessage>[] = [
 	{ name: "motion", coalitions: [[leaderOf(DECIDED)]], guarantees: "result", start: motion },
 	{ name: "expulsion", coalitions: eachOf(MEMBERS), guarantees: "result", start: expulsion },
 	{ name: "join", coalitions: eachOf([1, 2, 3, CANDIDATE]), guarantees: "result", start: join },
-	{
-		name: "two-earlier-votes",
-		coalitions: [[1]],
-		guarantees: "result",
-		start: (cheaters) => upgrade(cheaters, 2),
-	},
-	{
-		name: "three-earlier-votes",
-		coalitions: [[1]],
-		guarantees: "result",
-		start: (cheaters) => upgrade(cheaters, 3),
-	},
 	// Where the quorum is everybody, the cheater can block a change.
 	...among("two", chainOf(2, 0.2), "safety"),
 	// With the default fraction, two quorums of three members may share only the cheater.

@@ -10,13 +10,9 @@ import {
 } from "../../protocols/offers/offerSimulation.ts";
 import type { Run, Target } from "../harness/target.ts";
 
-/** It cannot read text columns, and publishes none. */
-const OLDER = 2;
-
 function start(cheaters: readonly number[], hasText: boolean): Run<OfferMessage> {
-	const latestOf = (index: number) => (hasText && index !== OLDER ? offersWithText : offersWith)(100 + index);
+	const latestOf = (index: number) => (hasText ? offersWithText : offersWith)(100 + index);
 	const simulation = new OfferSimulation();
-	if (hasText) simulation.older.add(PEERS[OLDER]!);
 	for (const [index, peer] of PEERS.entries()) {
 		simulation.at(1, () => simulation.publish(peer, offersWith(1 + index)));
 		simulation.at(3 * PAUSE_MS, () => simulation.publish(peer, latestOf(index)));
@@ -30,7 +26,7 @@ function start(cheaters: readonly number[], hasText: boolean): Run<OfferMessage>
 			// A cheater may show each member another list, so only honest members' lists are results.
 			const authors = [...PEERS.keys()].filter((author) => author !== index && !cheaters.includes(author));
 			const held = authors.map((author) => [
-				index === OLDER ? `${author} for the older` : author,
+				author,
 				simulation.machine(PEERS[index]!).offersOf(PEERS[author]!),
 			]);
 			return {
@@ -39,8 +35,7 @@ function start(cheaters: readonly number[], hasText: boolean): Run<OfferMessage>
 			};
 		},
 		isTrue(name, offers) {
-			const author = Number.parseInt(name, 10);
-			return isDeepStrictEqual(offers, name.endsWith("older") ? offersWith(100 + author) : latestOf(author));
+			return isDeepStrictEqual(offers, latestOf(Number(name)));
 		},
 	};
 }
@@ -59,7 +54,7 @@ export const target: Target<OfferMessage> = {
 		},
 		{
 			name: "text",
-			coalitions: [[0], [OLDER]],
+			coalitions: [[0]],
 			guarantees: "result",
 			start: (cheaters) => start(cheaters, true),
 		},

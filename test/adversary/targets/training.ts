@@ -21,7 +21,7 @@ const AWAY = (LEADER + 1) % SETTINGS.members;
 const aboveSessions = (message: TrainingMessage) =>
 	message.kind === "sum" && message.message.kind === "session" ? undefined : message;
 
-const PATIENCE = { awaitsTraining: true, isSpokenBy: () => true, linkBytes: () => new Map() };
+const PATIENCE = { awaitsTraining: true, linkBytes: () => new Map() };
 /** Longer than a phase. */
 const SLOW_TRAINING_MS = 8000;
 

@@ -24,8 +24,6 @@ class Member {
 	reconciliation!: Reconciliation;
 	/** What a dishonest log makes of an entry. */
 	forge = (entry: Entry) => entry;
-	/** Whether its hello announces something that the other lacks. */
-	isNewer = false;
 	isStalled = false;
 
 	found(type: EntryType): object[] {
@@ -80,7 +78,6 @@ class Pair {
 			});
 		const network: Partial<Network> = {
 			self,
-			versions: { of: () => ({}), excuses: () => other.isNewer },
 			peers: () => [{ peer, connected: true } as never],
 			onMessage: (prefix, handler) => handlers.onMessage(prefix, handler),
 			onRequest: (method, handler) => handlers.onRequest(method, handler, "members"),
@@ -184,19 +181,14 @@ describe("comparing what was sent with what was received", () => {
 		},
 	);
 
-	it.each([
-		[true, { time: "in another format" }, 0],
-		[false, { time: "in another format" }, 1],
-		[true, { type: "node.stopped" }, 1],
-	])(
-		"excuses only an unreadable entry of a newer sender (newer: %s, %o)",
-		async (isNewer, change, alarms) => {
+	it.each([{ time: "in another format" }, { type: "node.stopped" }])(
+		"shows an entry that was replaced by one with %o",
+		async (change) => {
 			const pair = await Pair.acquainted();
-			pair.a.isNewer = isNewer;
 			pair.a.forge = (entry) => ({ ...entry, ...change }) as Entry;
 			pair.send(1);
 			await pair.compare();
-			expect(pair.b.alarms).toHaveLength(alarms);
+			expect(pair.b.alarms).toHaveLength(1);
 		},
 	);
 

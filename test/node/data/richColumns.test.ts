@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { cellWriter } from "#node/models/cells.ts";
 import { codesOf } from "#node/models/rows.ts";
-import { readableWithout } from "#protocols/offers/offerList.ts";
 import { effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
 import { bucketName } from "#src/data/features/bucketName.ts";
 import { bucketOfText, unlistedCode } from "#src/data/features/buckets.ts";
@@ -184,13 +183,4 @@ it("a query reads a timestamp's day, and a hashed category by its text", async (
 		1, 0, -1, -1,
 	]);
 	expect(() => cellOf(records, { column: "code", categories: ["E11"] })).toThrow("public list");
-});
-
-it("a member without the capability is offered only the other schemas", () => {
-	const offers = new Map([
-		["plain", schemaOf({ at: { ...AT, kind: "date" } })],
-		["rich", SCHEMA],
-	]);
-	expect([...readableWithout(offers, ["rich-columns"]).keys()]).toEqual(["plain"]);
-	expect(readableWithout(offers, [])).toEqual(offers);
 });

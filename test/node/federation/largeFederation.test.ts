@@ -1,6 +1,5 @@
 import { expect, it, vi } from "vitest";
 import { encodeCanonical } from "#crypto/encoding/cbor.ts";
-import { requireUpgradedMembers } from "#node/federation/rules/enlargement.ts";
 import { reviewAmendment } from "#node/federation/rules/review.ts";
 import { amendedRules, foundingRules } from "#node/federation/rules/rulesFile.ts";
 import { requireFederationSize } from "#node/jobs/admission/federationSize.ts";
@@ -10,7 +9,6 @@ import { messageIn, packetOf } from "#node/network/longMessages.ts";
 import { MAX_MESSAGE_BYTES, type Packet } from "#node/network/port.ts";
 import { decodeAgreementMessage } from "#protocols/agreement/index.ts";
 import { decodeFederationMessage } from "#protocols/federation/index.ts";
-import { SPOKEN } from "#protocols/version.ts";
 import { STEPS } from "#protocols/wait.ts";
 import { MAX_MESSAGE_ITEMS } from "#protocols/wire.ts";
 import type { JobTraits } from "#src/jobs/traits.ts";
@@ -37,16 +35,6 @@ it("shows the amendment as weaker, and refuses the way back", () => {
 	expect(review({ maximumMembers: 256 }).refusal).toContain("cannot return");
 	expect(review({ thresholdKey: { refreshDays: 3 } }).refusal).toContain("no effect");
 	expect(review({ maximumMembers: 257 }).refusal).toBeUndefined();
-});
-
-it.each([{}, { capabilities: ["fast-rounds"] }])("waits for a member whose hello is %j", (hello) => {
-	const [self, old] = [head.members[0]!.peer, head.members[1]!];
-	const versions = { of: (peer: string) => (peer === old.peer ? hello : SPOKEN) };
-	expect(() => requireUpgradedMembers(head, LARGE, self, versions)).toThrow(
-		`First, ${old.organization} must`,
-	);
-	requireUpgradedMembers(head, head.rules, self, versions);
-	requireUpgradedMembers(head, LARGE, self, { of: () => SPOKEN });
 });
 
 it("refuses a job that was proposed while there was a key", async () => {

@@ -111,14 +111,10 @@ it("tells the approver that a job names an earlier charter", async () => {
 	]);
 });
 
-it("says that it must upgrade for a newer member's job that it cannot read", async () => {
-	node.newer = node.keys[1]!.peer;
-	const codes = [1, 2].map((member) => {
-		const proposal = node.proposal(member, { ...digitsJob(), novel: true } as never);
-		node.hear(member, proposal);
-		return node.jobs.show({ job: jobIdOf(proposal) }).catch(({ code }) => code);
-	});
-	expect(await Promise.all(codes)).toEqual(["job.upgrade_needed", "job.not_found"]);
+it("drops a job that it cannot read, and does not answer", async () => {
+	const proposal = node.proposal(1, { ...digitsJob(), novel: true } as never);
+	node.hear(1, proposal);
+	await expect(node.jobs.show({ job: jobIdOf(proposal) })).rejects.toMatchObject({ code: "job.not_found" });
 	expect(node.said).toEqual([]);
 });
 

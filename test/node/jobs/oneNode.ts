@@ -77,8 +77,6 @@ export class OneNode {
 	hasData = false;
 	/** Of the charter, where they are not as usual. */
 	rules: object = {};
-	/** The member whose hello announces something that this build lacks. */
-	newer: PeerId | undefined;
 	readonly earlierCharters: Charter[] = [];
 	#jobs: Jobs | undefined;
 	#directory = "";
@@ -243,7 +241,7 @@ export class OneNode {
 	#network() {
 		return {
 			self: this.#key(0).peer,
-			versions: { of: () => ({}), excuses: (peer: PeerId) => peer === this.newer },
+			versions: { of: () => ({}), allowsFastRounds: () => false },
 			send: async (to: PeerId, channel: string, { body }: Packet) => {
 				if (channel.startsWith("agreement/")) this.said.push({ to, message: decodeAgreementMessage(body) });
 			},

@@ -33,6 +33,8 @@ const hello: Hello = {
 	charterVersion: 1,
 	messagesPerSecond: 1000,
 	maxBlobBytes: 1000,
+	aheadMemoryBytes: 0,
+	fastRounds: true,
 };
 
 const helloFrame = (change: Partial<Hello> = {}): Uint8Array =>
@@ -99,24 +101,14 @@ it("names the older side of a version mismatch", async () => {
 });
 
 // Spec: VER-3
-it.each([
-	[["teleport"], 0],
-	[[], 1],
-])(
-	"counts a frame of an unknown type against a member unless it is newer (%j)",
-	async (capabilities, faults) => {
-		const a = await startNode("a", new TestMembership(["a", "b"]));
-		const stream = await rogueStream(await startRogue("b"), a, names.control);
-		const answers: number[] = [];
-		const wire = new Wire(stream, 2_000_000, { onFrame: (frame) => answers.push(frame[0]!), onEnd() {} });
-		await wire.write(
-			Buffer.concat([helloFrame({ capabilities }), encodeFrame(99 as never, 1), encodeFrame(FRAME.ping, 2)]),
-		);
-		await until(() => answers.length === 3 || a.status().faults > 0, "the frames are handled");
-		expect(a.status().faults).toBe(faults);
-		if (faults === 0) expect(answers).toEqual([FRAME.helloAnswer, FRAME.failure, FRAME.pong]);
-	},
-);
+it("counts a frame of an unknown type against a member", async () => {
+	const a = await startNode("a", new TestMembership(["a", "b"]));
+	const stream = await rogueStream(await startRogue("b"), a, names.control);
+	const wire = new Wire(stream, 2_000_000, { onFrame() {}, onEnd() {} });
+	await wire.write(Buffer.concat([helloFrame(), encodeFrame(99 as never, 1)]));
+	await until(() => a.status().faults > 0, "the frame is handled");
+	expect(a.status().faults).toBe(1);
+});
 
 // Spec: ENC-7
 it("cuts off a member that announces a frame above the limit, allocating nothing for it", async () => {

@@ -27,7 +27,13 @@ async function linked(heartbeat = new Heartbeat(DEFAULT_LIMITS.heartbeatMs)) {
 	});
 	const connection = { remotePeer: "peer", newStream: async () => stream, abort() {} };
 	const { messagesPerSecond, maxBlobBytes } = DEFAULT_LIMITS;
-	const versions = { protocolVersion: 1, softwareVersion: "test", charterVersion: 1 };
+	const versions = {
+		protocolVersion: 1,
+		softwareVersion: "test",
+		charterVersion: 1,
+		aheadMemoryBytes: 0,
+		fastRounds: true,
+	};
 	const link = await Link.open(connection as unknown as Connection, {
 		limits: DEFAULT_LIMITS,
 		heartbeat,
@@ -36,7 +42,6 @@ async function linked(heartbeat = new Heartbeat(DEFAULT_LIMITS.heartbeatMs)) {
 		members: () => 2,
 		nowMs: () => Date.now(),
 		lastSeenMs: () => peer.seenMs,
-		excuses: () => false,
 		onClose() {},
 	});
 	await pass(80);

@@ -76,6 +76,8 @@ describe("hello", () => {
 		charterVersion: 4,
 		messagesPerSecond: 100,
 		maxBlobBytes: 1000,
+		aheadMemoryBytes: 0,
+		fastRounds: true,
 	};
 	const code = (theirs: Partial<Hello>): string => {
 		try {

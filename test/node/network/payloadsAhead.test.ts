@@ -33,12 +33,6 @@ describe("delays", () => {
 		expect([await sent, node.payloads.permitsTaken]).toEqual(["acknowledged", 0]);
 	});
 
-	it("a peer without the capability gets the exchange of four more delays", async () => {
-		const link = await SteppedLink.to(new Receiving({}, []));
-		void link.send("vector", filled(600_000));
-		expect(await link.delaysUntil(1)).toBe(2 + 4);
-	});
-
 	it("no message waits for the acknowledgment of an earlier one", async () => {
 		const node = new Receiving();
 		const link = await SteppedLink.to(node);

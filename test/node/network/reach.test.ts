@@ -283,16 +283,13 @@ describe("a member that is connected", { tags: ["slow"] }, () => {
 		expect((await test(a)).members).toMatchObject([{ inbound: "failed" }]);
 	});
 
-	it("gives an unknown inbound result if it is older or does not answer, and that is no failure", async () => {
+	it("gives an unknown inbound result if it does not answer, and that is no failure", async () => {
 		const b = await startMember("b", { a: [] });
 		const a = await startMember("a", { b: b.addresses() });
 		b.stopDialingBack();
 		b.onRequest("dial-back", async () => ({ body: encodeCanonical({ reached: true, seenAs: "Run this" }) }));
-		expect((await test(a)).members).toMatchObject([{ inbound: "unknown", untested: "no_answer" }]);
-
-		vi.spyOn(a.versions, "of").mockReturnValue({ software: "althing 0.4.0", capabilities: ["succession"] });
 		const report = await test(a);
-		expect(report.members).toMatchObject([{ inbound: "unknown", untested: "older_release" }]);
+		expect(report.members).toMatchObject([{ inbound: "unknown", untested: "no_answer" }]);
 		expect(routeChecks(report).map(({ state }) => state)).toEqual(["ok", "ok", "ok"]);
 	});
 

@@ -16,7 +16,6 @@ import { PayloadSender } from "#node/network/libp2p/payloads/payloadSender.ts";
 import { FRAME } from "#node/network/libp2p/wire/frames.ts";
 import { PayloadLimits } from "#node/network/payloadLimits.ts";
 import type { SendOptions } from "#node/network/port.ts";
-import { SPOKEN } from "#protocols/version.ts";
 import { bytes, silentLog as log, string } from "./fixtures.ts";
 
 /** What 100 Mbit/s carry in a one-way delay of 40 ms. */
@@ -83,7 +82,7 @@ export class Receiving {
 	/** Whether the handler refuses the messages that it sees. */
 	isBusy = false;
 
-	constructor(limits: Partial<NetworkLimits> = {}, capabilities = SPOKEN.capabilities) {
+	constructor(limits: Partial<NetworkLimits> = {}) {
 		this.limits = { ...DEFAULT_LIMITS, firstWindowBytes: 16 * 2 ** 20, ...limits };
 		this.sizes = new PayloadLimits(this.limits);
 		const fault = (_: string, code: string) => this.faults.push(code);
@@ -97,13 +96,18 @@ export class Receiving {
 		this.payloads = new PayloadReceiver({ ...shared, members: () => this.members, accepts: () => true });
 		const { messagesPerSecond, maxBlobBytes } = this.limits;
 		this.hello = () => ({
-			...{ ...SPOKEN, capabilities, softwareVersion: "test", federation: "test", charterVersion: 1 },
+			...{
+				protocolVersion: 1,
+				fastRounds: true,
+				softwareVersion: "test",
+				federation: "test",
+				charterVersion: 1,
+			},
 			...{ messagesPerSecond, maxBlobBytes, aheadMemoryBytes: this.payloads.aheadMemoryBytes },
 		});
 		this.server = new ControlServer({
 			...{ ...shared, handlers, hello: this.hello, onHello() {}, onMismatch() {} },
 			payloads: new AheadReceiver({ payloads: this.payloads, conduct, members: () => this.members }),
-			versions: { of: () => ({}), excuses: () => false },
 			classify: () => "member",
 			sendPayload: () => Promise.reject(new Error("no requests")),
 		});
@@ -212,7 +216,6 @@ export class SteppedLink {
 			members: () => this.#node.members,
 			nowMs,
 			lastSeenMs: () => 0,
-			excuses: () => false,
 		}).then((link) => Object.assign(this, { link }).link);
 	}
 }

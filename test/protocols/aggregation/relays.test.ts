@@ -24,10 +24,8 @@ const COORDINATOR = PEERS[0] as PeerId;
 const RELAYS = 4;
 /** Long enough that the coordinator repeats no payload within a test's bound. */
 const PHASE_MS = 60_000;
-const NEW_KINDS = ["directShare", "shareList", "missingShares"];
 
-/** @param older members without the capability */
-function relayingCohort(options: CohortOptions = {}, older: readonly PeerId[] = []) {
+function relayingCohort(options: CohortOptions = {}) {
 	const cohort = new CohortSimulation({
 		members: PEERS.length,
 		keys: KEYS,
@@ -38,9 +36,6 @@ function relayingCohort(options: CohortOptions = {}, older: readonly PeerId[] = 
 		configure: (config) => ({
 			...config,
 			phaseTimeoutMs: PHASE_MS,
-			relaying: older.includes(config.self.peer)
-				? undefined
-				: { isSpokenBy: (peer) => !older.includes(peer) },
 		}),
 		...options,
 	});
@@ -76,20 +71,6 @@ test("the coordinator forwards no share, and sends each payload to the relays al
 		...Array(RELAYS).fill("propose"),
 		...Array(RELAYS).fill("opening"),
 	]);
-	expect(blames(cohort)).toEqual([]);
-});
-
-// Spec: VER-2
-test.each([
-	["some members", [PEERS[3], PEERS[8], PEERS[9]]],
-	["the coordinator", [COORDINATOR]],
-])("%s without the capability get only the earlier messages", (_, older) => {
-	const { cohort, traffic } = relayingCohort({}, older as PeerId[]);
-	expectWholeSum(cohort, 2000);
-	for (const { message } of traffic.filter(({ to }) => older.includes(to))) {
-		expect(NEW_KINDS).not.toContain(message.kind);
-		expect(message).not.toHaveProperty("relay");
-	}
 	expect(blames(cohort)).toEqual([]);
 });
 
@@ -290,7 +271,7 @@ test.each([...LAST_WORDS, "directShare", "sumRequest", "sum", "opening"] as cons
 		const { cohort } = relayingCohort({
 			lossProbability: 0.03,
 			cohort: { ...RING, holders: 6 },
-			configure: (config) => ({ ...config, relaying: { isSpokenBy: () => true } }),
+			configure: (config) => config,
 		});
 		// The first two, because only some members send the last three kinds.
 		const drops = new Map<number, CohortMessage["kind"]>();
@@ -331,13 +312,6 @@ test.each(["sum", "opening"] as const)(
 		expect(expectAgreement(cohort, others)).toEqual(PEERS);
 	},
 );
-
-// Spec: AGG-15
-test("dealers send no direct shares under a coordinator that cannot list them", () => {
-	const { cohort, sent } = relayingCohort({}, [COORDINATOR]);
-	expectWholeSum(cohort, 2000);
-	expect(sent("directShare")).toHaveLength(0);
-});
 
 // Spec: AGG-15, AGG-16
 test("members that reach only the coordinator get the sum", () => {

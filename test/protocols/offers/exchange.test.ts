@@ -15,7 +15,7 @@ import {
 } from "#protocols/offers/offerList.ts";
 import { registeredSchemaShape } from "#src/data/schema.ts";
 import type { Envelope } from "#testnet/simulate/machines.ts";
-import { OfferSimulation, offersWith, offersWithText, PEERS } from "./offerSimulation.ts";
+import { OfferSimulation, offersWith, PEERS } from "./offerSimulation.ts";
 
 const [A, B, C] = PEERS as [string, string, string];
 const SETTLE_MS = 4 * PAUSE_MS;
@@ -203,18 +203,4 @@ describe("a list", () => {
 		const own = registeredSchemaShape.parse({ name: "s", features: { scale: "unit", columns } });
 		expect(Buffer.from(encodeOffers(new Map([["a", own]]))).includes("comma")).toBe(false);
 	});
-});
-
-it("sends a build without text columns the other offers, and all of them once it has upgraded", () => {
-	const net = new OfferSimulation();
-	net.older.add(B);
-	net.publish(A, offersWithText(1));
-	net.runFor(5 * PAUSE_MS);
-	expect(net.machine(B).offersOf(A)).toEqual(offersWith(1));
-	expect(net.machine(C).offersOf(A)).toEqual(offersWithText(1));
-
-	net.older.delete(B);
-	net.boot(B);
-	net.runFor(5 * PAUSE_MS);
-	expect(net.machine(B).offersOf(A)).toEqual(offersWithText(1));
 });

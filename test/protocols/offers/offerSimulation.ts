@@ -26,8 +26,6 @@ export function offersWithText(largest: number): OfferList {
 }
 
 export class OfferSimulation extends MachineSimulation<OfferMessage, never, never, OffersChanged> {
-	/** The members that announce no capability. */
-	readonly older = new Set<PeerId>();
 	readonly #machines = new Map<PeerId, OfferExchange>();
 	readonly #published = new Map<PeerId, OfferList>();
 	#runs = 0;
@@ -46,7 +44,7 @@ export class OfferSimulation extends MachineSimulation<OfferMessage, never, neve
 	/** Starts a member, or restarts it with nothing but its own offers. */
 	boot(peer: PeerId): void {
 		if (this.isRunning(peer)) this.crash(peer);
-		const machine = new OfferExchange(this.#runs++, (other) => this.older.has(other));
+		const machine = new OfferExchange(this.#runs++);
 		machine.publish(encodeOffers(this.#published.get(peer) ?? new Map()));
 		this.#machines.set(peer, machine);
 		this.add(peer, machine);

@@ -29,7 +29,7 @@ class PatientJob extends JobSimulation {
 				timing: DEFAULT_TIMING,
 				patience: {
 					awaitsTraining,
-					isSpokenBy: () => true,
+
 					linkBytes: () => new Map(linkBytes.get(options.self.peer)),
 				},
 				...more,
@@ -158,7 +158,7 @@ describe("a round waits", () => {
 
 	test("for vectors on links of 5 Mbit/s, and sends each once", { tags: "slow" }, () => {
 		const length = 2 ** 20;
-		const fast = { isSpokenBy: () => true, isPipelined: true };
+		const fast = { isAllowedBy: () => true, isPipelined: true };
 		const job = new PatientJob({ length, rounds: 2 }, { fast });
 		const links = job.throttle(5);
 		job.run();
@@ -286,14 +286,13 @@ describe("a participant that says in every round that it is busy", () => {
 
 	/** Returns the minutes that each round waits for it. @param isAway whether it is disconnected at a time */
 	function minutesWaited(rounds: number, isAway = (_nowMs: number) => false): number[] {
-		const options = { awaitsTraining: true, isSpokenBy: () => true, linkBytes: () => new Map() };
+		const options = { awaitsTraining: true, linkBytes: () => new Map() };
 		const patience = new Patience("self", options);
 		const usual = {
 			iteration: 0,
 			participants,
 			invited: 3,
 			leads: true,
-			mayWait: true,
 			computing: undefined,
 		};
 		let nowMs = 0;
@@ -379,24 +378,6 @@ describe("a round does not wait", () => {
 		expect(job.certifiedMs[0]).toBeLessThan(HOUR_MS + 2 * MINUTE_MS);
 	});
 
-	// Spec: RND-11
-	test("among older builds that would replace its leader meanwhile", () => {
-		const leader = new PatientJob().coordinator;
-		const job = new PatientJob({
-			rounds: 1,
-			taskMs: training((index) => (index === leader ? 2 * MINUTE_MS : 1)),
-			configure: (options, index) => ({
-				...options,
-				patience:
-					index === leader
-						? { awaitsTraining: true, isSpokenBy: () => false, linkBytes: () => new Map() }
-						: undefined,
-			}),
-		});
-		job.run();
-		expect([job.outcomes, job.skips]).toEqual([["0: 4"], 0]);
-	});
-
 	test("for other traffic, beyond what its own vectors could take", () => {
 		const job = new PatientJob({ rounds: 1, length: 2 ** 16 });
 		job.rewrite(job.follower, "input", () => null);
@@ -450,21 +431,12 @@ describe("a notice", () => {
 		for (const index of job.peers.keys())
 			expect([...job.job(index).wait!.busy!]).toMatchObject([[job.peer(1), { activity: "computing" }]]);
 	});
-
-	// Spec: VER-2
-	test("is not sent to a build that cannot read it", () => {
-		const patience = { awaitsTraining: true, isSpokenBy: () => false, linkBytes: () => new Map() };
-		const job = new PatientJob({ rounds: 1, taskMs: training(() => 3000) }, { patience });
-		const notices = noticesOf(job);
-		job.run();
-		expect([job.outcomes, notices]).toEqual([["0: 5"], []]);
-	});
 });
 
 test("a member's work is timed anew after it has contributed, but not while it is late", () => {
 	const patience = new Patience("self", {
 		awaitsTraining: true,
-		isSpokenBy: () => true,
+
 		linkBytes: () => new Map(),
 	});
 	for (const peer of ["prompt", "late"]) patience.note(peer, "computing", 1000);

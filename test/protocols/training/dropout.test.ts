@@ -169,7 +169,7 @@ describe("a participant whose training fails twice in a round that may take an h
 				...options,
 				isTransient,
 				contributionTimeoutMs: 3_600_000,
-				fast: { isSpokenBy: () => true },
+				fast: { isAllowedBy: () => true },
 			}),
 			execute: (index, task) => {
 				if (index === 1 && task.kind === "contribute" && task.round === 2 && ++tries <= 2)

@@ -1,5 +1,5 @@
 /** Options that select the variants of a fast round in a simulated job. */
-export const SCATTERED = { fast: { isSpokenBy: () => true, minimumScatteredLength: 1 } };
+export const SCATTERED = { fast: { isAllowedBy: () => true, minimumScatteredLength: 1 } };
 
 /** The bound is just above the simulation's contributions: 20 coordinates of at most 255,000. */
 export const VALIDATED = {

@@ -74,12 +74,12 @@ describe("a steady round", () => {
 		expect(job.faults).toEqual([]);
 	});
 
-	// Spec: VER-2, FAST-2
-	test("takes 16 delays if a member lacks the capability, which is then sent nothing new", () => {
+	// Spec: FAST-2
+	test("takes 16 delays if a member has turned them off, which is then sent none of their messages", () => {
 		const job: FastJob = new FastJob({
 			configure: (options, index) => ({
 				...options,
-				fast: index === 4 ? undefined : { isSpokenBy: (peer) => peer !== job.peer(4) },
+				fast: index === 4 ? undefined : { isAllowedBy: (peer) => peer !== job.peer(4) },
 			}),
 		});
 		job.simulation.intercept(({ to, message }) => {

@@ -16,7 +16,9 @@ class SwitchedJob extends WatchedJob {
 		const state: { off?: number } = {};
 		const configure = (options: TrainingJobOptions, index: number) => ({
 			...options,
-			fast: { isSpokenBy: (peer: string) => index !== state.off && peer !== this.job.peers[state.off ?? -1] },
+			fast: {
+				isAllowedBy: (peer: string) => index !== state.off && peer !== this.job.peers[state.off ?? -1],
+			},
 		});
 		super({ ...SETTINGS, configure, ...settings });
 		this.#state = state;

@@ -150,7 +150,7 @@ export class JobSimulation {
 				random: seededRandomForTests(`${settings.seed ?? 1}/${index}`),
 				timing: { heartbeatMs: 1000, suspicionMs: 3000, stallMs: 20_000 },
 				voidAfterMs: 10_000,
-				...(settings.fast && { fast: { isSpokenBy: () => true } }),
+				...(settings.fast && { fast: { isAllowedBy: () => true } }),
 			};
 			return settings.configure?.(options, index) ?? options;
 		});

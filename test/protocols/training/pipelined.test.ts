@@ -6,7 +6,7 @@ import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 /** Three members sum five slices each. The last is shorter. */
 const LENGTH = 347;
-const PIPELINED = { fast: { isSpokenBy: () => true, isPipelined: true, minimumScatteredLength: 48 } };
+const PIPELINED = { fast: { isAllowedBy: () => true, isPipelined: true, minimumScatteredLength: 48 } };
 const BOUND = { coordinates: LENGTH, privateInputs: true, normBound: 255_000 * Math.sqrt(LENGTH) } as const;
 /** Proofs dominate a run's time, so round 0, whose state is zero, has none. */
 const VALIDATED = {

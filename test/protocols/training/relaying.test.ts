@@ -8,7 +8,7 @@ test("a job among 129 passes shares and payloads between its members", { tags: "
 		corruption: 2,
 		minimumSurvivors: 127,
 		rounds: 1,
-		configure: (options) => ({ ...options, modulusBits: 32, relaying: { isSpokenBy: () => true } }),
+		configure: (options) => ({ ...options, modulusBits: 32 }),
 	});
 	job.run();
 	job.check();

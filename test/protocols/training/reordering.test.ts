@@ -100,7 +100,7 @@ for (const seed of SEEDS) {
 			roundsPerEpoch: 2,
 			lossProbability: seed % 4 === 0 ? 0.05 : 0,
 			configure: (options) =>
-				isScattered ? { ...options, fast: { isSpokenBy: () => true, minimumScatteredLength: 1 } } : options,
+				isScattered ? { ...options, fast: { isAllowedBy: () => true, minimumScatteredLength: 1 } } : options,
 		});
 		const { job } = watched;
 		reorder(job, seed);

@@ -11,20 +11,15 @@ interface Builds extends JobSimulationOptions {
 	/** The participants that compute another result, in these rounds. */
 	readonly altered?: readonly number[];
 	readonly alteredRounds?: readonly number[];
-	/** The participants that neither compare results nor read the message `result`, like version 0.4.0. */
-	readonly earlier?: readonly number[];
 	readonly fixedSet?: boolean;
 }
 
-function simulate({ altered = [], alteredRounds = [1], earlier = [], fixedSet, ...settings }: Builds) {
+function simulate({ altered = [], alteredRounds = [1], fixedSet, ...settings }: Builds) {
 	const job: JobSimulation = new JobSimulation({
 		...{ members: 4, corruption: 1, minimumSurvivors: 3, rounds: 3 },
-		configure: (options, index) => ({
+		configure: (options) => ({
 			...options,
 			fixedSet,
-			comparison: earlier.includes(index)
-				? undefined
-				: { isSpokenBy: (peer) => !earlier.includes(job.peers.indexOf(peer)) },
 		}),
 		execute(index, task) {
 			if (task.kind !== "apply" || !altered.includes(index) || !alteredRounds.includes(task.round))
@@ -32,10 +27,6 @@ function simulate({ altered = [], alteredRounds = [1], earlier = [], fixedSet, .
 			return { kind: "applied", state: inMemory(task.state).map((byte) => byte + 1), metrics: {} };
 		},
 		...settings,
-	});
-	job.simulation.intercept(({ to, message }) => {
-		if (earlier.includes(job.peers.indexOf(to))) expect(message.kind).not.toBe("result");
-		return undefined;
 	});
 	return job;
 }
@@ -161,42 +152,26 @@ test("a participant that is away is left out of the report, and added when it re
 	expect(groupMembers(job, 0)).toEqual(HALVES);
 });
 
-test.each([[[2, 3]], [[1, 2]], [[1, 2, 3]]])(
-	"the earlier builds %j are reported by the others",
-	(earlier) => {
-		const job = simulate({ altered: [2, 3], earlier });
-		job.run(30_000);
-
-		for (const index of ALL) {
-			expect(groupMembers(job, index)).toEqual(earlier.includes(index) ? [] : HALVES);
-			expect(listOtherFaults(job, index)).toEqual([]);
-		}
-	},
-);
-
 describe("there is no report", () => {
 	const UNMASKING = /^(collect|opening|shareRe|reveal)/;
 
 	// Spec: RND-12
-	test.each([[[]], [[0, 1]], [[2, 3]]])(
-		"if some void a round that another unmasks (earlier: %j)",
-		(earlier) => {
-			const job = simulate({ earlier, minimumSurvivors: 4 });
-			const collector = job.peer(job.coordinator);
-			const positions = new Set<string>();
-			job.simulation.intercept(({ from, to, message }) => {
-				if (message.kind === "status" && message.round === 1) positions.add(toHex(message.from));
-				const kind = job.kind(message);
-				const isCollecting = to === collector || (from === collector && kind === "collect");
-				return job.simulation.nowMs < 20_000 && UNMASKING.test(kind) && !isCollecting ? [] : undefined;
-			});
-			job.run(90_000, () => false);
+	test("if some void a round that another unmasks", () => {
+		const job = simulate({ minimumSurvivors: 4 });
+		const collector = job.peer(job.coordinator);
+		const positions = new Set<string>();
+		job.simulation.intercept(({ from, to, message }) => {
+			if (message.kind === "status" && message.round === 1) positions.add(toHex(message.from));
+			const kind = job.kind(message);
+			const isCollecting = to === collector || (from === collector && kind === "collect");
+			return job.simulation.nowMs < 20_000 && UNMASKING.test(kind) && !isCollecting ? [] : undefined;
+		});
+		job.run(90_000, () => false);
 
-			job.check();
-			expect(positions.size).toBeGreaterThan(1);
-			expect(ALL.flatMap((index) => listSplits(job, index))).toEqual([]);
-		},
-	);
+		job.check();
+		expect(positions.size).toBeGreaterThan(1);
+		expect(ALL.flatMap((index) => listSplits(job, index))).toEqual([]);
+	});
 
 	test.each([1, 2, 3])("if attempts have different survivors (seed %i)", (seed) => {
 		const job = simulate({ seed, lossProbability: 0.05 });

@@ -15,7 +15,7 @@ function contribution(index: number, round: number): Uint32Array {
 
 test.each([
 	["full rounds", 5, {}],
-	["fast rounds", 5, { fast: { isSpokenBy: (): boolean => true } }],
+	["fast rounds", 5, { fast: { isAllowedBy: (): boolean => true } }],
 	["fast rounds in slices", 5, SCATTERED],
 	["a cohort tree", 8, { tree: { cohortSize: 4, toleratedDropout: 0.25 } }],
 ])("sums as BigInt does in %s, also when a member drops out", { tags: "slow" }, (_, members, path) => {

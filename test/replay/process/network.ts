@@ -5,7 +5,6 @@ import { rememberHash, sha256 } from "#crypto/primitives/hash.ts";
 import { signingKeyFromSeed } from "#crypto/primitives/identity.ts";
 import type { NetworkOptions } from "#node/network/libp2p/options.ts";
 import type { Network, Packet } from "#node/network/port.ts";
-import { SPOKEN } from "#protocols/version.ts";
 import { SimulatedWorld, type SimulationClock } from "#testnet/simulate/network.ts";
 import { observed } from "./taps.ts";
 
@@ -35,8 +34,8 @@ export async function createLibp2pNetwork({ identitySeed, membership }: NetworkO
 	};
 	const port: Network = {
 		self: network.self,
-		// With the capabilities, a job's first round is a full one and the later ones are fast where they can be.
-		versions: { of: () => SPOKEN, excuses: () => false },
+		// A job's first round is a full one and the later ones are fast where they can be.
+		versions: { of: () => ({}), allowsFastRounds: () => true },
 		async send(to, channel, packet) {
 			// The federation's signature of a model would race with the exports that carry it. It signs public hashes only.
 			if (channel === "key-requests" && kindOf(packet.body).includes("signature")) return;

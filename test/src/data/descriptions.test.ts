@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { decodeOffers, encodeOffers, readableWithout } from "#protocols/offers/offerList.ts";
+import { decodeOffers, encodeOffers } from "#protocols/offers/offerList.ts";
 import { asDescription, MAX_DESCRIPTION_LENGTH } from "#src/data/features/descriptions.ts";
 import { registeredSchemaShape } from "#src/data/schema.ts";
 import { described } from "#src/jobs/keys/describedRecords.ts";
@@ -17,13 +17,9 @@ it("leaves descriptions out of a job", () => {
 	expect(described({ data: { set: "visits", description: withTexts } }).data.description).toEqual(plain);
 });
 
-it("offers an older member the same schema without descriptions", () => {
+it("offers a schema with its descriptions", () => {
 	const offers = decodeOffers(encodeOffers(new Map([["visits", withTexts]])));
 	expect(offers.get("visits")).toEqual(withTexts);
-	expect(encodeOffers(readableWithout(offers, ["column-descriptions"]))).toEqual(
-		encodeOffers(new Map([["visits", plain]])),
-	);
-	expect(readableWithout(offers, ["embeddings"])).toEqual(offers);
 });
 
 it("takes one printable line of limited length", () => {

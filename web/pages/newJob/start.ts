@@ -1,7 +1,7 @@
 /** The form's questions about whom a job waits for, and for how long. */
 import { distinctName } from "#src/audit/memberNames.ts";
 import { type Form, optionsOf } from "../forms/fields.ts";
-import { type Member, tooOldFor } from "./surroundings.ts";
+import type { Member } from "./surroundings.ts";
 
 const NAMED = "named";
 const CHOICES = new Map([
@@ -18,13 +18,6 @@ const HINTS: Readonly<Record<string, string>> = {
 
 /** @param asksExpiry false for a request that takes no expiry */
 export function askStart(form: Form, members: readonly Member[], asksExpiry = true): void {
-	const outdated = tooOldFor("waiting", members);
-	if (outdated) {
-		const description = `${outdated} must upgrade before a job can wait for all members or expire. This job can start without the members that respond late, and it does not expire.`;
-		form.group("Start", { description });
-		return;
-	}
-
 	form.group("Start");
 	const hint = HINTS[String(form.typed.waitFor ?? "all")]!;
 	const choice = form.choose({ key: "waitFor", label: "Wait for", hint }, CHOICES);

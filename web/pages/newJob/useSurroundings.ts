@@ -18,19 +18,9 @@ export function useSurroundings(wanted: string | undefined): Query<Surroundings 
 	return { ...query, data: useLatest(query.data) };
 }
 
-/** Returns the known datasets, and the members with the capabilities that each lacks. */
-export async function loadOffers(signal: AbortSignal) {
-	const [offers, { peers }] = await Promise.all([
-		call("data.offers", {}, signal),
-		call("peer.list", {}, signal),
-	]);
-	return {
-		datasets: offers.datasets,
-		members: offers.members.map((member) => ({
-			...member,
-			lacks: peers.find(({ peer }) => peer === member.peer)?.lacks ?? [],
-		})),
-	};
+/** Returns the known datasets and the members. */
+export function loadOffers(signal: AbortSignal) {
+	return call("data.offers", {}, signal);
 }
 
 async function load(wanted: string | undefined, signal: AbortSignal): Promise<Surroundings | null> {

@@ -100,7 +100,7 @@ function Reach(view: Federation) {
 
 function Links({ members }: Federation) {
 	const known = useQuery("peer.list", {}, LIVE);
-	const brokenLinks = useQuery("node.status", {}, LIVE).data?.brokenLinks;
+	const { brokenLinks, upgrades = [] } = useQuery("node.status", {}, LIVE).data ?? {};
 	const clocks = useQuery("node.resources", {}, LIVE).data?.clock.members;
 	const aheadMs = (link: Link) => clocks?.find(({ peer }) => peer === link.peer)?.aheadMs;
 	const clock: Column<Link> = {
@@ -114,7 +114,7 @@ function Links({ members }: Federation) {
 	return (
 		<Section title="Connections" description="Traffic is counted since this node started.">
 			<Failures peers={known.data?.peers ?? []} />
-			{listLinkNotes(brokenLinks).map((note) => (
+			{[...upgrades, ...listLinkNotes(brokenLinks)].map((note) => (
 				<Notice key={note} tone="warning">
 					<Sentence text={note} />
 				</Notice>
@@ -195,13 +195,11 @@ const COLUMNS: Column<Link>[] = [
 	{ title: "Release", secondary: true, value: (link) => link.software, cell: Release },
 ];
 
-function Release({ software, build, lacks = [], lackedHere = [] }: Link) {
+function Release({ software, build }: Link) {
 	return (
 		<>
 			{software}
 			{build && <div>Build {build}</div>}
-			{lacks.length > 0 && <div>Lacks {lacks.join(", ")}</div>}
-			{lackedHere.length > 0 && <div>This node lacks {lackedHere.join(", ")}</div>}
 		</>
 	);
 }
@@ -214,7 +212,7 @@ function LinkState({ connected, via, upgrade }: Link) {
 			<Status tone="bad">Unreachable</Status>
 			{upgrade && (
 				<div>
-					{upgrade.who === "self" ? "This node" : "The peer"} needs {upgrade.to} or later.
+					{upgrade.who === "self" ? "This node" : "The peer"} needs {upgrade.to}.
 				</div>
 			)}
 		</>

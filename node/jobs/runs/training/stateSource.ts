@@ -12,7 +12,6 @@ import {
 	type TrainingOutput,
 } from "#protocols/training/index.ts";
 import { PARTS_AT_ONCE, partCount, partOf, STATE_PART_BYTES } from "#protocols/training/stateParts.ts";
-import type { Capability } from "#protocols/version.ts";
 import type { JobPlan } from "#src/jobs/jobPlan.ts";
 
 /**
@@ -32,7 +31,6 @@ const GROWTH_BYTES = 2 ** 29;
 interface Deps {
 	readonly read: (state: JobState) => Promise<Uint8Array>;
 	readonly send: (to: PeerId, message: TrainingMessage, blob?: Uint8Array) => Promise<void>;
-	readonly announces: (peer: PeerId, capability: Capability) => boolean;
 }
 
 interface Kept {
@@ -53,7 +51,7 @@ export class StateSource {
 
 	/** Answers a request. It is dropped if the same answer, or too many, are still on their way to that peer. */
 	async give({ to, content, state, part }: Extract<TrainingOutput, { kind: "state_wanted" }>): Promise<void> {
-		const { send, announces } = this.#deps;
+		const { send } = this.#deps;
 		const hash = resultHash(content);
 		const name = `${toHex(hash)}/${part}`;
 		const sending = this.#sending.get(to) ?? new Set();
@@ -67,11 +65,11 @@ export class StateSource {
 					await send(to, { kind: "state_part", hash, index: part }, partOf(bytes, part));
 				return;
 			}
-			if (bytes.length <= MAX_WHOLE_BYTES || !announces(to, "state-offers")) {
+			if (bytes.length <= MAX_WHOLE_BYTES) {
 				try {
 					return await send(to, { kind: "state", content }, bytes);
 				} catch (error) {
-					if (!hasCode(error, "network.too_large") || !announces(to, "state-parts")) throw error;
+					if (!hasCode(error, "network.too_large")) throw error;
 				}
 			}
 			kept.partHashes ??= hashParts(bytes);

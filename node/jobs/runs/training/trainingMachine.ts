@@ -1,12 +1,10 @@
 /** Configures the training protocol's state machine for a started job. */
 
-import type { PeerId } from "#crypto/primitives/identity.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
 import type { TreeProtocol } from "#protocols/aggregation/sum/treeProtocol.ts";
 import { inOrderOfJoining } from "#protocols/agreement/index.ts";
 import { type Charter, charterHash } from "#protocols/federation/index.ts";
 import { type JobParticipants, storedState, TrainingJob } from "#protocols/training/index.ts";
-import { type Capability, lackedBy } from "#protocols/version.ts";
 import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
 import { DEFAULT_PHASE_TIMEOUT_MS } from "#src/jobs/keys/commonKeys.ts";
@@ -65,9 +63,6 @@ export function machineOf(
 	treeProtocol: TreeProtocol | undefined,
 ): TrainingJob {
 	const { jobId, spec, plan, participants, later, seed, records } = job;
-	const { versions } = network;
-	const announces = (peer: PeerId, capability: Capability) =>
-		versions === undefined || lackedBy(versions.of(peer), [capability]).length === 0;
 	const tree = cohortTreeOf(spec, charter, participants.length);
 	const isPatient = spec.aggregation.phaseTimeoutMs === DEFAULT_PHASE_TIMEOUT_MS && tree === undefined;
 	const buffered = traitsOf(spec).sums === "buffered";
@@ -90,13 +85,10 @@ export function machineOf(
 		patience: isPatient
 			? {
 					awaitsTraining: spec.aggregation.contributionTimeoutMs === undefined,
-					isSpokenBy: (peer) => announces(peer, "working-notices"),
 					linkBytes: () =>
 						new Map(network.peers().map(({ peer, bytesIn, bytesOut }) => [peer, bytesIn + bytesOut])),
 				}
 			: undefined,
-		comparison: { isSpokenBy: (peer) => announces(peer, "edition-5") },
-		relaying: { isSpokenBy: (peer) => announces(peer, "edition-5") },
 		seed,
 		initialState: isStored(initialState, plan) ? storedState(initialState, plan) : initialState,
 		...(mayStoreStates(plan) ? { leastStoredBytes: MIN_STORED_BYTES } : {}),
@@ -105,10 +97,10 @@ export function machineOf(
 		blobs,
 		random: randomBytes,
 		beaconKey: beacons && ((members) => beacons.keyAmong(members)),
-		// A node that has turned fast rounds off speaks them with nobody. It keeps the option, because it may have paid for a
+		// A node that has turned fast rounds off runs them with nobody. It keeps the option, because it may have paid for a
 		// fast session before its restart, and must then send no second input to that iteration.
 		fast: {
-			isSpokenBy: (peer) => !versions?.withheld?.includes("fast-rounds") && announces(peer, "fast-rounds"),
+			isAllowedBy: (peer) => network.versions?.allowsFastRounds(peer) ?? true,
 			isPipelined: "pipelined" in spec.aggregation && spec.aggregation.pipelined === true,
 		},
 		isKeyNew: () => job.beaconKey === undefined && beacons?.isSettled === false,

@@ -2,12 +2,12 @@
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { AlthingError } from "#crypto/error.ts";
-import { type Capability, commonVersion, lackedBy, newestOf, type Spoken } from "#protocols/version.ts";
 import { bytesUpTo } from "#protocols/wire.ts";
 import { malformed } from "../wire/frames.ts";
 
 /** The fields of a hello that describe the node's build. */
-export interface SpokenVersion extends Spoken {
+export interface SpokenVersion {
+	readonly protocolVersion: number;
 	/** The name and version of the software, e.g. `althing 0.2.0`. */
 	readonly softwareVersion: string;
 	/** See `buildId`. */
@@ -23,8 +23,10 @@ export interface Hello extends SpokenVersion {
 	readonly messagesPerSecond: number;
 	/** The largest payload that any job can have. The node refuses the offer of one that no job has allowed. */
 	readonly maxBlobBytes: number;
-	/** The memory that all members share for payload bytes without a grant. Stated with `payloads-ahead`. */
-	readonly aheadMemoryBytes?: number | undefined;
+	/** The memory that all members share for payload bytes without a grant. */
+	readonly aheadMemoryBytes: number;
+	/** Whether the node's operator allows fast rounds of secure aggregation. */
+	readonly fastRounds: boolean;
 	/** What makes a stranger a candidate without an invitation: see `Membership.introduce`. */
 	readonly introduction?: Uint8Array | undefined;
 }
@@ -34,11 +36,6 @@ const versionSchema = z.object({
 	protocolVersion: z.number().int().nonnegative(),
 	// Displayed verbatim, so restricted to printable ASCII.
 	softwareVersion: z.string().regex(/^[\x20-\x7e]{1,64}$/),
-	newestProtocolVersion: z.number().int().nonnegative().optional(),
-	capabilities: z
-		.array(z.string().regex(/^[a-z0-9-]{1,32}$/))
-		.max(96)
-		.optional(),
 	build: z
 		.string()
 		.regex(/^[0-9a-f]{1,64}$/)
@@ -50,7 +47,8 @@ const helloSchema = versionSchema.extend({
 	charterVersion: z.number().int().nonnegative(),
 	messagesPerSecond: z.number().positive(),
 	maxBlobBytes: z.number().int().positive(),
-	aheadMemoryBytes: z.number().int().nonnegative().optional(),
+	aheadMemoryBytes: z.number().int().nonnegative(),
+	fastRounds: z.boolean(),
 });
 
 const introducedSchema = z.object({ introduction: bytesUpTo(512) });
@@ -62,11 +60,6 @@ export function readIntroduction(bytes: Uint8Array): Uint8Array | undefined {
 	} catch {
 		return undefined;
 	}
-}
-
-/** Whether the parts of payloads get receipts between these two nodes. */
-export function usesReceipts(...both: readonly [Spoken, Spoken]): boolean {
-	return both.every((one) => lackedBy<Capability>(one, ["payload-receipts"]).length === 0);
 }
 
 export function encodeHello(hello: Hello): Uint8Array {
@@ -81,7 +74,7 @@ export function readHello(bytes: Uint8Array, ours: Hello): Hello {
 	const decoded = decodeOrThrow(bytes);
 	const version = versionSchema.safeParse(decoded);
 	if (!version.success) throw malformed("a hello that cannot be read");
-	if (commonVersion(version.data, ours) === undefined) throw new VersionMismatch(version.data, ours);
+	if (version.data.protocolVersion !== ours.protocolVersion) throw new VersionMismatch(version.data, ours);
 	const hello = helloSchema.safeParse(decoded);
 	if (!hello.success) throw malformed("a hello that cannot be read");
 	if (hello.data.federation !== ours.federation) {
@@ -106,7 +99,7 @@ function decodeOrThrow(bytes: Uint8Array): unknown {
 	}
 }
 
-/** `network.version_mismatch`: the two nodes have no protocol version in common. */
+/** `network.version_mismatch`: the two nodes have different protocol versions. */
 export class VersionMismatch extends AlthingError {
 	readonly theirs: SpokenVersion;
 
@@ -124,19 +117,14 @@ export function mismatchText(theirs: SpokenVersion, ours: SpokenVersion): string
 	const peerIsOlder = theirs.protocolVersion < ours.protocolVersion;
 	const older = peerIsOlder ? "The peer is older" : "This node is older";
 	const { softwareVersion } = peerIsOlder ? ours : theirs;
-	return `The peer speaks protocol ${rangeText(theirs)}, but this node speaks ${rangeText(ours)}. ${older} and must be upgraded to ${softwareVersion} or later.`;
-}
-
-function rangeText(spoken: Spoken): string {
-	const [oldest, newest] = [spoken.protocolVersion, newestOf(spoken)];
-	return oldest === newest ? `version ${oldest}` : `versions ${oldest} to ${newest}`;
+	return `The peer speaks protocol version ${theirs.protocolVersion}, but this node speaks version ${ours.protocolVersion}. ${older} and must be upgraded to ${softwareVersion}.`;
 }
 
 const refusalSchema = z.object({
 	code: z.string().max(80),
 	message: z.string().max(1000),
 	handler: z.boolean(),
-	/** Sent with `network.version_mismatch`, except by the first release. */
+	/** Sent with `network.version_mismatch`. */
 	speaks: versionSchema.optional(),
 });
 

@@ -14,19 +14,10 @@ import {
 	isFullPart,
 	MAX_FRAME_BYTES,
 	malformed,
-	UnknownFrame,
 } from "../wire/frames.ts";
 import { Wire } from "../wire/wire.ts";
 import type { Heartbeat } from "./heartbeat.ts";
-import {
-	encodeHello,
-	type Hello,
-	type Refusal,
-	readHello,
-	readRefusal,
-	usesReceipts,
-	VersionMismatch,
-} from "./hello.ts";
+import { encodeHello, type Hello, type Refusal, readHello, readRefusal, VersionMismatch } from "./hello.ts";
 import { SendQueue } from "./sendQueue.ts";
 import { type Confirm, SendWindow } from "./sendWindow.ts";
 
@@ -51,8 +42,6 @@ export interface LinkDeps {
 	readonly nowMs: () => number;
 	/** Monotonic ms of the last byte from the peer, on any stream or connection that takes the link's path. */
 	readonly lastSeenMs: () => number | undefined;
-	/** See `Versions.excuses`. */
-	readonly excuses: (peer: PeerId) => boolean;
 	readonly onClose: (link: Link) => void;
 }
 
@@ -67,8 +56,8 @@ export class Link {
 	readonly peer: PeerId;
 	readonly connection: Connection;
 	readonly remote: Hello;
-	/** Shared by all payloads to the peer. Absent if it gives no receipts. */
-	readonly window: SendWindow | undefined;
+	/** Shared by all payloads to the peer.  */
+	readonly window: SendWindow;
 	rttMs: number | undefined;
 	readonly #deps: LinkDeps;
 	readonly #wire: Wire;
@@ -141,7 +130,7 @@ export class Link {
 		this.peer = connection.remotePeer.toString();
 		this.connection = connection;
 		this.remote = remote;
-		this.window = usesReceipts(remote, deps.hello()) ? new SendWindow(deps) : undefined;
+		this.window = new SendWindow(deps);
 		this.#wire = wire;
 		this.#pending = pending;
 		this.#deps = deps;
@@ -225,7 +214,7 @@ export class Link {
 
 	/** Writes bytes of a payload, which count against the window until their receipt. Rejects like {@link ask}. */
 	async writePart(transfer: string, at: number, body: Uint8Array): Promise<void> {
-		if (this.window !== undefined && !this.#closed) this.#parts.push(this.window.add(body.length));
+		if (!this.#closed) this.#parts.push(this.window.add(body.length));
 		await this.write(PAYLOAD_QUEUE, encodeFrame(FRAME.payloadPart, at, { transfer, body }));
 	}
 
@@ -242,15 +231,7 @@ export class Link {
 	});
 
 	#answered(bytes: Uint8Array): void {
-		let frame: Frame;
-		try {
-			frame = decodeFrame(bytes);
-		} catch (error) {
-			// An answer of an unknown type fails its own request, and leaves the link to the others.
-			if (!(error instanceof UnknownFrame) || !this.#deps.excuses(this.peer)) throw error;
-			this.#pending.get(error.id)?.reject(error);
-			return;
-		}
+		const frame = decodeFrame(bytes);
 		if (frame.type === FRAME.payloadReceipt) {
 			this.#parts.shift()?.(frame.id);
 			return;
@@ -311,11 +292,8 @@ export function unreachable(peer: PeerId, why: string, cause?: unknown): Althing
 	);
 }
 
-/** The version of a peer that reports a mismatch without naming its own. */
-const FIRST_RELEASE = { protocolVersion: 1, softwareVersion: "althing 0.1.0" };
-
-function refusedLink({ code, message, speaks = FIRST_RELEASE }: Refusal, ours: Hello): AlthingError {
-	if (code === "network.version_mismatch") return new VersionMismatch(speaks, ours);
+function refusedLink({ code, message, speaks }: Refusal, ours: Hello): AlthingError {
+	if (code === "network.version_mismatch" && speaks) return new VersionMismatch(speaks, ours);
 	const told = code === "network.other_federation" ? code : "network.refused";
 	return new AlthingError(told, `The peer refused the link: ${message}`);
 }

@@ -1,5 +1,5 @@
 /**
- * Limits the payload bytes that are under way on a link (capability `payload-receipts`).
+ * Limits the payload bytes that are under way on a link.
  *
  * Sockets, proxies and relays buffer megabytes, and nothing overtakes what they hold. So the receiver states when each
  * part arrived, and the sender keeps only as much under way as queues for about `queueMs`. The delay is measured one way:

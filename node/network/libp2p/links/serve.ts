@@ -7,7 +7,7 @@ import { AlthingError } from "#crypto/error.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import { checkName, checkPacket, type Handlers, tooLarge } from "../../channels.ts";
 import type { PayloadLimits } from "../../payloadLimits.ts";
-import type { Packet, Versions } from "../../port.ts";
+import type { Packet } from "../../port.ts";
 import { type Conduct, FAULT_POINTS } from "../limits/conduct.ts";
 import type { NetworkLimits, NetworkLog, PeerClass } from "../options.ts";
 import {
@@ -19,7 +19,6 @@ import {
 	MAX_FRAME_BYTES,
 	malformed,
 	readInlinePayload,
-	UnknownFrame,
 } from "../wire/frames.ts";
 import { releaseSpent } from "../wire/spent.ts";
 import { Wire } from "../wire/wire.ts";
@@ -32,7 +31,6 @@ import {
 	type Refusal,
 	readHello,
 	readIntroduction,
-	usesReceipts,
 	VersionMismatch,
 } from "./hello.ts";
 
@@ -56,7 +54,6 @@ export interface ServeDeps {
 	readonly log: NetworkLog;
 	readonly handlers: Handlers;
 	readonly conduct: Conduct;
-	readonly versions: Versions;
 	readonly payloads: PayloadIntake;
 	readonly classify: (peer: PeerId) => PeerClass;
 	/** See `Membership.introduce`. */
@@ -66,7 +63,7 @@ export interface ServeDeps {
 	readonly sendPayload: (peer: PeerId, blob: Uint8Array, replyTo: number) => Promise<string>;
 	/** Called after the peer's hello, when it is reachable over this connection. */
 	readonly onHello: (connection: Connection, hello: Hello) => void;
-	/** Called instead if the peer has no protocol version in common with this node. */
+	/** Called instead if the peer has another protocol version. */
 	readonly onMismatch: (connection: Connection, mismatch: VersionMismatch) => void;
 }
 
@@ -74,8 +71,6 @@ export interface ServeDeps {
 export class ControlServer {
 	readonly #deps: ServeDeps;
 	readonly #answering = new Map<PeerId, number>();
-	/** The streams whose parts get receipts. */
-	readonly #receipted = new WeakSet<Wire>();
 	readonly #streams = new Map<Wire, { peer: PeerId; delayed: DelayedAcknowledgements }>();
 
 	constructor(deps: ServeDeps) {
@@ -97,8 +92,7 @@ export class ControlServer {
 				}
 				if (!isFullPart(bytes) && !this.#deps.conduct.message(peer))
 					throw malformed("more messages per second than allowed");
-				const frame = this.#decode(peer, bytes, wire);
-				if (frame === undefined) return;
+				const frame = this.#decode(peer, bytes);
 				if (greeted) {
 					this.#serve(peer, peerClass, frame, wire);
 					// A part has been copied into its payload.
@@ -127,15 +121,10 @@ export class ControlServer {
 			if (to === undefined || peer === to) delayed.flush();
 	}
 
-	/** Returns undefined for a newer peer's frame of an unknown type, after refusing it. */
-	#decode(peer: PeerId, bytes: Uint8Array, wire: Wire): Frame | undefined {
+	#decode(peer: PeerId, bytes: Uint8Array): Frame {
 		try {
 			return decodeFrame(bytes);
 		} catch (error) {
-			if (error instanceof UnknownFrame && this.#deps.versions.excuses(peer)) {
-				this.#fail(wire, error.id, "network.refused", "this node must upgrade to read frames of that type.");
-				return undefined;
-			}
 			this.#deps.conduct.fault(peer, "network.malformed", FAULT_POINTS.serious);
 			throw error;
 		}
@@ -173,15 +162,14 @@ export class ControlServer {
 		try {
 			const theirs = readHello(frame.body, ours);
 			this.#write(wire, encodeFrame(FRAME.helloAnswer, frame.id, { body: encodeHello(ours) }));
-			if (usesReceipts(theirs, ours)) this.#receipted.add(wire);
 			this.#deps.onHello(connection, theirs);
 			return true;
 		} catch (error) {
 			const { code, message } = error as AlthingError;
 			if (error instanceof VersionMismatch) {
 				this.#deps.onMismatch(connection, error);
-				const { protocolVersion, newestProtocolVersion, softwareVersion, build } = ours;
-				const speaks = { protocolVersion, newestProtocolVersion, softwareVersion, build };
+				const { protocolVersion, softwareVersion, build } = ours;
+				const speaks = { protocolVersion, softwareVersion, build };
 				// Worded from the peer's point of view, so that both ends name the same side as older.
 				const turned = mismatchText(ours, error.theirs);
 				this.#refuse(wire, { code, message: turned, speaks });
@@ -208,7 +196,7 @@ export class ControlServer {
 				return;
 			case FRAME.payloadPart:
 				this.#deps.payloads.part(peer, wire, frame);
-				if (frame.body.length > 0 && this.#receipted.has(wire))
+				if (frame.body.length > 0)
 					this.#write(wire, encodeFrame(FRAME.payloadReceipt, this.#deps.nowMs() >>> 0));
 				return;
 			case FRAME.request:
@@ -259,8 +247,7 @@ export class ControlServer {
 		if (packet === undefined) return;
 		const method = this.#deps.handlers.method(frame.name);
 		if (peerClass !== "member" && method?.open !== "candidates") {
-			const isNewer = method === undefined && this.#deps.versions.excuses(peer);
-			if (!isNewer) this.#deps.conduct.fault(peer, "network.not_a_member", FAULT_POINTS.minor);
+			this.#deps.conduct.fault(peer, "network.not_a_member", FAULT_POINTS.minor);
 			this.#fail(wire, frame.id, "network.refused", `only members may call "${frame.name}".`);
 			return;
 		}

@@ -1,5 +1,5 @@
 /**
- * Wire format and allowance of payloads that are sent ahead of their grant (capability `payloads-ahead`).
+ * Wire format and allowance of payloads that are sent ahead of their grant.
  *
  * They travel on the control stream, which is already open and has a wide window: an offer, the parts, and at once
  * the message that names the transfer. The first `aheadBytes` need no grant. If they are the whole payload, the offer

@@ -1,7 +1,7 @@
 /** Sends a payload and its message on the control stream, without waiting for the receiver. See `aheadFormat.ts`. */
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { type Link, PAYLOAD_QUEUE } from "../links/link.ts";
-import { encodeFrame, FRAME, type Frame, malformed, PART_BYTES } from "../wire/frames.ts";
+import { encodeFrame, FRAME, type Frame, malformed } from "../wire/frames.ts";
 import { allowanceBytes, encodeAheadOffer } from "./aheadFormat.ts";
 import type { Patience } from "./pace.ts";
 import { type Offer, readAnswer } from "./payloadFormat.ts";
@@ -32,7 +32,7 @@ export class AheadSender {
 		const writeParts = async (from: number, end: number): Promise<void> => {
 			for (let at = from; at < end;) {
 				patience.reach(at);
-				const next = Math.min(end, at + ((await link.window?.room(signal, patience.drained)) ?? PART_BYTES));
+				const next = Math.min(end, at + (await link.window.room(signal, patience.drained)));
 				signal.throwIfAborted();
 				requireUnreleased(link.peer, blob, offer.length);
 				await link.writePart(transfer, at, blob.subarray(at, next));
@@ -70,7 +70,7 @@ export class AheadSender {
 
 	#reserve(link: Link, sizeBytes: number): { aheadBytes: number; release: () => void } {
 		const used = () => this.#usedBytes.get(link) ?? 0;
-		const allowance = allowanceBytes(link.remote.aheadMemoryBytes ?? 0, this.#members());
+		const allowance = allowanceBytes(link.remote.aheadMemoryBytes, this.#members());
 		const aheadBytes = Math.max(0, Math.min(sizeBytes, allowance - used()));
 		this.#usedBytes.set(link, used() + aheadBytes);
 		let heldBytes = aheadBytes;

@@ -2,7 +2,6 @@
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { AlthingError } from "#crypto/error.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
-import { type Capability, lackedBy } from "#protocols/version.ts";
 import { tooLarge } from "../../channels.ts";
 import type { PayloadLimits } from "../../payloadLimits.ts";
 import type { Packet, SendOptions } from "../../port.ts";
@@ -85,7 +84,7 @@ export class MessageSender {
 
 	#fitsInline(to: PeerId, sizeBytes: number): boolean {
 		if (sizeBytes <= ALWAYS_INLINE_BYTES) return true;
-		const windowBytes = this.#deps.linked(to)?.window?.size() ?? MAX_INLINE_BYTES;
+		const windowBytes = this.#deps.linked(to)?.window.size() ?? MAX_INLINE_BYTES;
 		return (this.#inlineBytes.get(to) ?? 0) + sizeBytes <= Math.min(MAX_INLINE_BYTES, windowBytes);
 	}
 
@@ -148,7 +147,6 @@ export class MessageSender {
 			const carrier = await reach(to);
 			return { carrier, answer: ask(carrier, transfer, limits.acknowledgeMs) };
 		};
-		if (lackedBy<Capability>(link.remote, ["payloads-ahead"]).length > 0) return await onOwnStream();
 
 		// The acknowledgment also waits for the bytes that are still in the link's buffers.
 		const timeoutMs = limits.payloadWaitMs + linkMs(limits, BUFFERED_BYTES);

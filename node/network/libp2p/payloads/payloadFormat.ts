@@ -6,15 +6,13 @@ import { malformed } from "../wire/frames.ts";
 /**
  * A payload stream: sender's offer frame, receiver's answer frame, then from the sender a
  * {@link HEADER_BYTES}-byte header and the raw bytes from offset `have`, then the
- * receiver's receipts, if the header asks for them, and its verdict frame.
+ * receiver's receipts, whenever the offset passes a multiple of `PART_STEP_BYTES`, and its verdict frame.
  */
 export const HEADER_BYTES = 40;
 export const MAX_OFFER_BYTES = 1024;
 const HEADER_VERSION = 1;
 const KIND_BLOB = 1;
 const FLAG_RESUMED = 1;
-/** Asks a receiver with `payload-receipts` for a receipt whenever the offset passes a multiple of `PART_STEP_BYTES`. */
-const FLAG_RECEIPTS = 2;
 /** How often in a row a payload is offered without advancing, before its sender gives up. */
 export const ATTEMPTS = 4;
 
@@ -72,26 +70,19 @@ export const encodeReport = (report: Report): Uint8Array => prefixed(encodeCanon
 export const readReport = (frame: Uint8Array): Report => read(reportSchema, frame, "verdict");
 
 /** `version u8 | kind u8 | flags u16 | length u32 | sha256`, big-endian. */
-export function encodeHeader(
-	length: number,
-	sha256: Uint8Array,
-	resumed: boolean,
-	wantsReceipts = false,
-): Uint8Array {
+export function encodeHeader(length: number, sha256: Uint8Array, resumed: boolean): Uint8Array {
 	const bytes = new Uint8Array(HEADER_BYTES);
 	const view = new DataView(bytes.buffer);
 	view.setUint8(0, HEADER_VERSION);
 	view.setUint8(1, KIND_BLOB);
-	view.setUint16(2, (resumed ? FLAG_RESUMED : 0) | (wantsReceipts ? FLAG_RECEIPTS : 0));
+	view.setUint16(2, resumed ? FLAG_RESUMED : 0);
 	view.setUint32(4, length);
 	bytes.set(sha256, 8);
 	return bytes;
 }
 
-/** Returns whether the sender wants receipts. Throws `network.malformed` unless the header matches the granted offer. */
-export function readHeader(header: Uint8Array, offer: Offer, have: number): boolean {
-	for (const wantsReceipts of [true, false])
-		if (equalBytes(header, encodeHeader(offer.length, offer.sha256, have > 0, wantsReceipts)))
-			return wantsReceipts;
-	throw malformed("a payload header that contradicts its offer");
+/** Throws `network.malformed` unless the header matches the granted offer. */
+export function requireHeader(header: Uint8Array, offer: Offer, have: number): void {
+	if (!equalBytes(header, encodeHeader(offer.length, offer.sha256, have > 0)))
+		throw malformed("a payload header that contradicts its offer");
 }

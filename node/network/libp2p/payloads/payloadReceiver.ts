@@ -21,8 +21,8 @@ import {
 	MAX_OFFER_BYTES,
 	type Offer,
 	type Refused,
-	readHeader,
 	readOffer,
+	requireHeader,
 	type Verdict,
 } from "./payloadFormat.ts";
 
@@ -257,7 +257,6 @@ export class PayloadReceiver {
 		// Install the sink before sending the grant, because bytes may follow immediately.
 		const header = new Uint8Array(HEADER_BYTES);
 		let headerFill = 0;
-		let wantsReceipts = false;
 		wire.raw((chunk) => {
 			let data = chunk;
 			if (headerFill < HEADER_BYTES) {
@@ -266,12 +265,12 @@ export class PayloadReceiver {
 				headerFill += take;
 				data = data.subarray(take);
 				if (headerFill < HEADER_BYTES) return;
-				wantsReceipts = this.#readHeader(peer, intake, header, offer, have);
+				this.#checkHeader(peer, intake, header, offer, have);
 			}
 			const passesStep = (intake.received() % PART_STEP_BYTES) + data.length >= PART_STEP_BYTES;
 			const verdict = intake.append(data);
 			if (verdict !== undefined) conclude(encodeReport(verdict)).catch((error) => wire.abort(error));
-			else if (wantsReceipts && passesStep) {
+			else if (passesStep) {
 				const receipt = encodeReport({
 					kind: "receipt",
 					have: intake.received(),
@@ -338,9 +337,9 @@ export class PayloadReceiver {
 		return known;
 	}
 
-	#readHeader(peer: PeerId, intake: Intake, header: Uint8Array, offer: Offer, have: number): boolean {
+	#checkHeader(peer: PeerId, intake: Intake, header: Uint8Array, offer: Offer, have: number): void {
 		try {
-			return readHeader(header, offer, have);
+			requireHeader(header, offer, have);
 		} catch (error) {
 			this.#deps.conduct.fault(peer, "network.malformed", FAULT_POINTS.serious);
 			intake.drop();

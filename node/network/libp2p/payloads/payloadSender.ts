@@ -161,14 +161,13 @@ export class PayloadSender {
 			const have = await granted.promise;
 			patience.reach(have);
 			const window = this.#deps.window(peer);
-			await wire.write(encodeHeader(offer.length, offer.sha256, have > 0, window !== undefined), signal);
+			await wire.write(encodeHeader(offer.length, offer.sha256, have > 0), signal);
 			for (let at = have; at < offer.length;) {
 				const partBytes = (await window?.room(signal, patience.drained)) ?? PART_BYTES;
 				const next = Math.min(offer.length, at - (at % PART_STEP_BYTES) + partBytes);
 				requireUnreleased(peer, blob, offer.length);
 				if (window !== undefined) parts.push({ end: next, confirm: window.add(next - at) });
 				await wire.write(blob.subarray(at, next), signal);
-				if (window === undefined) patience.reach(next);
 				at = next;
 			}
 			if ((await judged.promise) === "corrupt")

@@ -82,7 +82,7 @@ export class Relays {
 
 	/**
 	 * Leaves former members, and asks the other relays without delay. A candidate does not ask a member, which would
-	 * refuse, and in earlier releases counts the request as a fault.
+	 * refuse.
 	 */
 	membershipChanged(): void {
 		const node = this.#node;

@@ -1,7 +1,6 @@
 /** Encoding, decoding and length-prefix framing of control frames. */
 import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
 import { AlthingError } from "#crypto/error.ts";
-import { UnreadMessage } from "#protocols/wire.ts";
 import { MAX_MESSAGE_BYTES, type Packet } from "../../port.ts";
 
 /**
@@ -82,17 +81,7 @@ export function encodeFrame(
 	return bytes;
 }
 
-/** A well-formed frame of a type that this build does not know. */
-export class UnknownFrame extends UnreadMessage {
-	readonly id: number;
-
-	constructor(type: number, id: number) {
-		super("network.malformed", `The peer sent a control frame of the unknown type ${type}.`);
-		this.id = id;
-	}
-}
-
-/** Decodes the part of a frame after its length prefix. Throws `network.malformed`, which may be an {@link UnknownFrame}. */
+/** Decodes the part of a frame after its length prefix. Throws `network.malformed`. */
 export function decodeFrame(bytes: Uint8Array): Frame {
 	const fixed = HEADER_BYTES - 4;
 	const [type, nameLength, transferLength] = [bytes[0], bytes[5], bytes[6]];
@@ -103,7 +92,7 @@ export function decodeFrame(bytes: Uint8Array): Frame {
 	if (bodyAt > bytes.length) {
 		throw malformed("a control frame whose fields are longer than itself");
 	}
-	if (!TYPES.has(type)) throw new UnknownFrame(type, uint32At(bytes, 1));
+	if (!TYPES.has(type)) throw malformed(`a control frame of the unknown type ${type}`);
 	return {
 		type: type as FrameType,
 		id: uint32At(bytes, 1),

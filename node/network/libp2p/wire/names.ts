@@ -1,8 +1,10 @@
 /** Protocol ids, topics and DHT keys derived from the federation id. */
+
 import { CID } from "multiformats/cid";
 import * as Digest from "multiformats/hashes/digest";
 import { AlthingError } from "#crypto/error.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
+import { PROTOCOL_VERSION } from "#protocols/version.ts";
 
 /** The names that a federation's nodes use on the wire. Every name is unique to the federation. */
 export interface FederationNames {
@@ -42,7 +44,6 @@ export function federationNames(federationId: string, federationName: string): F
 			RAW,
 			Digest.create(SHA2_256, hashFields("althing/federation", federationName, federationId)),
 		),
-		// The 4 stays in later protocol versions, so that mixed builds share topics. A changed announcement gets a new name.
-		topic: (name) => `/althing/${tag}/4/${name}`,
+		topic: (name) => `/althing/${tag}/${PROTOCOL_VERSION}/${name}`,
 	};
 }

@@ -15,7 +15,6 @@ import { PRESETS } from "#node/federation/rules/presets.ts";
 import { foundingRules } from "#node/federation/rules/rulesFile.ts";
 import { termsOf } from "#node/federation/rules/terms.ts";
 import { formatTicket, issueTicket } from "#protocols/federation/charter/ticket.ts";
-import { SPOKEN } from "#protocols/version.ts";
 import { killNodesIn } from "#test/backgroundNodes.ts";
 import { runCli } from "../cli.ts";
 import { stubSession } from "../stubSession.ts";
@@ -93,8 +92,6 @@ describe("presets", () => {
 		expect(givenUp({})).not.toMatch(/other's totals/);
 		expect(givenUp(PRESETS["clinical-studies"].rules)).toMatch(/can reveal individual records/);
 		expect(givenUp(PRESETS["two-partners"].rules)).toMatch(/each learns the other's totals: with noise\./);
-		expect(givenUp(PRESETS["clinical-studies"].rules)).toContain("must be upgraded before it can join.");
-		expect(SPOKEN.capabilities).toContain("waiting");
 		expect(givenUp({ minimumCohort: 2 })).toMatch(/With two participants/);
 		expect(givenUp({ privacyFloor: { requireDifferentialPrivacy: false } })).toMatch(
 			/^Exact results are refused/,

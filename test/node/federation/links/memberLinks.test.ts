@@ -100,16 +100,6 @@ describe("a broken link", () => {
 		expect(everywhere(mesh)).toEqual(thrice(["ab via c"]));
 	});
 
-	it("to version 0.4.0 is relayed once that node has noticed, and that node is neither asked nor told", async () => {
-		const mesh = new Mesh("abcd", { old: "bd" });
-		mesh.cut("ab");
-		await mesh.pass(39);
-		expect([mesh.path("ab"), mesh.named("c")]).toEqual(["down", ["ab"]]);
-		await mesh.pass(8);
-		expect(everywhere(mesh, "ac")).toEqual([["ab via c"], ["ab via c"]]);
-		expect([mesh.asked, [...new Set(mesh.sent)]]).toEqual([["c"], ["ac"]]);
-	});
-
 	it("leaves any members connected that have a path, and all of them name exactly the broken pairs", async () => {
 		const pairs = [..."abcde"].flatMap((one, at) => [..."abcde".slice(at + 1)].map((other) => one + other));
 		const isConnected = (broken: string[]): boolean => {

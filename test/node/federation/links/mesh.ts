@@ -2,7 +2,6 @@
 import { vi } from "vitest";
 import { MemberLinks } from "#node/federation/links/memberLinks.ts";
 import type { Network } from "#node/network/port.ts";
-import { SPOKEN } from "#protocols/version.ts";
 import { peerOf } from "../../network/fixtures.ts";
 
 type Handler = Parameters<Network["onMessage"]>[1];
@@ -18,19 +17,16 @@ export class Mesh {
 	readonly asked: string[] = [];
 	readonly sent: string[] = [];
 	readonly #names: string[];
-	readonly #old: string;
 	readonly #broken = new Set<string>();
 	/** `direct`, or the carrier of each link. */
 	readonly #paths = new Map<string, string>();
 	readonly #observers = new Map<string, (peer: string, isConnected: boolean) => void>();
 	readonly #handlers = new Map<string, Handler>();
 
-	/** @param old the members on version 0.4.0, which run no policy */
-	constructor(names: string, { broken = [] as string[], old = "" } = {}) {
+	constructor(names: string, { broken = [] as string[] } = {}) {
 		this.#names = [...names];
-		this.#old = old;
 		for (const [one, other] of broken) this.#broken.add(key(one!, other!));
-		for (const name of names) if (!old.includes(name)) this.nodes.set(name, this.#start(name));
+		for (const name of names) this.nodes.set(name, this.#start(name));
 		this.#redial();
 	}
 
@@ -105,10 +101,6 @@ export class Mesh {
 		const dial = () => new Promise((resolve) => setTimeout(resolve, 500));
 		const network: ConstructorParameters<typeof MemberLinks>[0]["network"] = {
 			self: peerOf(self),
-			versions: {
-				of: (peer) => (this.#old.includes(nameOf(peer)) ? { software: "althing 0.4.0" } : SPOKEN),
-				excuses: () => false,
-			},
 			peers: () =>
 				members.map(({ peer, organization }) => {
 					const path = this.path(self + organization);

@@ -1,11 +1,9 @@
 /** The charter's smallest cell, and the schema's identifying columns. */
 import { expect, it } from "vitest";
-import { requireUpgradedMembers } from "#node/federation/rules/enlargement.ts";
 import { amendedRules } from "#node/federation/rules/rulesFile.ts";
 import { refusalByAmendment } from "#node/jobs/admission/amendedRules.ts";
 import { floorViolation } from "#node/jobs/admission/charterFloor.ts";
 import { proposedJob } from "#node/jobs/proposedJob.ts";
-import { SPOKEN } from "#protocols/version.ts";
 import { resolveSpecification } from "#src/catalog/specification.ts";
 import { datasetSchemaShape } from "#src/data/schema.ts";
 import { charter } from "../judging.ts";
@@ -78,16 +76,14 @@ it("a larger cell stops exact studies under way, and no private one", () => {
 	expect(refusalOf(PRIVATE)).toBeUndefined();
 });
 
-it("the rule enters a charter only if it matters, and if every member reads it", () => {
+it("the rule enters a charter only if it matters", () => {
 	const head = charterWith();
 	expect(head.rules.privacyFloor).not.toHaveProperty("smallestCell");
 	expect(amendedRules(head.rules, { privacyFloor: { smallestCell: 10 } })).toEqual(head.rules);
 	expect(() => amendedRules(head.rules, { privacyFloor: { smallestCell: 2 } })).toThrow("smallestCell");
 
 	const rules = amendedRules(head.rules, { privacyFloor: { smallestCell: 3 } });
-	const approve = (hello: object) => () => requireUpgradedMembers(head, rules, "us", { of: () => hello });
-	expect(approve({ capabilities: ["studies"] })).toThrow("privacyFloor.smallestCell would cut off");
-	expect(approve(SPOKEN)).not.toThrow();
+	expect(rules.privacyFloor.smallestCell).toBe(3);
 });
 
 it("a schema marks features and the label as identifying", () => {

@@ -24,7 +24,6 @@ import {
 	partCount,
 	partOf,
 } from "#protocols/training/stateParts.ts";
-import type { Capability } from "#protocols/version.ts";
 
 interface Sent {
 	readonly message: TrainingMessage;
@@ -47,8 +46,6 @@ class Fetching {
 	readonly parts: Record<string, number[]> = { a: [], b: [], c: [] };
 	/** Changes or drops what a holder sends. */
 	tamper: (holder: string, sent: Sent) => Sent | undefined = (_, sent) => sent;
-	/** What the node announces. */
-	capabilities: Capability[] = ["state-parts", "state-offers"];
 	/** Whether a message stays on the link until `flush`, with its sender waiting for the acknowledgment. */
 	isLinkBusy: (holder: string, sent: Sent) => boolean = () => false;
 	wholeStates = 0;
@@ -80,7 +77,6 @@ class Fetching {
 					if (this.isLinkBusy(name, sent)) await new Promise<void>((go) => this.#heldBack.push(go));
 					this.#answer(name, sent);
 				},
-				announces: (_, capability) => this.capabilities.includes(capability),
 			});
 			onTestFinished(() => source.stop());
 			this.#holders.set(name, (message) => {
@@ -206,33 +202,23 @@ it.each([
 });
 
 // Spec: REC-4
-it.each<[number, Capability[], string]>([
-	[MAX_WHOLE_BYTES, ["state-parts", "state-offers"], "state"],
-	[MAX_WHOLE_BYTES + 1, ["state-parts", "state-offers"], "state_offer"],
-	[MAX_WHOLE_BYTES + 1, ["state-parts"], "state"],
-	[MAX_WHOLE_BYTES + 1, [], "state"],
-])(
-	"a request for %i bytes from a build with %j is answered with `%s`",
-	async (sizeBytes, capabilities, kind) => {
-		const job = new Fetching(stateOf(sizeBytes));
-		job.capabilities = capabilities;
-		const sent: string[] = [];
-		job.tamper = (_, { message }) => void sent.push(message.kind);
-		await job.run(ASK_MS);
-		expect(sent).toEqual([kind]);
-	},
-);
+it.each([
+	[MAX_WHOLE_BYTES, "state"],
+	[MAX_WHOLE_BYTES + 1, "state_offer"],
+])("a request for %i bytes is answered with `%s`", async (sizeBytes, kind) => {
+	const job = new Fetching(stateOf(sizeBytes));
+	const sent: string[] = [];
+	job.tamper = (_, { message }) => void sent.push(message.kind);
+	await job.run(ASK_MS);
+	expect(sent).toEqual([kind]);
+});
 
 // Spec: REC-4
-it.each<[Capability[], boolean]>([
-	[["state-parts"], true],
-	[[], false],
-])("above the payload limit, a build with %j is offered parts: %s", async (capabilities, isOffered) => {
+it("a short state above the payload limit is offered in parts", async () => {
 	const state = stateOf(PART + 1);
 	const job = new Fetching(state);
-	job.capabilities = capabilities;
 	await job.run(ASK_MS);
-	expect(job.has(state)).toBe(isOffered);
+	expect(job.has(state)).toBe(true);
 });
 
 it("a slow link carries a state that fits in one payload once, apart from its last parts", {
@@ -418,7 +404,7 @@ it("a holder queues a bounded number of parts for a peer that takes none", async
 	const content = { ...resultOf(HASH), stateHash: HASH };
 	const queued: TrainingMessage[] = [];
 	const send = (_: string, message: TrainingMessage) => new Promise<void>(() => queued.push(message));
-	const source = new StateSource({ read: async () => state, send, announces: () => true });
+	const source = new StateSource({ read: async () => state, send });
 	onTestFinished(() => source.stop());
 	for (const part of [0, ...indices(0, 3 * PARTS_AT_ONCE)])
 		void source.give({ kind: "state_wanted", to: "greedy", content, state, part });

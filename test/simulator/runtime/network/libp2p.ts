@@ -6,7 +6,7 @@ import { PeerVersions } from "#node/network/libp2p/links/peerVersions.ts";
 import type { NetworkStatus } from "#node/network/libp2p/network.ts";
 import { DEFAULT_LIMITS, type NetworkOptions } from "#node/network/libp2p/options.ts";
 import type { Network, Packet, PeerState } from "#node/network/port.ts";
-import { SPOKEN } from "#protocols/version.ts";
+import { PROTOCOL_VERSION } from "#protocols/version.ts";
 import type { SimulatedNetwork } from "#testnet/simulate/network.ts";
 import { currentProcess, type SimulatedProcess } from "../system/process.ts";
 import { Dialing, formatAddress } from "./dialing.ts";
@@ -42,11 +42,14 @@ class NodeNetwork implements Network, Endpoint {
 		this.process = process;
 		this.options = options;
 		this.versions = new PeerVersions({
-			ours: { ...SPOKEN, softwareVersion: options.softwareVersion, build: buildId() },
-			withheld: options.withheld,
+			ours: {
+				protocolVersion: PROTOCOL_VERSION,
+				fastRounds: options.fastRounds ?? true,
+				softwareVersion: options.softwareVersion,
+				build: buildId(),
+			},
 			log: options.log,
 			nameOf: (peer) => peer,
-			nowMs: () => process.nowMs(),
 		});
 		this.prober = new Dialing(this);
 		this.failures = this.prober;
