@@ -3,3 +3,9 @@
  * link only if theirs are equal. Raise it once in each release that changes any of these.
  */
 export const PROTOCOL_VERSION = 5;
+
+export type Capability = string;
+export const SPOKEN = { capabilities: [] as string[] };
+export function lackedBy<Name>(_release: object, _wanted: readonly Name[]): Name[] {
+	return [];
+}

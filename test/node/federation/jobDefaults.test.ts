@@ -9,7 +9,11 @@ const OLD = { upgrade: { who: "peer", to: "althing 9.0.0" } } as const;
 const keys = keysForTests(4);
 const [, other, old, stranger] = keys.map(({ peer }) => peer) as [string, string, string, string];
 const head = charterOf(keys.slice(0, 3));
-const versions = { of: (peer: string) => (peer === old ? OLD : {}), allowsFastRounds: () => true };
+const versions = {
+	of: (peer: string) => (peer === old ? OLD : {}),
+	excuses: () => false,
+	allowsFastRounds: () => true,
+};
 
 it("a job is refused if it would wait for a member on another version, or for a stranger", () => {
 	const query = { kind: "count", privacy: { epsilon: 1, delta: 1e-6 } };

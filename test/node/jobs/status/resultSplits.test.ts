@@ -29,7 +29,11 @@ const spec = resolveSpecification(
 function setUp() {
 	const [warn, publish] = [vi.fn(), vi.fn()];
 	const now = { state: "running" as JobState, round: 2 };
-	const versions = { of: (peer: string) => RELEASES[peer] ?? {}, allowsFastRounds: () => false };
+	const versions = {
+		of: (peer: string) => RELEASES[peer] ?? {},
+		excuses: () => false,
+		allowsFastRounds: () => false,
+	};
 	const splits = new ResultSplits({ network: { versions }, log: { warn }, publish }, { of: () => now.state });
 	const charter = { members: PEERS.map((peer) => ({ peer, organization: peer.toUpperCase() })) } as never;
 	const job = { jobId: "job", spec, charter, participants: PEERS, self: "north", run: now };

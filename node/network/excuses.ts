@@ -1,0 +1,3 @@
+export function isExcused(_network: unknown, _from: string, _error: unknown): boolean {
+	return false;
+}
