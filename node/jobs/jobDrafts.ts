@@ -5,7 +5,6 @@ import { type Charter, isWithoutRecords } from "../../protocols/federation/index
 import { type ResolvedSpecification, resolveSpecification } from "../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { requirePublicSchema } from "../../src/data/rehearsalSchema.ts";
-import { stampEdition } from "../../src/jobs/edition.ts";
 import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
 import { isOpenTraining } from "../../src/techniques/training/job/openTraining.ts";
 import { type Caller, tokenHolderOf } from "../api/call.ts";
@@ -113,10 +112,7 @@ export class JobDrafts {
 		);
 		const marked = refuseMarkedMember(addressed, charter, self.peer);
 		if (marked !== undefined) throw marked;
-		const guarded = withSumProtection(addressed, charter);
-		// A query needs an edition only to continue with two participants, or to wait for as many as it states.
-		const needsEdition = guarded.technique === "query" && guarded.aggregation.minimumSurvivors !== undefined;
-		const asked = needsEdition ? stampEdition(guarded) : guarded;
+		const asked = withSumProtection(addressed, charter);
 		const who = this.#parts.decisions.costs.expected(asked, charter);
 		const ownSize = addressed.recipient === undefined ? datasets.forAdmission(spec.data.set) : undefined;
 		const sizes = { own: ownSize, participants: who.participants };

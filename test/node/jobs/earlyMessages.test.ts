@@ -2,6 +2,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { EARLY_LIMITS, EarlyMessages } from "#node/jobs/runtime/earlyMessages.ts";
 import { JobRuntime } from "#node/jobs/runtime/jobRuntime.ts";
+import { PROTOCOL_VERSION } from "#protocols/version.ts";
 import { jobOf, schemaOf } from "../../src/techniques/study/trial/trying.ts";
 
 const agreement = vi.hoisted(() => ({ state: {} }));
@@ -53,7 +54,11 @@ it.each([
 ])("a node keeps a study's messages from %s", (_, state, senders) => {
 	agreement.state = { isOpen: true, starts: [], responses, ownResponse: { accept: true }, ...state };
 	const around = { self: { peer: "us" }, nowMs: () => 0, charter: { members: [], rules: {} } };
-	const proposal = { spec: encodeCanonical(STUDY as never), createdAt: "2026-01-01T00:00:00Z" };
+	const proposal = {
+		spec: encodeCanonical(STUDY as never),
+		createdAt: "2026-01-01T00:00:00Z",
+		protocolVersion: PROTOCOL_VERSION,
+	};
 	const job = new JobRuntime(
 		proposal as never,
 		around as never,

@@ -1,1 +1,0 @@
-export { addEditionTag as stampEdition } from "./keys/editionTag.ts";
