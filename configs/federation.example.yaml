@@ -40,8 +40,7 @@ privacyFloor:
 dataRequirements:
   # Minimum number of records per participant.
   minimumRecords: 100
-# What a job gets unless it states its own waitFor and expires. Once one is set, a build without the
-# capability `waiting` cannot join.
+# What a job gets unless it states its own waitFor and expires.
 jobDefaults:
   # all or quorum.
   waitFor: default
