@@ -4,8 +4,4 @@
  */
 export const PROTOCOL_VERSION = 5;
 
-export type Capability = string;
 export const SPOKEN = { capabilities: [] as string[] };
-export function lackedBy<Name>(_release: object, _wanted: readonly Name[]): Name[] {
-	return [];
-}

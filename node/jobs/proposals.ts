@@ -1,27 +1,23 @@
 /** Admits and answers other members' proposals, and keeps each member's unstarted jobs within their limit. */
 
-import { hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import {
 	decodeAgreementMessage,
 	isCurrentProposal,
-	type JobProposal,
 	jobIdOf,
 	verifyProposal,
 } from "../../protocols/agreement/index.ts";
 import { memberOf } from "../../protocols/federation/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
-import { isExcused } from "../network/excuses.ts";
 import { hasRoom, outdated } from "./admission/proposalLimits.ts";
 import { SupersededProposals } from "./admission/supersededProposals.ts";
 import type { JobDecisions } from "./decisions/index.ts";
 import type { JobLauncher } from "./jobLauncher.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
-import { organizationOf } from "./runs/jobEvents.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
 
-interface Parts extends Pick<SharedParts, "known" | "closed" | "states" | "answers" | "unread"> {
+interface Parts extends Pick<SharedParts, "known" | "closed" | "states" | "answers"> {
 	readonly decisions: JobDecisions;
 	readonly launcher: JobLauncher;
 }
@@ -40,7 +36,7 @@ export class Proposals {
 	/** Handles an agreement message about a job that has no runtime here. */
 	receive(from: PeerId, body: Uint8Array): void {
 		const { known, states } = this.#parts;
-		const { log, federationId, network } = this.#options;
+		const { log, federationId } = this.#options;
 		try {
 			const message = decodeAgreementMessage(body);
 			if (message.kind !== "proposal") return;
@@ -74,19 +70,9 @@ export class Proposals {
 				);
 				return;
 			}
-			this.#takeProposed(from, proposal);
-		} catch (error) {
-			if (!isExcused(network, from, error)) log.warn({ peer: from, err: error }, "dropped a job message");
-		}
-	}
-
-	/** @throws AlthingError as {@link JobLauncher.open} does, unless a newer build sent a job that this one cannot read */
-	#takeProposed(from: PeerId, proposal: JobProposal): void {
-		try {
 			this.#parts.decisions.byPolicy.noteArrival(this.#parts.launcher.open(proposal, []));
 		} catch (error) {
-			if (!hasCode(error, "job.invalid") || !this.#options.network.versions?.excuses(from)) throw error;
-			this.#parts.unread.note(jobIdOf(proposal), organizationOf(this.#options.charter(), proposal.submitter));
+			log.warn({ peer: from, err: error }, "dropped a job message");
 		}
 	}
 

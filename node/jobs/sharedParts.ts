@@ -49,7 +49,6 @@ export async function openSharedParts(options: JobsOptions) {
 		states,
 		closed,
 		setAside,
-		unread: { note(_job: string, _submitter: string) {} },
 		notes,
 		work,
 		runs,

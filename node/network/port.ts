@@ -89,7 +89,6 @@ export interface PeerRelease {
 
 export interface Versions {
 	of(peer: PeerId): PeerRelease;
-	excuses(peer: PeerId): boolean;
 	/** Whether both this node and the peer allow fast rounds. */
 	allowsFastRounds(peer: PeerId): boolean;
 }

@@ -291,7 +291,6 @@ export class Membership implements Machine<FederationMessage, never, never, Fede
 			organization: invitation.organization,
 			expiresAt: new Date(this.#unixMs() + invitation.expiresInMs).toISOString(),
 			addresses: [...invitation.addresses],
-			...(isLarge(chain.head.rules) && { large: true as const }),
 		};
 		const ticket = issueTicket(this.#self, content, this.#random);
 		this.#approvals.expect(ticket, nowMs);

@@ -193,8 +193,6 @@ export interface Restored {
 	readonly closed: ReadonlySet<number>;
 	/** The rounds that the organization consented to after a lost sum. */
 	readonly agreed: ReadonlySet<number>;
-	/** A round that format 1 left unfinished. The contributors to its sum are unknown. */
-	readonly interrupted: number | undefined;
 }
 
 /**
@@ -236,11 +234,6 @@ export function restore(options: TrainingJobOptions): Restored {
 		sums,
 		closed: roundsOf("closed"),
 		agreed: roundsOf("agreed"),
-		interrupted: writeAheads.some(
-			(writeAhead) => writeAhead.kind === "session" && writeAhead.round >= unfinished,
-		)
-			? unfinished
-			: undefined,
 	};
 }
 

@@ -85,7 +85,7 @@ export class TrainingJob
 	 */
 	constructor(options: TrainingJobOptions) {
 		const { self, federationId, jobId, hasNoise = true } = options;
-		const { sums, closed, lost, lostHead, agreed, interrupted, ...checkpoints } = restore(options);
+		const { sums, closed, lost, lostHead, agreed, ...checkpoints } = restore(options);
 		const membership = new Membership(options);
 		const chain = new CheckpointChain(options, membership, { ...checkpoints, lost });
 		// This is called only for its check, which throws if the participants cannot be assigned to cohorts.
@@ -105,7 +105,7 @@ export class TrainingJob
 			() => chain,
 			lostHead,
 		);
-		const consent = new Consent(hasNoise, { agreed, interrupted });
+		const consent = new Consent(hasNoise, agreed);
 		const rounds = new OpenRounds(options, membership, sums, (round) => consent.has(round));
 		const comparison = new ResultComparison({ self: self.peer, membership, chain });
 		this.#options = options;

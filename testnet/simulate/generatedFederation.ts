@@ -21,7 +21,6 @@ import {
 	charterHash,
 	charterSlot,
 	type Declaration,
-	isLarge,
 	issueTicket,
 	type Ticket,
 } from "../../protocols/federation/index.ts";
@@ -62,7 +61,6 @@ export function generatedTicket(
 		organization: generatedDeclaration(candidate).organization,
 		expiresAt: "2030-01-31T00:00:00.000Z",
 		addresses: generatedDeclaration(inviter).addresses,
-		...(isLarge(head.rules) && { large: true as const }),
 	};
 	return issueTicket(inviter, content, seededBytesForTests(candidate.peer));
 }

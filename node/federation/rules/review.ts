@@ -126,7 +126,7 @@ function consequencesOf(before: Charter, after: Charter): (string | false)[] {
 			oldCorruption === 0 &&
 			"Protocols that resist only semi-honest members will be refused.",
 		enlarges(before.rules, after.rules) &&
-			"Every member erases its key share, so files encrypted to the key can never be decrypted. Unfinished jobs end, unused tickets become invalid, and jobs that use client selection or gossip are refused. This cannot be undone.",
+			"Every member erases its key share, so files encrypted to the key can never be decrypted. Unfinished jobs end, and jobs that use client selection or gossip are refused. This cannot be undone.",
 		thresholdOf(after) < thresholdOf(before) &&
 			thresholdOf(before) > oldQuorum &&
 			generationOf(after) === generationOf(before) &&

@@ -20,7 +20,6 @@ import { traitsOf } from "#src/catalog/techniques.ts";
 import { expiryMsOf } from "#src/jobs/keys/waitingKeys.ts";
 import type { Participation } from "#src/jobs/participation.ts";
 import { MachineDriver } from "../../machineDriver.ts";
-import { isExcused } from "../../network/excuses.ts";
 import { messageIn, packetOf } from "../../network/longMessages.ts";
 import type { Packet } from "../../network/port.ts";
 import { isStoreFailure } from "../../store/index.ts";
@@ -518,14 +517,13 @@ export class JobRuntime {
 
 	/**
 	 * Decodes a message and passes it on. A decoding error does not affect the job. It is reported as the
-	 * sender's fault, unless a newer build could have sent the message in good faith.
+	 * sender's fault.
 	 */
 	#decodeAndUse<T>(from: PeerId, decode: () => T, use: (message: T) => void): void {
 		let message: T;
 		try {
 			message = decode();
 		} catch (error) {
-			if (isExcused(this.#around.network, from, error)) return;
 			const fault: Fault = {
 				peer: from,
 				code: "job.malformed_message",

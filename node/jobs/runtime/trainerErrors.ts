@@ -20,7 +20,6 @@ import { type ScriptError, scriptErrorSchema, scriptErrorText } from "../../trai
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 
-/** Also the capability, which every participant of such a job has. */
 const METHOD = "error-reports";
 const TIMEOUT_MS = 4000;
 const MAX_BODY_BYTES = 4096;

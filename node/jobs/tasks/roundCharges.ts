@@ -261,7 +261,7 @@ export class RoundCharges {
 		const setting = settingOf(job, pays.length);
 		const samplerDistance = chooseSamplerDistance(job, draws);
 		const release = { round, level, samplerDistance, newCycles: pays.length };
-		const planned = this.#keepPaidSlack(listChargeRequests(job, release, chargeId, attempt));
+		const planned = listChargeRequests(job, release, chargeId, attempt);
 		// A contribution of noise alone gets a charge of zero, which records that the round had none of this
 		// node's records.
 		const costs = isNoiseAlone(job, draws)
@@ -317,19 +317,6 @@ export class RoundCharges {
 		contribution.pays = pays;
 		for (const name of pays) paid.add(name);
 		return { receipt, setting };
-	}
-
-	/**
-	 * Gives a request that repeats an existing charge the `extraDelta` of that charge. Version 0.4.0 may have
-	 * priced the sampler differently, and the ledger refuses an ID that returns with another cost. The caller
-	 * still checks that this delta covers the noise.
-	 */
-	#keepPaidSlack(requests: ChargeRequest[]): ChargeRequest[] {
-		return requests.map((request) => {
-			const charges = this.#options.budgets.ledger.chargesOf(request.jobId, request.round);
-			const paid = charges.find(({ chargeId }) => chargeId === request.chargeId);
-			return paid === undefined ? request : { ...request, extraDelta: paid.extraDelta };
-		});
 	}
 
 	/**

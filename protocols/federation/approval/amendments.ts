@@ -4,12 +4,10 @@
  */
 
 import type { CharterChain } from "../charter/chain.ts";
-import { type Change, type ChangeRequest, requestIdOf } from "../charter/changeRequest.ts";
-import type { Charter } from "../charter/charter.ts";
-import { enlarges } from "../charter/rules.ts";
+import { type ChangeRequest, requestIdOf } from "../charter/changeRequest.ts";
 
 export class Amendments {
-	/** By request id, its {@link basisOf} when this member first stored the request. */
+	/** By request id, the version whose rules were in force when this member first stored the request. */
 	readonly #rulesVersions = new Map<string, number>();
 
 	/**
@@ -32,27 +30,16 @@ export class Amendments {
 	wouldRevert(chain: CharterChain, changes: readonly ChangeRequest[]): boolean {
 		const [amendment, another] = changes.filter(({ change }) => change.kind === "rules");
 		if (amendment === undefined) return false;
-		const { change, requestedAt } = amendment;
-		if (another !== undefined || Date.parse(requestedAt) < earliestAmendmentMs(chain, change)) return true;
+
+		if (another !== undefined || Date.parse(amendment.requestedAt) < earliestAmendmentMs(chain)) return true;
 		// The date alone would let through the request of an author whose clock is ahead.
-		const { version } = basisOf(chain, change);
+		const { version } = chain.lastAmended;
 		return (this.rulesVersionOf(amendment) ?? version) !== version;
 	}
 }
 
 /** Returns the Unix time in ms from which an amendment's date shows that its author could know the rules in force. */
-export function earliestAmendmentMs(chain: CharterChain, change: Change): number {
-	const { version, createdAt } = basisOf(chain, change);
+export function earliestAmendmentMs(chain: CharterChain): number {
+	const { version, createdAt } = chain.lastAmended;
 	return version === 1 ? 0 : Date.parse(createdAt) + 1;
-}
-
-/**
- * Returns the newest version that outdates earlier requests for this amendment. One that makes the federation large
- * also lapses when a member joins, because its approvers have not checked that member's build.
- */
-export function basisOf(chain: CharterChain, change: Change): Charter {
-	const { head, lastAmended } = chain;
-	if (change.kind !== "rules" || !enlarges(head.rules, change.rules)) return lastAmended;
-	const joins = head.members.map(({ joinedVersion }) => joinedVersion);
-	return chain.at(Math.max(lastAmended.version, ...joins)) as Charter;
 }

@@ -107,7 +107,7 @@ export class Approvals {
 		const { self } = this.#options;
 		const now = this.#createdAt(chain);
 		// The newer of two requests on a subject wins, so the time must increase even if the clock went back.
-		const earliestMs = change.kind === "rules" ? earliestAmendmentMs(chain, change) : 0;
+		const earliestMs = change.kind === "rules" ? earliestAmendmentMs(chain) : 0;
 		const requestedMs = Math.max(Date.parse(now), this.pending.newestOf(self.peer) + 1, earliestMs);
 		const requestedAt = new Date(requestedMs).toISOString();
 		const request = signChangeRequest(self, chain.federationId, requestedAt, change);

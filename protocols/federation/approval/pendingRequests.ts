@@ -10,7 +10,7 @@ import { type Ticket, ticketKey } from "../charter/ticket.ts";
 import { JOIN_SLOTS, MAX_JOINS_PER_TICKET, MAX_MOTIONS, MIN_JOIN_SLOTS } from "../constants.ts";
 import type { PendingRequest } from "../outputs.ts";
 import { approvalsNeededFor, type Verified } from "../version/proposal.ts";
-import { Amendments, basisOf } from "./amendments.ts";
+import { Amendments } from "./amendments.ts";
 import { hasExpired } from "./expiry.ts";
 import { RequestPace } from "./requestPace.ts";
 
@@ -46,7 +46,7 @@ export class PendingRequests implements Verified {
 		if (older !== undefined && !isNewer(request, older)) return false;
 		if (!this.#pace.take(request, Date.parse(createdAt))) throw tooMany("arrived in the last hour");
 		if (older !== undefined) this.#requests.delete(requestIdOf(older));
-		this.amendments.note(request, basisOf(chain, request.change).version);
+		this.amendments.note(request, chain.lastAmended.version);
 		this.#requests.set(id, { request, verdicts: new Map(), approvals: 0 });
 		return true;
 	}

@@ -169,10 +169,6 @@ export function applyChanges(
 			}
 		}
 	}
-	if (
-		changes.some(({ change }) => change.kind === "join" && (change.ticket.large ?? false) !== isLarge(rules))
-	)
-		throw invalidChange("its ticket was issued under another maximumMembers; ask for a new one");
 	return { members: [...members].sort((a, b) => (a.peer < b.peer ? -1 : 1)), rules };
 }
 

@@ -153,10 +153,7 @@ export function memberLimitOf({ maximumMembers = DEFAULT_MAX_MEMBERS }: Rules): 
 	return maximumMembers;
 }
 
-/**
- * Whether the rules are those of a large federation, however many members it has today. It has no threshold key, and
- * all its members have the capability `large-charters`.
- */
+/** Whether the rules are those of a large federation, however many members it has today. It has no threshold key. */
 export function isLarge({ maximumMembers }: Rules): boolean {
 	return maximumMembers !== undefined;
 }

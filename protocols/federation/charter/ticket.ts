@@ -26,7 +26,7 @@ export const ticketSchema = z.strictObject({
 	expiresAt: z.iso.datetime(),
 	/** The addresses at which members can be reached. There is at least one. */
 	addresses: addresses.min(1),
-	/** Set by a large federation. A build that could not read its charter cannot read the ticket either. */
+	/** Has no effect. Stored charters hold signed tickets with this key. */
 	large: z.literal(true).optional(),
 	signature: signatureBytes,
 });

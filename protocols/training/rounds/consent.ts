@@ -3,7 +3,7 @@
  * reveal the difference, so the job waits until this organization consents (`althing job continue`).
  */
 import type { PeerId } from "#crypto/primitives/identity.ts";
-import type { Checkpoint, Restored } from "../checkpoint.ts";
+import type { Checkpoint } from "../checkpoint.ts";
 import type { Collector } from "../contract.ts";
 import type { RoundRules } from "../roundRules.ts";
 import { encodeWriteAhead } from "../writeAhead.ts";
@@ -12,13 +12,11 @@ export class Consent {
 	readonly #hasNoise: boolean;
 	/** The rounds that the organization has consented to. */
 	readonly #given: Set<number>;
-	readonly #interrupted: number | undefined;
 	#isAwaited = false;
 
-	constructor(hasNoise: boolean, { agreed, interrupted }: Pick<Restored, "agreed" | "interrupted">) {
+	constructor(hasNoise: boolean, agreed: Iterable<number>) {
 		this.#hasNoise = hasNoise;
 		this.#given = new Set(agreed);
-		this.#interrupted = interrupted;
 	}
 
 	get isAwaited(): boolean {
@@ -53,8 +51,6 @@ export class Consent {
 
 	#reasonToWait({ round }: Checkpoint, rules: RoundRules): string | undefined {
 		if (this.#hasNoise || this.#given.has(round)) return undefined;
-		if (round === this.#interrupted)
-			return "an earlier version of the node left this round unfinished, and its contributions have no noise: a second sum over other participants would reveal the difference";
 		const required = rules.requiredSurvivors;
 		if (required === undefined) return undefined;
 		// Only a cohort's own members know who was in its sum, so the same sum cannot be required.

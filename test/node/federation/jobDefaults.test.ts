@@ -11,7 +11,7 @@ const [, other, old, stranger] = keys.map(({ peer }) => peer) as [string, string
 const head = charterOf(keys.slice(0, 3));
 const versions = {
 	of: (peer: string) => (peer === old ? OLD : {}),
-	excuses: () => false,
+
 	allowsFastRounds: () => true,
 };
 

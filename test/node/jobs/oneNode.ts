@@ -241,7 +241,7 @@ export class OneNode {
 	#network() {
 		return {
 			self: this.#key(0).peer,
-			versions: { of: () => ({}), excuses: () => false, allowsFastRounds: () => false },
+			versions: { of: () => ({}), allowsFastRounds: () => false },
 			send: async (to: PeerId, channel: string, { body }: Packet) => {
 				if (channel.startsWith("agreement/")) this.said.push({ to, message: decodeAgreementMessage(body) });
 			},

@@ -70,34 +70,12 @@ test("the longest proposal fits in a message, with a MiB left for certificates a
 });
 
 // Spec: MEM-3
-test("a large federation stays large, and refuses the tickets that an older build could use", () => {
+test("a large federation stays large, and admits the holder of an earlier ticket", () => {
 	const { net, a, enlarge, join } = federation();
 	const earlier = net.invite(a, "d");
 	enlarge();
 	expect(() => a.machine.changeRules(rulesSchema.parse({}), net.nowMs)).toThrow("stays large");
-	expect(join("d", earlier).outputs).toMatchObject([
-		{ kind: "refused", reason: expect.stringContaining("ask for a new one") },
-	]);
-	expect(headOf(join("e")).members).toHaveLength(4);
-});
-
-// Spec: MEM-6
-test("the amendment shares no version with a join, and lapses for good when a member joins", () => {
-	const { net, nodes, a, enlarge, join } = federation();
-	net.autoApprove = (_, { change }) => change.kind === "join";
-	a.clockErrorMs = 300_000;
-	enlarge();
-	a.clockErrorMs = 0;
-	const chain = a.machine.chain!;
-	const changes = [a.machine.pending()[0]!.request, generatedJoin(chain, a.key, newcomer)];
-	for (const order of [changes, changes.toReversed()])
-		expect(() => chain.next(order, chain.head.createdAt)).toThrow("another maximumMembers");
-	join("d");
-	net.start(a);
-	expect(nodes.flatMap(({ machine }) => machine.pending())).toEqual([]);
-	net.autoApprove = () => true;
-	enlarge();
-	expect(headOf(a).rules).toEqual(LARGE);
+	expect(headOf(join("d", earlier)).members).toHaveLength(4);
 });
 
 // Spec: MEM-8

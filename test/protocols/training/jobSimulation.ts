@@ -51,7 +51,7 @@ export interface JobSimulationOptions {
 	readonly roundsPerEpoch?: number;
 	readonly lossProbability?: number;
 	readonly latencyMs?: readonly [number, number];
-	/** Whether all members have the capability of fast rounds. */
+	/** Whether all members allow fast rounds. */
 	readonly fast?: boolean;
 	readonly configure?: (options: TrainingJobOptions, index: number) => TrainingJobOptions;
 	readonly jobId?: string;

@@ -35,7 +35,7 @@ export async function createLibp2pNetwork({ identitySeed, membership }: NetworkO
 	const port: Network = {
 		self: network.self,
 		// A job's first round is a full one and the later ones are fast where they can be.
-		versions: { of: () => ({}), excuses: () => false, allowsFastRounds: () => true },
+		versions: { of: () => ({}), allowsFastRounds: () => true },
 		async send(to, channel, packet) {
 			// The federation's signature of a model would race with the exports that carry it. It signs public hashes only.
 			if (channel === "key-requests" && kindOf(packet.body).includes("signature")) return;

@@ -29,7 +29,6 @@ const MAX_SENDS_PER_PEER = 2 * PARTS_AT_ONCE;
 const GROWTH_BYTES = 2 ** 29;
 
 interface Deps {
-	readonly announces?: (peer: PeerId, capability: string) => boolean;
 	readonly read: (state: JobState) => Promise<Uint8Array>;
 	readonly send: (to: PeerId, message: TrainingMessage, blob?: Uint8Array) => Promise<void>;
 }

@@ -27,7 +27,6 @@ import {
 	type TrainingTask,
 	type TrainingTaskResult,
 } from "#protocols/training/index.ts";
-import { type Capability, lackedBy } from "#protocols/version.ts";
 import type { Wait } from "#protocols/wait.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
 import { ProgressEstimator, type ShownProgress } from "#src/jobs/progress.ts";
@@ -99,8 +98,6 @@ class TrainingRun implements Run {
 	readonly #source = new StateSource({
 		read: async (state) => (await this.#read(state)).state,
 		send: (to, message, blob): Promise<void> => this.#channel.send(to, message, blob),
-		announces: (peer, capability) =>
-			lackedBy<Capability>(this.#node.network.versions?.of(peer) ?? {}, [capability]).length === 0,
 	});
 	readonly #channel: JobChannel<
 		TrainingMessage,

@@ -52,10 +52,6 @@ export class PeerVersions implements Versions {
 		return this.#deps.ours.fastRounds && this.of(peer).fastRounds === true;
 	}
 
-	excuses(): boolean {
-		return false;
-	}
-
 	forget(peer: PeerId): void {
 		this.#heard.delete(peer);
 	}

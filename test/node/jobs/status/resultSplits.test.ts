@@ -31,7 +31,7 @@ function setUp() {
 	const now = { state: "running" as JobState, round: 2 };
 	const versions = {
 		of: (peer: string) => RELEASES[peer] ?? {},
-		excuses: () => false,
+
 		allowsFastRounds: () => false,
 	};
 	const splits = new ResultSplits({ network: { versions }, log: { warn }, publish }, { of: () => now.state });

@@ -1,5 +1,5 @@
 /** A training never costs a node more than its plan, however often the node restarts or its peers repeat a round. */
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { FastSet } from "#crypto/aggregation/fastSums.ts";
 import { Budgets } from "#node/budget/budgets.ts";
 import { describeOmittedRounds, hasHardLimit } from "#node/jobs/tasks/hardLimit.ts";
@@ -109,19 +109,6 @@ describe("a masked sum", () => {
 		await (await node.compute(0, false, after))();
 
 		expect(await node.send(1, 2, 3, EVALUATION)).toEqual(Array(4).fill("records"));
-		await expectWholeEpsilon(node);
-	});
-
-	// Spec: CHG-6
-	it("uses the held charge of version 0.4.0, which priced the sampler more tightly", async () => {
-		const node = await openNode(4, {});
-		const { charges } = node.plan;
-		vi.spyOn(node.plan, "charges").mockImplementationOnce((facts) =>
-			charges({ ...facts, samplerDistance: 4e-32 }),
-		);
-		await (await node.compute(0, false))();
-
-		expect(await node.send("restart", 0, 1, 2, 3, EVALUATION)).toEqual(Array(5).fill("records"));
 		await expectWholeEpsilon(node);
 	});
 
