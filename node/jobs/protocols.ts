@@ -35,7 +35,7 @@ type Given = Omit<JobPlanRequest, "spec">;
 export interface ProposedTraining {
 	readonly spec: ResolvedSpecification;
 	readonly who: Participation;
-	/** The retired options that were replaced. */
+	/** Notices about the job's settings. */
 	readonly notices: string[];
 }
 

@@ -44,7 +44,7 @@ export const jobStatus = jobSummary.extend({
 });
 
 export const jobCheck = z.object({
-	/** Notices about retired options in the job and their replacements, and warnings about the expected result. */
+	/** Notices about the job's settings, and warnings about the expected result. */
 	notices: z.array(z.string()).optional(),
 	notes: z
 		.array(z.string())

@@ -33,7 +33,7 @@ export interface Draft {
 	readonly token?: string | undefined;
 	readonly who: Participation;
 	readonly plan: JobPlan;
-	/** Replaced options and warnings, for the submitter. */
+	/** Warnings for the submitter. */
 	readonly notices: string[];
 	/** Remarks for the submitter that are not warnings. */
 	readonly notes?: string[];

@@ -11,6 +11,7 @@ import type { ShownProgress } from "#src/jobs/progress.ts";
 import { warningsField, warningsIn } from "#src/jobs/results/answerWarnings.ts";
 import { coverageSummary, coverageWarnings, coveredMembers } from "#src/jobs/results/coverage.ts";
 import type { ResultPart } from "#src/jobs/results/presentation.ts";
+import { hasPlannedRing } from "#src/jobs/stored/trainings.ts";
 import { unitOf } from "#src/privacy/budget/units.ts";
 import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
 import { partOf } from "#src/techniques/study/held/studyPart.ts";
@@ -144,7 +145,7 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 		}),
 		...splitRounds(job.spec, history),
 		secureSum: job.participation && cohortSecurityOf(job.spec, job.participation),
-		...(job.ring && { ring: job.ring }),
+		...(job.ring && hasPlannedRing(job.spec) && { ring: job.ring }),
 		...(model !== undefined &&
 			history.some((one) => !model.isFinalOnly || one.stoppedEarly) && { model: job.jobId }),
 	};

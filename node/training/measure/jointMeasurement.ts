@@ -133,7 +133,7 @@ function describeMeasuredTraining(
 	const measured = {
 		schema: datasets.require(dataset).description,
 		units: countPresent(labels, answer.standardError),
-		// Version 0.4.0 could charge a measurement again after a restart.
+		// A stored measurement may have been charged again after a restart.
 		charges: Math.max(1, ledger.jobs.timesCharged(jobId)),
 	};
 	// The members that have paid for the measurement are waited for, even while they restart.

@@ -11,6 +11,11 @@ export function hasCappedMetrics({ edition, privacy }: Omit<StoredTraining, "mod
 	return edition === undefined || privacy.mechanism !== "none";
 }
 
+/** Whether today's plan of a job describes the ring of its sums. Narrow rings came with version 0.5.0. */
+export function hasPlannedRing(spec: object): boolean {
+	return "edition" in spec;
+}
+
 /** Whether an additive model gives missing values that were rare in training their column's mean effect. */
 export function hasNeutralGaps({ edition, model }: StoredTraining): boolean {
 	return model.kind === "additive" && (edition !== undefined || model.neutralGaps === true);

@@ -32,7 +32,7 @@ const SHARED_PERSONS =
 	"The intervals treat a person who has records at several participants as several persons, so they can understate the sampling error.";
 
 const BASIC_COMPARISONS =
-	"The comparisons do not include AUC or R², because the job was configured that way or a member ran an older version. If a class is rare, equal accuracies are not informative.";
+	"The comparisons do not include AUC or R², because the job asked for basic ones. If a class is rare, equal accuracies are not informative.";
 
 type Name = keyof typeof LABELS;
 type Metric = { readonly value: number; readonly interval: readonly number[] };

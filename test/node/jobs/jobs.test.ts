@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { type PeerId, type SigningKey, signingKeyFromSeed } from "#crypto/primitives/identity.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
-import { checkJobFile } from "#node/jobs/status/jobCheck.ts";
 import {
 	type AgreementMessage,
 	JobAgreement,
@@ -209,7 +208,7 @@ function startedWithoutNode(proposal: JobProposal): AgreementMessage[] {
 	return [asked, ...answers.map(({ message }) => message)];
 }
 
-const RETIRED = [
+const REMOVED = [
 	{
 		option: "robustness.mode bucketed",
 		keys: {
@@ -220,7 +219,7 @@ const RETIRED = [
 	{
 		option: "robustness.mode strict",
 		keys: { robustness: { mode: "strict", attackers: 1, clientMomentum: 0 } },
-		instead: "{mode: reputation, attackers: 1}",
+		instead: "Use reputation",
 	},
 	{
 		option: "compression.sketch",
@@ -234,16 +233,9 @@ const RETIRED = [
 		},
 		instead: "{coordinates: random, count: 250, errorFeedback: true}",
 	},
-	{
-		option: "compression.coordinates informed",
-		keys: {
-			compression: { rotation: "hadamard", coordinates: "informed", share: 0.5, errorFeedback: false },
-		},
-		instead: "compression.coordinates random",
-	},
 ] as const;
 
-describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, keys, instead }) => {
+describe.each(REMOVED)("a job with $option", ({ option, keys, instead }) => {
 	const proposal = () => {
 		const job = digitsJob({ privacy: { mechanism: "none" }, training: { algorithm: "fedavg", rounds: 3 } });
 		return node.proposal(1, { ...job, ...keys });
@@ -266,39 +258,6 @@ describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, k
 		return job;
 	}
 
-	it("that was under way ends with what to do instead, and the node goes on", { tags: "slow" }, async () => {
-		const job = await reopenedAfter(1);
-		await vi.waitUntil(async () => (await node.jobs.show({ job })).state === "failed", { timeout: 20_000 });
-		const { reason, history, spec } = await node.jobs.show({ job });
-		expect(reason).toContain(`${option} is retired and cannot run`);
-		expect(reason).toContain(instead);
-		expect(history).toHaveLength(1);
-		expect(spec).toMatchObject(keys);
-		const next = node.proposal(2);
-		node.hear(2, next);
-		await node.untilAnswered(next);
-		expect(node.fatal).toEqual([]);
-	});
-
-	if (option.startsWith("compression"))
-		it("is replaced when it is checked, planned or submitted, with a notice", async () => {
-			const job = digitsJob({ privacy: { mechanism: "none" }, training: { algorithm: "fedavg", rounds: 3 } });
-			const spec = JSON.parse(JSON.stringify({ ...job, ...keys }));
-			node.rules = { privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } };
-			await node.close();
-			await node.open();
-			const notices = [expect.stringContaining(instead)];
-			expect(await checkJobFile(JSON.stringify(spec), (read) => node.jobs.judge(read))).toMatchObject({
-				notices,
-			});
-			expect((await node.jobs.plan({ spec })).notices).toEqual(notices);
-			const submitted = await node.jobs.submit({ spec });
-			expect(submitted.notices).toEqual(notices);
-			expect((await node.jobs.show({ job: submitted.id })).spec).toMatchObject({
-				compression: { coordinates: "random" },
-			});
-		});
-
 	it("that is over is shown as it was", { tags: "slow" }, async () => {
 		const job = await reopenedAfter(3);
 		const { state, history } = await node.jobs.show({ job });
@@ -307,7 +266,7 @@ describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, k
 		expect(node.fatal).toEqual([]);
 	});
 
-	it("that is proposed by a member of such a version is refused by name", async () => {
+	it("that a member proposes is refused by name", async () => {
 		const late = proposal();
 		node.rules = { privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } };
 		await node.close();
@@ -318,6 +277,7 @@ describe.each(RETIRED)("a job of an earlier version, with $option", ({ option, k
 			message.kind === "response" ? [message.response] : [],
 		);
 		expect(answer).toMatchObject({ accept: false, reason: expect.stringContaining(option) });
+		expect(answer!.reason).toContain(instead);
 	});
 });
 

@@ -28,7 +28,7 @@ export const finalMetrics = z
 	.enum(["full", "basic"])
 	.optional()
 	.describe(
-		"`full` measures the final model's AUC, log loss and calibration, or its R², with intervals that include sampling error. `basic` measures only loss and accuracy, or mean error. The default is `full`, except with a trainer, `privacy.unit: client`, `robustness.mode: secret_sharing`, or if a member runs a version that does not support it.",
+		"`full` measures the final model's AUC, log loss and calibration, or its R², with intervals that include sampling error. `basic` measures only loss and accuracy, or mean error. The default is `full`, except with a trainer, `privacy.unit: client` or `robustness.mode: secret_sharing`.",
 	);
 
 /** The value of `training.testRecordsPerSite` that gives the final evaluation 64-bit sums. */

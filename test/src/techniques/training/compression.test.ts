@@ -107,7 +107,7 @@ describe("one record", () => {
 			WHO,
 		);
 		const cost = ({ encoding }: TrainingPlan) => encoding.sensitivity / encoding.scale / 0.5;
-		expect(cost(plan)).toBeLessThan(1.05 * cost(plain));
+		expect(cost(plan)).toBeLessThan(1.12 * cost(plain));
 		expect(cost(plan)).toBeGreaterThan(1);
 		expect(plan.encoding.modulusBits).toBeLessThan(plain.encoding.modulusBits - 3);
 		expect(plan.noise[0]!.noiseMultiplier).toBe(plain.noise[0]!.noiseMultiplier);

@@ -71,10 +71,9 @@ describe("a tiny clipping norm", () => {
 		expect(() => planTuning(checkJobSpec(file(1)), tuning, 10)).toThrow(/clippingNorm below/);
 	});
 
-	it("loads in a signed job, which does not run", async () => {
+	it("loads in a signed job, which a member refuses", () => {
 		const spec = resolveSpecification(checkSignedJob(file(8e-46)));
-		expect(() => traitsOf(spec).requireSafe?.(3)).toThrow(/cannot run/);
-		await expect(updateNorm(spec as ResolvedJobSpec, [])).rejects.toThrow(/cannot run/);
+		expect(() => traitsOf(spec).requireSafe?.(3)).toThrow(/is no longer supported/);
 	});
 
 	it("is refused by the engine below the lowest adaptive norm", () => {

@@ -1,4 +1,4 @@
-/** `privacy.tightNoise`: who gets it, what it changes in a plan, and that the sites keep to that plan. */
+/** What keeps a federation's noise close to a curator's: smaller shares in fast rounds, a fine grid and short float32 sums. */
 import { describe, expect, it } from "vitest";
 import { settingOf } from "#node/jobs/tasks/roundCosts.ts";
 import { fastSetOf } from "#protocols/aggregation/fast/rules.ts";
@@ -28,19 +28,6 @@ const AUTOMATIC = { optimizer: "automatic", rounds: 40, serverLearningRate: 1 };
 
 const proposed = (overrides?: Overrides) => training.proposed!(digitsJob(overrides)) as ResolvedJobSpec;
 
-describe("the key", () => {
-	it("is set in a new job", () => {
-		expect(proposed().privacy).toMatchObject({ tightNoise: true });
-	});
-
-	it.each([{ ...PRIVACY, tightNoise: false }, CORRELATED, { mechanism: "none" }])(
-		"is left out with %o",
-		(privacy) => {
-			expect(proposed({ privacy }).privacy).not.toHaveProperty("tightNoise");
-		},
-	);
-});
-
 describe("a plan", () => {
 	it.each([100, 700, 1280, 4000, 25_000])(
 		"has at most 1.15 times a curator's noise at a batch of %i",
@@ -53,10 +40,9 @@ describe("a plan", () => {
 		},
 	);
 
-	it("splits no share without the key, with correlated noise, or if nobody may drop out", () => {
+	it("splits no share with correlated noise, or if nobody may drop out", () => {
 		const plans = [
-			planTraining(digitsJob(), WHO),
-			planTraining(proposed({ privacy: { ...CORRELATED, tightNoise: true } }), WHO),
+			planTraining(proposed({ privacy: CORRELATED }), WHO),
 			planTraining(proposed(), { ...WHO, minimumSurvivors: 5 }),
 		];
 		for (const plan of plans) expect(splitShareOf(plan, plan.noise[0]!, SET)).toBeUndefined();
@@ -74,18 +60,19 @@ describe("a plan", () => {
 	});
 
 	it("keeps the coarser grid if validation has no room for the finer one", () => {
-		const large = {
-			model: { kind: "multilayer_perceptron", hidden: [1024] },
-			robustness: { mode: "norm_bound", clientMomentum: 0 },
-		};
-		const scales = [proposed(large), digitsJob(large)].map((spec) => planTraining(spec, WHO).encoding.scale);
-		expect(scales[0]).toBe(scales[1]);
+		const model = { kind: "multilayer_perceptron", hidden: [1024] };
+		const findScale = (robustness: object) =>
+			planTraining(proposed({ model, robustness }), WHO).encoding.scale;
+		expect(findScale({ mode: "norm_bound", clientMomentum: 0 })).toBeLessThan(findScale({ mode: "none" }));
 	});
 
 	it("charges the samplers' slack twice", () => {
 		const facts = { round: 0, level: 0, samplerDistance: 2 ** -60, newCycles: 0 };
-		const [split, whole] = [proposed(), digitsJob()].map(
-			(spec) => trainingCharges(spec, planTraining(spec, WHO), WHO, facts)[0]!.extraDelta,
+		const spec = proposed();
+		const plan = planTraining(spec, WHO);
+		const { shareCounts: _, ...unsplit } = plan;
+		const [split, whole] = [plan, unsplit].map(
+			(one) => trainingCharges(spec, one, WHO, facts)[0]!.extraDelta,
 		);
 		expect(split! / whole!).toBeCloseTo(2, 6);
 	});
@@ -175,7 +162,7 @@ describe("a large batch", () => {
 
 	it("is shuffled, unless it is compressed or its noise is correlated", () => {
 		expect(large().summation).toEqual({ chunkRows: 256, isShuffled: true });
-		for (const other of [{ compression: {} }, { privacy: { ...CORRELATED, tightNoise: true } }])
+		for (const other of [{ compression: {} }, { privacy: CORRELATED }])
 			expect(large(other).summation).toEqual({ chunkRows: 128 });
 	});
 

@@ -4,8 +4,7 @@ import type { Axis } from "#src/techniques/training/additive/cells/axes.ts";
 import { newGroup } from "#src/techniques/training/additive/cells/groups.ts";
 import { networkOf } from "#src/techniques/training/additive/network.ts";
 import { shapesOf } from "#src/techniques/training/additive/terms.ts";
-import { training } from "#src/techniques/training/technique.ts";
-import { batchOf, drawsOf, fitted, jobOf, predictions, specOf } from "./fitting.ts";
+import { batchOf, drawsOf, fitted, jobOf, predictions } from "./fitting.ts";
 
 const COLUMNS = [
 	{ name: "age", kind: "number", bounds: [-5, 5], missing: -5 },
@@ -77,9 +76,4 @@ describe("gaps", () => {
 			expect(await predicted(rows, network(kept))).toEqual(closeTo(await predicted(rows, network(kept, []))));
 		},
 	);
-});
-
-it("gives model.neutralGaps to a new job", () => {
-	expect(training.proposed!(specOf(COLUMNS, LABEL)).model).toMatchObject({ neutralGaps: true });
-	expect(jobOf(COLUMNS, LABEL).terms.gaps).toEqual([]);
 });

@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { networkOf } from "#src/techniques/training/additive/network.ts";
 import { scorerOf } from "#src/techniques/training/additive/scorer.ts";
 import { MAX_CURVES, PHASES } from "#src/techniques/training/job/additiveChoice.ts";
 import { modelOf } from "#src/techniques/training/plan/plan.ts";
@@ -95,7 +96,9 @@ describe.each([
 		"end in a network that computes the same, at scale %s",
 		async (scale) => {
 			const scaled = jobOf(COLUMNS, label, SHORT, scale);
-			const { additive: state, parameters } = fitted(scaled, batchOf(scaled, rows), { sigma: 1 });
+			const { additive: state } = fitted(scaled, batchOf(scaled, rows), { sigma: 1 });
+			// Only the network gives rare gaps their column's mean effect (gaps.test.ts).
+			const parameters = networkOf(scaled.model, scaled.terms, { ...state, rareGaps: [] });
 			const test = batchOf(scaled, [...rows, [100, -100, 1, 0, 0], [-100, Number.NaN, Number.NaN, -1, 0]]);
 			const { scores, score } = scorerOf(scaled.terms, state, state.average);
 			const { slope, offsets } = state.calibration;

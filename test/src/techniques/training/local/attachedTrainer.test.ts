@@ -107,7 +107,9 @@ it.each<[string, Overrides]>([
 	attached.begin(questioning(answering(engine, data!)));
 	const state = initialState(attachedJob, plan, "job", new Uint8Array(32), new Float32Array(650));
 	const asked = await contribution(attachedJob, numbers, attached, plan, state);
-	const own = await contribution(job, data!, engine, planTraining(job, WHO), state);
+	// The engine's shorter float32 sums would give its plan another unit for the metrics.
+	const ownPlan = { ...planTraining(job, WHO), noise: plan.noise, encoding: plan.encoding };
+	const own = await contribution(job, data!, engine, ownPlan, state);
 	expect(asked.update.length).toBe(own.update.length);
 	expect(Math.hypot(...own.update.subarray(0, plan.layout.update))).toBeGreaterThan(0);
 	const furthest = (one: ArrayLike<number>, other: ArrayLike<number>) =>

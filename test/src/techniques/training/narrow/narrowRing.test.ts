@@ -71,11 +71,9 @@ describe("the choice of a ring", () => {
 		expect(planOf(spec).ring?.reason).toContain(key);
 	});
 
-	it("leaves small models and jobs of earlier editions as they are", () => {
-		for (const spec of [digitsJob(), digitsJob({ model }), digitsJob({ model, ...EXACT })])
+	it("leaves a small model its full ring", () => {
+		for (const spec of [digitsJob(), digitsJob(EXACT)])
 			expect(planTraining(spec, WHO).narrow).toBeUndefined();
-		const proposed = training.proposed!(largeJob({ aggregation: { narrowRing: false } }));
-		expect(proposed.aggregation).not.toHaveProperty("narrowRing");
 	});
 
 	it("does not round a loop's large buffers", () => {

@@ -31,7 +31,7 @@ it.each([
 
 	const applied = applyLoopRound({ spec, plan }, state, { round: 0, sum });
 	expect([...applied.state.parameters]).toEqual([...new Array(3).fill(expect.closeTo(stepped, 6)), 9]);
-	expect(applied.metrics).toEqual({ loss: 0.5, accuracy: 0.75 });
+	expect(applied.metrics).toEqual({ loss: 0.5, accuracy: 0.75, uncapped: 1 });
 });
 
 it.each([

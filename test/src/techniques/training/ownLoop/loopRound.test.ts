@@ -29,7 +29,7 @@ it("keeps the model if nobody has examples", async () => {
 	expect((await runFlowerJob(flowerJob(), () => reply(0, 1))).parameters).toEqual(new Float32Array(3));
 });
 
-it("sums each named metric within its bounds, with the weight of its own message", async () => {
+it("sums each named metric without clamping it, with the weight of its own message", async () => {
 	const job = flowerJob({
 		training: { ...FEDAVG, rounds: 2, metrics: { loss: [0, 4], acc: [0, 1], none: [0, 1] } },
 	});
@@ -38,7 +38,7 @@ it("sums each named metric within its bounds, with the weight of its own message
 			? reply(1, 0, { loss: [0, 2, 99][site]! })
 			: reply([2, 1, 1][site]!, 0, { acc: site === 0 ? 1 : 0 }),
 	);
-	expect(metrics).toEqual([{ "own:loss": 2 }, { "own:loss": 2, "own:acc": 0.5 }]);
+	expect(metrics).toMatchObject([{ "own:loss": 101 / 3 }, { "own:loss": 101 / 3, "own:acc": 0.5 }]);
 });
 
 it.each([

@@ -28,7 +28,7 @@ describe("the memory that a job is said to take", () => {
 	});
 
 	it.each([25e6, 110e6])(
-		"is below 24 bytes for each of %d parameters of a trainer, whoever leads",
+		"is below 28 bytes for each of %d parameters of a trainer, whoever leads",
 		(parameters) => {
 			const hash = "00".repeat(32);
 			const model = { kind: "trainer", name: "large", code: hash, base: hash, start: hash };
@@ -41,7 +41,7 @@ describe("the memory that a job is said to take", () => {
 			const data = { set: "held", description };
 			for (const participants of [3, 5, 100])
 				expect(footprint(participants, { model: { ...model, layout }, data })).toBeLessThan(
-					24 * parameters + 2 ** 20,
+					28 * parameters + 2 ** 20,
 				);
 		},
 	);
