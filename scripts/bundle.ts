@@ -70,6 +70,7 @@ const ASSETS = [
 	"@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm",
 	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm.wasm",
 	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm-simd.wasm",
+	"chardetng-wasm/dist/chardetng_wasm_bg.wasm",
 	"dcmjs-codecs/build/dcmjs-codecs.min.js",
 	"dcmjs-codecs/build/dcmjs-native-codecs.wasm",
 	"dejavu-fonts-ttf/ttf/DejaVuSansCondensed.ttf",

@@ -122,6 +122,40 @@ const HOSTS: Readonly<Record<string, Host>> = {
 		reviewed: ["2.8.1"],
 		libraries: () => [copied("@uwdata/wk-geojson", "BSD-3-Clause", "0.0.1")],
 	},
+	"chardetng-wasm": {
+		reviewed: ["1.0.2"],
+		libraries: () => [
+			{
+				origin: "cargo",
+				name: "chardetng",
+				version: "0.1.10",
+				license: "MIT",
+				texts: [standardText("MIT", "the Mozilla Foundation")],
+			},
+			{
+				origin: "cargo",
+				name: "encoding_rs",
+				version: "0.8.26",
+				license: "MIT AND BSD-3-Clause",
+				texts: [
+					standardText("MIT", "the Mozilla Foundation"),
+					standardText("BSD-3-Clause", "WHATWG (Apple, Google, Mozilla, Microsoft)"),
+				],
+			},
+			{
+				origin: "cargo",
+				name: "wasm-bindgen",
+				license: "MIT",
+				texts: [standardText("MIT", "Alex Crichton")],
+			},
+			{
+				origin: "github/rust-lang",
+				name: "rust",
+				license: "MIT",
+				texts: [standardText("MIT", "the Rust Project Developers")],
+			},
+		],
+	},
 	"classic-level": {
 		reviewed: ["3.0.0"],
 		libraries: (folder) => [

@@ -12,7 +12,7 @@ import { MIDDLE } from "#src/data/features/middles.ts";
 import { CYCLES } from "#src/data/features/timestamps.ts";
 import type { Mapping } from "#src/data/mapping/keys.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import { decodedText, encodingOf } from "#src/data/textEncoding.ts";
+import { decodedText, detectEncoding } from "#src/data/textEncoding.ts";
 import { formatOption, quotePath } from "#src/shell.ts";
 import {
 	type ColumnChoice,
@@ -72,7 +72,7 @@ async function readDictionary(path: string): Promise<Dictionary> {
 		throw new AlthingError("usage.file_too_large", `${path} is larger than 16 MiB.`, { path });
 	const bytes = await readFile(path).catch(fail);
 	// A guessed code page would garble the schema, which all sites must share.
-	if (isCodePage(encodingOf(bytes)))
+	if (isCodePage(detectEncoding(bytes)))
 		throw new AlthingError(
 			"data.bad_description",
 			`The REDCap dictionary ${path} is not in UTF-8. Download it again, or save it as "CSV UTF-8".`,

@@ -3,7 +3,7 @@ import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { createGunzip } from "node:zlib";
 import { AlthingError } from "#crypto/error.ts";
-import { encodingOf } from "#src/data/textEncoding.ts";
+import { readByteOrderMark } from "#src/data/textEncoding.ts";
 import { explainHiddenPath } from "../../lifecycle/hiddenPaths.ts";
 import { bytesIfSmall } from "./fileCalls.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
@@ -31,8 +31,11 @@ const IDX = ["\0\0\x08\x01", "\0\0\x08\x03"];
 const JSON_START =
 	/^(?:\xef\xbb\xbf)?\s*(?:\{\s*(?:["'}]|\w+\s*:|$)|\[\s*(?:[{\]]|\[\s*(?:["\d[\]-]|null|true|false)))/;
 
-/** @throws AlthingError `data.unreadable`, `data.empty`, or `data.wrong_format` with the detected format */
-export async function fileKind(path: string): Promise<FileKind> {
+/**
+ * @param stated the encoding that the operator has declared
+ * @throws AlthingError `data.unreadable`, `data.empty`, or `data.wrong_format` with the detected format
+ */
+export async function fileKind(path: string, stated?: string): Promise<FileKind> {
 	const { first, gzip } = await startOf(path, LOOKED_AT_BYTES);
 	if (first.length === 0) throw empty(path);
 	const text = first.toString("latin1");
@@ -48,7 +51,7 @@ export async function fileKind(path: string): Promise<FileKind> {
 	if (statistics && gzip) throw wrongFormat(path, GZIPPED_BINARY);
 	if (statistics) return { kind: "statistics", gzip, statistics };
 	if (IDX.some((start) => text.startsWith(start))) return { kind: "idx", gzip };
-	let other = otherFormatOf(text) ?? (isBinary(first) ? UNKNOWN_BINARY : undefined);
+	let other = otherFormatOf(text) ?? (isBinary(first, stated) ? UNKNOWN_BINARY : undefined);
 	if (other?.needsWholeLine)
 		other = otherFormatOf((await startOf(path, LOOKED_AT_BYTES + MAX_LINE_BYTES)).first.toString("latin1"));
 	if (other !== undefined) throw wrongFormat(path, other);
@@ -70,8 +73,8 @@ function statisticsFormatOf(start: string): FileKind["statistics"] {
 }
 
 /** Random bytes have 10 % control characters, and most binary formats more. */
-function isBinary(start: Buffer): boolean {
-	if (encodingOf(start).startsWith("utf-16")) return false;
+function isBinary(start: Buffer, stated: string | undefined): boolean {
+	if ((readByteOrderMark(start) ?? stated)?.startsWith("utf-16")) return false;
 	const controls = start.filter((byte) => byte < 0x09 || (byte > 0x0d && byte < 0x1a));
 	return controls.length > Math.max(4, start.length / 20);
 }

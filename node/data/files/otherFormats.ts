@@ -28,7 +28,10 @@ function withR(table: string): OtherFormat["advice"] {
 export const ZIP_ARCHIVE: OtherFormat = { what: "a ZIP archive", advice: unpack };
 export const BINARY_WORKBOOK: OtherFormat = { what: "a binary Excel workbook (.xlsb)", advice: saveAsXlsx };
 export const OPEN_DOCUMENT: OtherFormat = { what: "an OpenDocument spreadsheet (.ods)", advice: saveAsXlsx };
-export const UNKNOWN_BINARY: OtherFormat = { what: "a binary file of unknown format", advice: saveAsTable };
+export const UNKNOWN_BINARY: OtherFormat = {
+	what: "a binary file of unknown format",
+	advice: () => `${saveAsTable()} If it is text in UTF-16, pass --encoding utf-16le.`,
+};
 export const GZIPPED_BINARY: OtherFormat = {
 	what: "a Parquet, ZIP, SPSS, Stata or SAS file inside gzip",
 	advice: unpack,

@@ -51,6 +51,18 @@ export async function* unpacked(
 	}
 }
 
+/** Returns up to this many of the first decompressed bytes. */
+export async function startOf(text: PackedText, bytes: number): Promise<Buffer> {
+	const chunks: Buffer[] = [];
+	let length = 0;
+	for await (const chunk of unpacked(text)) {
+		chunks.push(chunk);
+		length += chunk.length;
+		if (length >= bytes) break;
+	}
+	return Buffer.concat(chunks).subarray(0, bytes);
+}
+
 /** The text for the engine. With `utf-8` nothing is decoded, so the bytes of a code page pass unchanged. */
 export function inUtf8(text: PackedText, encoding: Encoding): AsyncGenerator<Buffer> {
 	const decoder = encoding === "utf-8" ? undefined : new TextDecoder(encoding);

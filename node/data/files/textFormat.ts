@@ -3,17 +3,17 @@
  * dialect is detected once and stored with the dataset, so that every later pass reads the file the same way.
  */
 import { z } from "zod";
-import { ENCODINGS, type Encoding, isCodePage } from "#src/data/encodingNames.ts";
+import { ENCODINGS, type Encoding } from "#src/data/encodingNames.ts";
 import type { StatedFormats, StatedLayout } from "#src/data/features/columnFormat.ts";
 import { normalText } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import { type EncodingHints, encodingOfStart } from "./encodingChoice.ts";
+import { chooseEncoding } from "./encodingChoice.ts";
 import { empty } from "./fileKind.ts";
 import { isBlank, lastFilled, looksLikeRecord } from "./header.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
 import { notationOf } from "./notation.ts";
 import { rowsOf } from "./separator.ts";
-import { type PackedText, unpacked } from "./textBytes.ts";
+import { type PackedText, startOf } from "./textBytes.ts";
 import { type GivenHeader, layoutOf, type TextLayout } from "./textLayout.ts";
 import { checkText } from "./textStructure.ts";
 import { sheetSchema } from "./workbook/sheet.ts";
@@ -21,7 +21,7 @@ import { sheetSchema } from "./workbook/sheet.ts";
 export const textFormatSchema = z.strictObject({
 	gzip: z.boolean(),
 	encoding: z.enum(ENCODINGS),
-	/** The encoding is a code page that neither the operator nor the schema's words have confirmed. */
+	/** The encoding is a code page that was guessed. */
 	isEncodingAssumed: z.literal(true).optional(),
 	separator: z.string().length(1),
 	/** See PackedText. */
@@ -87,11 +87,11 @@ const NAMED_LINES = 5;
  */
 export async function textFormat(
 	file: PackedText,
-	{ description, given, decimal, encoding, layout: traits = [], inherited }: TextExpectation = {},
+	{ description, given, decimal, encoding: stated, layout: traits = [], inherited }: TextExpectation = {},
 ): Promise<TextFormat> {
 	const { path, gzip, sheet } = file;
-	const hints = { stated: encoding, earlier: inherited?.encoding, description };
-	const { guessed, ...sample } = await sampleOf(file, hints);
+	const { encoding, isAssumed } = await chooseEncoding(file, stated, inherited?.encoding);
+	const sample = await sampleOf(file, encoding);
 	const layoutFor = (separator: string | undefined, literalQuotes: boolean | undefined) =>
 		layoutOf({ path, ...sample, separator, literalQuotes }, description, given, traits, inherited);
 	const isLiteral = traits.includes("literal-quotes");
@@ -99,7 +99,7 @@ export async function textFormat(
 	const { separator, blankSeparated } = first;
 
 	const headerLine = sample.text.split(/\r\n?|\n/, first.headerRow + 1)[first.headerRow] ?? "";
-	const { layout, ...checked } = await checkText({ ...file, blankSeparated, ...hints }, guessed, first, {
+	const { layout, ...checked } = await checkText({ ...file, blankSeparated, encoding }, first, {
 		isLiteral,
 		wasLiteral: inherited?.literalQuotes === true,
 		description,
@@ -115,7 +115,7 @@ export async function textFormat(
 		(place) => place < width && !names[place] && !isFilled[place],
 	);
 	const optional = {
-		isEncodingAssumed: checked.isAssumed || undefined,
+		isEncodingAssumed: isAssumed || undefined,
 		sheet,
 		blankSeparated,
 		literalQuotes: layout.literalQuotes,
@@ -128,7 +128,7 @@ export async function textFormat(
 	};
 	return {
 		gzip,
-		encoding: checked.encoding,
+		encoding,
 		separator,
 		headerRow,
 		...Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined)),
@@ -151,7 +151,7 @@ export function statedAs({
 	const layout: StatedLayout = ["trailing-separator"];
 	if (header === "short") layout.push("row-names");
 	if (literalQuotes) layout.push("literal-quotes");
-	return { layout, ...(isCodePage(encoding) && { encoding }) };
+	return { layout, encoding };
 }
 
 function recordsAbove({ fullRowsAbove, records }: TextLayout): number {
@@ -182,24 +182,12 @@ export async function formerFormat(text: PackedText): Promise<TextFormat> {
 	};
 }
 
-async function sampleOf(file: PackedText, hints: EncodingHints) {
+async function sampleOf(file: PackedText, encoding: Encoding) {
 	const read = async (bytes: number) => {
 		const start = await startOf(file, bytes);
-		const guessed = await encodingOfStart(start, hints);
-		return { guessed, text: new TextDecoder(guessed.encoding).decode(start), isWhole: start.length < bytes };
+		return { text: new TextDecoder(encoding).decode(start), isWhole: start.length < bytes };
 	};
 	const sample = await read(SAMPLE_BYTES);
 	const lines = sample.text.split(/[\r\n]+/, MIN_SAMPLE_LINES + 1).length - 1;
 	return sample.isWhole || lines >= MIN_SAMPLE_LINES ? sample : read(2 * MAX_LINE_BYTES + SAMPLE_BYTES);
-}
-
-async function startOf(text: PackedText, bytes: number): Promise<Buffer> {
-	const chunks: Buffer[] = [];
-	let length = 0;
-	for await (const chunk of unpacked(text)) {
-		chunks.push(chunk);
-		length += chunk.length;
-		if (length >= bytes) break;
-	}
-	return Buffer.concat(chunks).subarray(0, bytes);
 }

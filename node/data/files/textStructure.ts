@@ -1,13 +1,8 @@
-/**
- * Full scans of a delimited text file that determine its encoding, its faults and the line number of each
- * record.
- */
-
-import { type Encoding, hidesAscii } from "#src/data/encodingNames.ts";
+/** Full scans of a delimited text file that determine its faults and the line number of each record. */
+import type { Encoding } from "#src/data/encodingNames.ts";
 import { caseless } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import { EncodingSigns } from "#src/data/textEncoding.ts";
-import { type Choice, type EncodingHints, encodingOfWhole, scannedBytes } from "./encodingChoice.ts";
+import { scannedBytes } from "./encodingChoice.ts";
 import { fitOf, typedColumn } from "./schemaFit.ts";
 import { judgeSpans } from "./strayQuotes.ts";
 import { inUtf8, type PackedText } from "./textBytes.ts";
@@ -15,7 +10,7 @@ import { malformed, swallowedRecords, twoQuotings } from "./textFaults.ts";
 import type { TextLayout } from "./textLayout.ts";
 import { type ScannedLayout, TextScan, type TextStructure } from "./textScan.ts";
 
-type StatedText = PackedText & EncodingHints;
+type EncodedText = PackedText & { readonly encoding: Encoding };
 
 export interface Quoting {
 	/** The operator has declared the quotes ordinary characters. */
@@ -33,11 +28,8 @@ const QUOTED_CELL = /^"[^"]*(?:""[^"]*)*"$/;
 /** Fewer may all be quotations, even if their column has nothing else. */
 const MIN_QUOTED_CELLS = 3;
 
-interface Scanned extends Choice {
+export interface CheckedText {
 	readonly structure: TextStructure;
-}
-
-export interface CheckedText extends Scanned {
 	/** Lines that open a quoted cell which may have swallowed records. */
 	readonly doubtfulLines: readonly number[];
 	/** Inferred with the quoting that the whole text has. */
@@ -52,15 +44,14 @@ export interface CheckedText extends Scanned {
  * @throws AlthingError `data.malformed`, `data.past_limit`, `data.unreadable`
  */
 export async function checkText(
-	text: StatedText,
-	guessed: Choice,
+	text: EncodedText,
 	layout: TextLayout,
 	quoting: Quoting,
 ): Promise<CheckedText> {
 	const isTabbed = layout.separator === "\t" && !text.blankSeparated;
 	const scanLiterally = async (): Promise<CheckedText> => {
 		const literal = layout.literalQuotes ? layout : quoting.layoutWith(true);
-		return { ...(await scan(text, guessed, literal)), doubtfulLines: [], layout: literal };
+		return { structure: await scan(text, literal), doubtfulLines: [], layout: literal };
 	};
 	if (isTabbed && quoting.isLiteral) {
 		const literal = await scanLiterally();
@@ -69,10 +60,10 @@ export async function checkText(
 	}
 
 	const linesAreRows = text.sheet !== undefined;
-	const scanned = await scan(text, guessed, { ...layout, literalQuotes: undefined, linesAreRows });
-	const { faults, spans } = scanned.structure;
+	const structure = await scan(text, { ...layout, literalQuotes: undefined, linesAreRows });
+	const { faults, spans } = structure;
 	const isJudged = faults.length === 0;
-	const { swallowing, doubtful } = await judgeSpans(text, scanned.encoding, layout, isJudged ? spans : []);
+	const { swallowing, doubtful } = await judgeSpans(text, text.encoding, layout, isJudged ? spans : []);
 	const isSuspect = faults.length > 0 || swallowing !== undefined || doubtful.length > 0;
 	if (isTabbed && !quoting.hasQuotedHeader && (isSuspect || (quoting.wasLiteral && spans.length === 0))) {
 		const literal = await scanLiterally();
@@ -82,10 +73,10 @@ export async function checkText(
 		}
 	}
 
-	if (layout.literalQuotes) return checkText(text, guessed, quoting.layoutWith(false), quoting);
+	if (layout.literalQuotes) return checkText(text, quoting.layoutWith(false), quoting);
 	if (faults.length > 0) throw malformed(text.path, faults, layout.header !== "none");
 	if (swallowing !== undefined) throw swallowedRecords(text.path, swallowing);
-	return { ...scanned, doubtfulLines: doubtful, layout };
+	return { structure, doubtfulLines: doubtful, layout };
 }
 
 /**
@@ -108,18 +99,13 @@ function quotesValues({ names, records }: TextLayout, description: DatasetSchema
 	});
 }
 
-/** Also determines the encoding, because the first non-ASCII character may come late in the file. */
-async function scan(text: StatedText, guessed: Choice, layout: ScannedLayout): Promise<Scanned> {
+async function scan(text: EncodedText, layout: ScannedLayout): Promise<TextStructure> {
 	const structure = new TextScan(layout);
-	const signs = new EncodingSigns();
-	for await (const chunk of scannedBytes(text, guessed.encoding, signs)) {
+	for await (const chunk of scannedBytes(text, text.encoding)) {
 		structure.add(chunk);
-		if (structure.isPastLimit) return { structure: structure.end(), ...guessed };
+		if (structure.isPastLimit) break;
 	}
-
-	const chosen = await encodingOfWhole(text, guessed, signs);
-	const isMisread = hidesAscii(chosen.encoding) && chosen.encoding !== guessed.encoding;
-	return isMisread ? scan(text, chosen, layout) : { structure: structure.end(), ...chosen };
+	return structure.end();
 }
 
 /**

@@ -192,7 +192,7 @@ export async function recognized(
 	shared?: DatasetSchema,
 ): Promise<FileLocation> {
 	const { path, decimal, sheet: name, mapping, given, stated, inherited } = unread;
-	const { kind, gzip, statistics } = await fileKind(path);
+	const { kind, gzip, statistics } = await fileKind(path, stated?.encoding);
 	if (name !== undefined && kind !== "zip")
 		throw new AlthingError("data.choose_sheet", `Data file ${path} is not an Excel workbook. Omit --sheet.`, {
 			path,

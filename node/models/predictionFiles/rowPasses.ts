@@ -15,8 +15,9 @@ import { formatsByColumn } from "#src/data/formats/statedFormats.ts";
 import { explainForModel } from "#src/data/mapping/mappedSource.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { shortList } from "#src/data/shortList.ts";
-import { decodedText, encodingOf } from "#src/data/textEncoding.ts";
+import { decodedText } from "#src/data/textEncoding.ts";
 import type { PredictedRow } from "../../api/jobs/models.ts";
+import { chooseEncoding } from "../../data/files/encodingChoice.ts";
 import { unreadableFile } from "../../data/files/unreadableFile.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { type Cell, cellWriter } from "../cells.ts";
@@ -75,13 +76,20 @@ export async function openPass(
 			`has ${cells} cells in its first row, but the model expects ${names.length} columns`,
 		);
 	const copy = join(folder, WITH_HEADER);
-	await writeFile(copy, prependHeader(names.join(detectSeparator(first)), path, start), { mode: 0o600 });
+	const header = names.join(detectSeparator(first));
+	await writeFile(copy, prependHeader(header, path, options.stated), { mode: 0o600 });
 	return openTablePass(copy, folder, description, options);
 }
 
-async function* prependHeader(header: string, path: string, start: Buffer): AsyncIterable<string> {
-	yield `${header}\n`;
-	const decoder = new TextDecoder(encodingOf(start), { fatal: true });
+async function* prependHeader(
+	header: string,
+	path: string,
+	stated: StatedFormats = {},
+): AsyncIterable<string> {
+	// The byte order mark keeps the copy from being read in the stated encoding.
+	yield `\ufeff${header}\n`;
+	const { encoding } = await chooseEncoding({ path, gzip: false }, stated.encoding);
+	const decoder = new TextDecoder(encoding, { fatal: true });
 	try {
 		for await (const bytes of createReadStream(path)) yield decoder.decode(bytes, { stream: true });
 		yield decoder.decode();

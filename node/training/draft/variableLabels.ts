@@ -19,7 +19,7 @@ export async function withVariableLabels(
 	const file = (await isFolder(path))
 		? (await listFolder({ path })).find(({ sizeBytes }) => sizeBytes > 0)!.path
 		: path;
-	const { statistics } = await fileKind(file);
+	const { statistics } = await fileKind(file, encoding);
 	if (statistics === undefined) return draft;
 
 	const { variablesIn } = await import("../../data/files/statistics/statisticsText.ts");

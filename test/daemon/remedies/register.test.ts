@@ -206,10 +206,10 @@ const FILES: readonly Case[] = [
 	},
 	{
 		name: "a wrong encoding",
-		before: ["sed -i '2,9s/,F,/,weiblich ä,/; 2,9s/,M,/,männlich,/' patients.csv"],
-		mistake: `${ADD} --encoding windows-1252`,
+		before: [String.raw`LC_ALL=C sed -i '2,9s/,[FM],/,m\xe4nnlich,/' patients.csv`],
+		mistake: `${ADD} --encoding utf-8`,
 		code: "data.malformed",
-		remedy: (message) => [message.removeFlag("--encoding")],
+		remedy: (message) => [`${ADD} ${message.find("--encoding")} windows-1252`],
 	},
 ];
 

@@ -5,7 +5,6 @@ import { scannedBytes } from "#node/data/files/encodingChoice.ts";
 import { likelyHeader } from "#node/data/files/header.ts";
 import { holdNumbers } from "#node/data/files/statistics/labelChoice.ts";
 import { isBeyondLimit } from "#src/data/features/numberTexts.ts";
-import { EncodingSigns } from "#src/data/textEncoding.ts";
 import { temporaryFolder } from "#test/scripts/temporaryFolder.ts";
 
 describe("results beyond a limit", () => {
@@ -34,7 +33,7 @@ describe("scannedBytes", () => {
 	async function scanShiftJis(bytes: readonly number[]): Promise<string> {
 		const path = join(temporaryFolder(), "rows.csv");
 		await writeFile(path, Buffer.from(bytes));
-		const chunks = scannedBytes({ path, gzip: false }, "shift_jis", new EncodingSigns());
+		const chunks = scannedBytes({ path, gzip: false }, "shift_jis");
 		return Buffer.concat(await Array.fromAsync(chunks)).toString();
 	}
 

@@ -1,49 +1,142 @@
-/** A text has one encoding, wherever its letters are. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, expect, it } from "vitest";
+/** Text files in the encodings that Excel writes. Python's codecs encoded the words. */
+import { describe, expect, it } from "vitest";
+import { statedByFlags } from "#node/cli/data/formatOptions.ts";
+import { statedAs, textFormat } from "#node/data/files/textFormat.ts";
 import { recognized } from "#node/data/sources/location.ts";
+import { ENCODINGS } from "#src/data/encodingNames.ts";
+import { scratch, tableIn } from "../files/tables.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "althing-encodings-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const { saved } = scratch();
+const POLISH = "647a69656369ea6379";
+const CAFE_IN_UTF8 = "636166c3a9";
+/** More rows than one chunk holds. */
+const LATE = 110_000;
+/** Its second byte is that of a pipe. */
+const KATAKANA_PO = "837c838a815b8376";
 
-const utf8 = (text: string) => Buffer.from(text);
-const latin1 = (text: string) => Buffer.from(text, "latin1");
-/** Longer than one chunk of the scan. */
-const FILLER = utf8("2,surgery\n".repeat(110_000));
-
-async function encodingOf(rows: Buffer[], encoding?: "windows-1252") {
-	const path = join(folder, "stays.csv");
-	writeFileSync(path, Buffer.concat([utf8("bed,ward\n"), ...rows]));
-	return (await recognized({ path, stated: { encoding } })).format?.encoding;
+function wardsIn(words: string, { separator = ",", asciiRows = 0 } = {}) {
+	const cells = words.split(" ").map((word) => Buffer.from(word, "hex").toString("latin1"));
+	const rows = Array.from(
+		{ length: 200 },
+		(_, i) => `${20 + (i % 67)}${separator}${cells[i % cells.length]}\n`,
+	);
+	const text = `age${separator}ward\n${`20${separator}surgery\n`.repeat(asciiRows)}${rows.join("")}`;
+	return { path: saved(Buffer.from(text, "latin1")), gzip: false };
 }
 
-it.each([
-	["a last letter without a line break", [utf8("1,Pädiatrie\n"), latin1("3,café")]],
-	["UTF-8 long after Windows-1252", [latin1("1,Pädiatrie\n"), FILLER, utf8("3,café\n")]],
-	["Windows-1252 long after UTF-8", [utf8("1,Pädiatrie\n"), FILLER, latin1("3,café\n")]],
-	["a replacement character", [utf8("1,P\ufffddiatrie\n"), latin1("3,café\n")]],
-])("refuses two encodings: %s", async (_, rows) => {
-	await expect(encodingOf(rows)).rejects.toThrow("--encoding windows-1252");
+describe("a code page", () => {
+	it.each([
+		[
+			"windows-1250",
+			"a3f3649f 426961b37973746f6b 706fb36fbf6e69637a79 9c6cb9736b6965",
+			["Łódź", "Białystok", "położniczy", "śląskie"],
+		],
+		["windows-1250", "6d759e 9e656e61 6b75f8e16b", ["muž", "žena", "kuřák"]],
+		["windows-1251", "f2e5f0e0efe8ff f5e8f0f3f0e3e8ff", ["терапия", "хирургия"]],
+		["windows-1253", "f0e1e8efebefe3dfe1 f7e5e9f1eff5f1e3e9eade", ["παθολογία", "χειρουργική"]],
+		["windows-874", "cdd2c2d8c3a1c3c3c1 c8d1c5c2a1c3c3c1", ["อายุรกรรม", "ศัลยกรรม"]],
+		["shift_jis", "93e089c8 8fac8e9989c8", ["内科", "小児科"]],
+		["gbk", "c4dabfc6 cde2bfc6 b6f9bfc6", ["内科", "外科", "儿科"]],
+		["euc-kr", "b3bbb0fa bfdcb0fa bcd2bec6b0fa", ["내과", "외과", "소아과"]],
+		[
+			"windows-1252",
+			"50e464696174726965 4772f6df65 b5672f6c 6db2 6eb031 c0206a65756e d8",
+			["Pädiatrie", "Größe", "µg/l", "m²", "n°1", "À jeun", "Ø"],
+		],
+		["windows-1252", "4dfc6c6c6572", ["Müller"]],
+		["windows-1252", "61f16f", ["año"]],
+		["windows-1252", "31322080", ["12 €"]],
+		["windows-1252", "9377656c6c94 4f92427269656e", ["“well”", "O’Brien"]],
+	])("is detected and named: %s", async (encoding, bytes, words) => {
+		const { rows, warnings } = await tableIn(wardsIn(bytes).path);
+		expect(rows.slice(0, words.length).map(([, ward]) => ward)).toEqual(words);
+		expect(warnings.join().toLowerCase()).toContain(`assumed to be ${encoding}`);
+	});
+
+	it("is detected after many lines of ASCII", async () => {
+		const file = wardsIn("f2e5f0e0efe8ff", { asciiRows: LATE });
+		expect(await textFormat(file)).toMatchObject({ encoding: "windows-1251", isEncodingAssumed: true });
+	});
+
+	it("is detected from a last letter without a line break", async () => {
+		const path = saved(Buffer.from("age,ward\n20,surgery\n21,café", "latin1"));
+		expect((await textFormat({ path, gzip: false })).encoding).toBe("windows-1252");
+	});
+
+	it("is overridden by the operator, without a warning", async () => {
+		const format = await textFormat(wardsIn(POLISH), { encoding: "windows-1257" });
+		expect(format.encoding).toBe("windows-1257");
+		expect(format.isEncodingAssumed).toBeUndefined();
+	});
+
+	it("is inherited from the dataset's earlier files", async () => {
+		const inherited = { separator: ",", encoding: "windows-1257" } as const;
+		expect((await textFormat(wardsIn(POLISH), { inherited })).encoding).toBe("windows-1257");
+		expect((await textFormat(wardsIn(CAFE_IN_UTF8), { inherited })).encoding).toBe("utf-8");
+	});
+
+	it("may hold a separator's byte in a letter", async () => {
+		const format = await textFormat(wardsIn(KATAKANA_PO, { separator: "|" }), { encoding: "shift_jis" });
+		expect(format).toMatchObject({ separator: "|", columns: ["age", "ward"], records: 200 });
+		expect(format.isEncodingAssumed).toBeUndefined();
+	});
+
+	it.each(["utf-8", "shift_jis"] as const)(
+		"is refused if the bytes are not the stated %s",
+		async (encoding) => {
+			await expect(textFormat(wardsIn("61ff61"), { encoding })).rejects.toThrow(
+				/not (UTF-8|SHIFT_JIS).*--encoding/,
+			);
+		},
+	);
 });
 
-it("reads one encoding, wherever its letters are", async () => {
-	expect(await encodingOf([FILLER, latin1("3,café")])).toBe("windows-1252");
-	expect(await encodingOf([FILLER, utf8("3,café")])).toBe("utf-8");
+describe("Unicode", () => {
+	const TEXT = "age,ward\n20,терапия\n";
+	const read = async (bytes: Buffer, encoding?: "utf-16le" | "windows-1252") =>
+		(await recognized({ path: saved(bytes), stated: { encoding } })).format;
+
+	it("is detected in UTF-8 after many lines of ASCII", async () => {
+		expect((await textFormat(wardsIn(CAFE_IN_UTF8, { asciiRows: LATE }))).encoding).toBe("utf-8");
+	});
+
+	it("is refused in UTF-8 if a code page follows much later", async () => {
+		const late = Buffer.from(`${"20,surgery\n".repeat(2 * LATE)}21,café\n`, "latin1");
+		await expect(read(Buffer.concat([Buffer.from(TEXT), late]))).rejects.toThrow(/not UTF-8.*--encoding/);
+	});
+
+	it("follows a byte order mark, whatever is stated", async () => {
+		expect(await read(Buffer.from(`\ufeff${TEXT}`), "windows-1252")).toMatchObject({ encoding: "utf-8" });
+		const bigEndian = Buffer.from(`\ufeff${TEXT}`, "utf16le").swap16();
+		expect(await read(bigEndian, "utf-16le")).toMatchObject({ encoding: "utf-16be" });
+	});
+
+	it("must be stated for UTF-16 without a byte order mark", async () => {
+		const bytes = Buffer.from(TEXT, "utf16le");
+		await expect(read(bytes)).rejects.toThrow("--encoding utf-16le");
+		const format = (await read(bytes, "utf-16le"))!;
+		expect(format).toMatchObject({ columns: ["age", "ward"], records: 1 });
+		expect(statedAs(format).encoding).toBe("utf-16le");
+	});
 });
 
-it("takes the operator's word, unless all of the text is UTF-8", async () => {
-	const mixed = latin1("1,Ä Ã©\n");
-	await expect(encodingOf([mixed])).rejects.toMatchObject({ code: "data.malformed" });
-	expect(await encodingOf([mixed], "windows-1252")).toBe("windows-1252");
-	expect(await encodingOf([latin1("1,gro\xdf\x85\n")], "windows-1252")).toBe("windows-1252");
-	await expect(encodingOf([utf8("3,café\n")], "windows-1252")).rejects.toThrow("is in UTF-8");
-});
+describe("--encoding", () => {
+	it("takes every encoding by its name", async () => {
+		for (const encoding of ENCODINGS) {
+			expect((await statedByFlags({ encoding })).encoding).toBe(encoding);
+			expect(new TextDecoder(encoding).encoding).toBe(encoding);
+		}
+	});
 
-it.each(["\x84gro\xdf\x93", "\xab\xa0caf\xe9\xa0\xbb"])(
-	"takes no end of a word for UTF-8: %j",
-	async (word) => {
-		expect(await encodingOf([latin1("1,Pädiatrie\n"), FILLER, latin1(`3,${word}\n`)])).toBe("windows-1252");
-	},
-);
+	it.each([
+		["CP1250", "windows-1250"],
+		["cp932", "shift_jis"],
+		["latin1", "windows-1252"],
+	])("takes the label %s", async (encoding, name) => {
+		expect((await statedByFlags({ encoding })).encoding).toBe(name);
+	});
+
+	it("refuses another word", async () => {
+		await expect(statedByFlags({ encoding: "ansi" })).rejects.toThrow("--encoding must name an encoding");
+	});
+});
