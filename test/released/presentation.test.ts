@@ -1,17 +1,16 @@
 /**
  * Users can still read the numbers, tables, warnings, exports and predictions of each released store. Words may change:
- * `node scripts/presentation.ts diff COMMIT` prints those that did.
+ * `node scripts/presentation.ts diff STORE` prints those that did.
  */
 import { createPublicKey, verify } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { ModelDetail } from "../../node/api/jobs/models.ts";
-import { RELEASED_COMMITS } from "./commits.ts";
 import type { ReleasedOrganizations } from "./organizations.ts";
 import { collectReadings, type Readings } from "./presentation/collect.ts";
 import { runCommand } from "./presentation/commandLine.ts";
 import { listLosses } from "./presentation/facts.ts";
-import { openStore, readRecording } from "./presentation/recording.ts";
+import { openStore, readRecording, STORES } from "./presentation/recording.ts";
 
 const TEST_MS = 300_000;
 
@@ -26,13 +25,13 @@ it("a reworded reading loses nothing, but a changed cell or a missing notice doe
 	]);
 });
 
-describe.each(RELEASED_COMMITS)("the stores of %s", { timeout: TEST_MS }, (commit) => {
-	const { readings: recorded, evidence } = readRecording(commit);
+describe.each(STORES)("the stores of %s", { timeout: TEST_MS }, (store) => {
+	const { readings: recorded, evidence } = readRecording(store);
 	let organizations: ReleasedOrganizations;
 	let current: Readings;
 
 	beforeAll(async () => {
-		organizations = await openStore(commit);
+		organizations = await openStore(store);
 		current = await collectReadings(organizations);
 	}, TEST_MS);
 

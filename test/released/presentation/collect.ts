@@ -1,5 +1,5 @@
 /** Collects what a user can read about the jobs and models in a store. */
-import type { RpcClient } from "../../../node/rpc/client.ts";
+import type { RpcClient } from "#node/rpc/client.ts";
 import type { ReleasedOrganizations } from "../organizations.ts";
 import { runCommand } from "./commandLine.ts";
 
@@ -73,18 +73,33 @@ async function readModel(client: RpcClient, job: string, read: Reader): Promise<
 			return Object.fromEntries(files.map(({ name, sha256 }) => [name, sha256]));
 		});
 
-	const columns = (model.records?.features as { columns?: Column[] } | undefined)?.columns;
-	if (columns === undefined) return;
+	if (model.records === undefined) return;
+	const columns = listInputs(model.records as unknown as Schema);
+	const predict = (rows: Cell[][]) => {
+		const name = (cells: Cell[]) => Object.fromEntries(columns.map(({ name }, at) => [name, cells[at]!]));
+		return client.call("model.predict", { job, rows: columns[0]?.name ? rows.map(name) : rows });
+	};
 	const rows = Array.from({ length: PREDICTED_ROWS }, (_, row) =>
 		columns.map((column, index) => makeCell(column, row + index)),
 	);
-	await read(`model.predict ${job}`, () => client.call("model.predict", { job, rows }));
+	await read(`model.predict ${job}`, () => predict(rows));
 
 	const emptyRow = columns.map(({ missing }, index) => (missing === undefined ? rows[0]![index]! : null));
-	await read(`model.predict-missing ${job}`, () => client.call("model.predict", { job, rows: [emptyRow] }));
+	await read(`model.predict-missing ${job}`, () => predict([emptyRow]));
+}
+
+type Cell = string | number | null;
+
+interface Schema {
+	readonly features: { readonly columns?: Column[]; readonly count?: number };
+}
+
+function listInputs({ features: { columns, count = 0 } }: Schema): Column[] {
+	return columns ?? Array.from({ length: count }, () => ({ kind: "number", bounds: [0, 4] }));
 }
 
 interface Column {
+	readonly name?: string;
 	readonly kind: string;
 	readonly bounds?: readonly [number | string, number | string];
 	readonly values?: readonly string[];

@@ -1,7 +1,7 @@
 /** Runs the command line's own code in this process. */
-import { createOutput } from "../../../node/cli/common/output.ts";
-import { createSession, type GlobalOptions } from "../../../node/cli/common/session.ts";
-import { buildProgram } from "../../../node/cli/main.ts";
+import { createOutput } from "#node/cli/common/output.ts";
+import { createSession, type GlobalOptions } from "#node/cli/common/session.ts";
+import { buildProgram } from "#node/cli/main.ts";
 
 /** Returns what `althing ARGS` prints on stdout. */
 export async function runCommand(args: readonly string[]): Promise<string> {
