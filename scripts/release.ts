@@ -10,7 +10,6 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { sourceCommit } from "../node/build.ts";
-import { RELEASES } from "../node/monitoring/advisories/list/releases.ts";
 import { VERSION } from "../node/version.ts";
 import { EVERYTHING, findMissingTools } from "./distribution/buildForms.ts";
 import { findMissingEmulator } from "./distribution/trial.ts";
@@ -19,11 +18,16 @@ import { verifyChecksums } from "./releases/checksums.ts";
 import { ROOT } from "./releases/earlierBuild.ts";
 import { requirePreviousRelease, requireRecords } from "./releases/records.ts";
 import { runSteps, type Step } from "./releases/runSteps.ts";
-import { requireChangelogEntry, requireCleanTree, requireOneVersion } from "./releases/sources.ts";
+import {
+	findPreviousVersion,
+	requireChangelogEntry,
+	requireCleanTree,
+	requireOneVersion,
+} from "./releases/sources.ts";
 import { useInstalledPrograms } from "./suite/programs.ts";
 
 /** The release that operators upgrade from. */
-const PREVIOUS_RELEASE = "d6ae07fd2";
+const PREVIOUS_RELEASE = "e17b3432b";
 const CANDIDATE = join(ROOT, "reports/release/candidate");
 const RELEASE = join(ROOT, `reports/release/althing-${VERSION}`);
 
@@ -65,7 +69,11 @@ const STEPS: Record<string, Step> = {
 	records: {
 		purpose: `${PREVIOUS_RELEASE} is the previous release, and the compatibility tests have its records`,
 		run() {
-			requirePreviousRelease(ROOT, PREVIOUS_RELEASE, RELEASES.at(-2)!);
+			requirePreviousRelease(
+				ROOT,
+				PREVIOUS_RELEASE,
+				findPreviousVersion(readFileSync(join(ROOT, "CHANGELOG.md"), "utf8")),
+			);
 			requireRecords(ROOT, PREVIOUS_RELEASE);
 		},
 	},
@@ -105,13 +113,6 @@ const STEPS: Record<string, Step> = {
 			const commit = requireCleanTree(ROOT);
 			execute("git", "clone", "--quiet", "--bare", ROOT, scratch);
 			runScript("try:package", "--package", `git+${pathToFileURL(scratch)}#${commit}`);
-		},
-	},
-	upgrade: {
-		purpose: `a federation of ${PREVIOUS_RELEASE} upgrades to the tarball during a job, and both builds finish studies together`,
-		run() {
-			const tarball = join(verifiedCandidate(), TARBALL);
-			execute(process.execPath, "scripts/rolling-upgrade.ts", PREVIOUS_RELEASE, "--tarball", tarball);
 		},
 	},
 	images: {

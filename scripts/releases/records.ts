@@ -14,6 +14,7 @@ const FILES = [
 	"organizations.tar.gz",
 	"answers.json.gz",
 	"predictions.json",
+	"presentation.json.br",
 ];
 
 /** Keeps the records of an older release from standing in for those of the previous one. */

@@ -43,3 +43,10 @@ export function requireChangelogEntry(changelog: string, version: string): void 
 	if (!lines.some((line) => /^[^#\s]/.test(line)))
 		throw new Error(`The changelog's entry for ${version} is empty. Say what users gain and must do.`);
 }
+
+/** Returns the version of the changelog's second entry. */
+export function findPreviousVersion(changelog: string): string {
+	const version = /^[\d.]+/.exec(changelog.split(/^## /m)[2] ?? "")?.[0];
+	if (version === undefined) throw new Error("The changelog's second entry must be the previous release.");
+	return version;
+}

@@ -9,7 +9,11 @@ import { stampBundle } from "../../scripts/package/stamp.ts";
 import { verifyChecksums, writeChecksums } from "../../scripts/releases/checksums.ts";
 import { requirePreviousRelease, requireRecords } from "../../scripts/releases/records.ts";
 import { runSteps } from "../../scripts/releases/runSteps.ts";
-import { requireChangelogEntry, requireCleanTree } from "../../scripts/releases/sources.ts";
+import {
+	findPreviousVersion,
+	requireChangelogEntry,
+	requireCleanTree,
+} from "../../scripts/releases/sources.ts";
 import {
 	toPythonVersion,
 	toRVersion,
@@ -150,6 +154,11 @@ describe("the previous release", () => {
 		expect(() => requirePreviousRelease(root, "HEAD", "1.1.0")).not.toThrow();
 		expect(() => requirePreviousRelease(root, "HEAD", "1.2.0")).toThrow("Set PREVIOUS_RELEASE");
 	});
+});
+
+it("the previous release is the changelog's second entry", () => {
+	expect(findPreviousVersion("# Changelog\n\n## 1.3.0\n\nText\n\n## 1.2.0 (2027-01-01)\n")).toBe("1.2.0");
+	expect(() => findPreviousVersion("## 1.3.0\n")).toThrow("second entry");
 });
 
 it("the changelog must begin with the version's finished entry", () => {
