@@ -24,7 +24,7 @@ import type { AllJobs } from "../jobs/allJobs.ts";
 import type { JobReports } from "../jobs/reporting/jobReports.ts";
 import { ModelsWithFits } from "../models/fits/modelsWithFits.ts";
 import { StudyFits } from "../models/fits/studyFits.ts";
-import type { Advisories } from "../monitoring/advisories/advisories.ts";
+import { listAdvisories } from "../monitoring/advisories.ts";
 import { asUnchecked, expiryChecks, routeChecks } from "../monitoring/alertChecks.ts";
 import { examineNode } from "../monitoring/doctor.ts";
 import { isolationChecks } from "../monitoring/isolationChecks.ts";
@@ -67,7 +67,6 @@ export function servicesOf(
 ): RpcServices {
 	const { directory, config, self } = node;
 	let jobReports: Promise<JobReports> | undefined;
-	let advisories: Promise<Advisories> | undefined;
 	let trainings: Promise<Trainings> | undefined;
 	const { store, pool, auditProofs, trainers, jobs } = parts;
 	const { datasets, budgets, models, privacy, tuning, forecastThread, approvals, curves } = parts.data;
@@ -221,12 +220,7 @@ export function servicesOf(
 		),
 		privacy,
 		...onDemand,
-		advisories: () => {
-			advisories ??= import("../monitoring/advisories/advisories.ts").then(
-				({ Advisories }) => new Advisories({ store, jobs, datasets }),
-			);
-			return advisories;
-		},
+		advisories: async () => ({ list: () => listAdvisories(store.audit, jobs) }),
 		jobReports: () => {
 			jobReports ??= import("../jobs/reporting/jobReports.ts").then(
 				({ JobReports }) =>

@@ -5,7 +5,6 @@
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
@@ -164,21 +163,8 @@ export class FormerJobs {
 
 	/** @throws AlthingError `job.not_found`, `job.unreadable` */
 	async show({ job }: Named): Promise<JobDetail> {
-		const known = this.#find(job);
-		const detail = await this.#detailOf(known);
-		const recorded = await recordedStatement(this.#store.audit, detail.id);
-
-		const names = new Map(detail.participants.map(({ peer, organization }) => [peer, organization]));
-		if (recorded.submitter !== undefined) names.set(detail.proposer, recorded.submitter);
-		const current =
-			known.resolved &&
-			stateDisclosure(known.resolved, {
-				self: known.self,
-				submitter: detail.proposer,
-				corruption: detail.assumedCorrupt,
-				nameOf: (peer) => names.get(peer) ?? peer,
-			});
-		return withRecordedStatement(detail, recorded.disclosure, current);
+		const detail = await this.#detailOf(this.#find(job));
+		return withRecordedStatement(detail, await recordedStatement(this.#store.audit, detail.id));
 	}
 
 	async #detailOf({ detail, summary }: Known): Promise<JobDetail> {

@@ -16,7 +16,6 @@ import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { jobErrorOf } from "./runs/failures.ts";
 import { organizationOf } from "./runs/jobEvents.ts";
-import { jobDisclosure } from "./runtime/jobDisclosure.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
 import {
@@ -84,11 +83,7 @@ export class JobReports {
 			this.#statements.get(job) ?? (await recordedStatement(this.#options.store.audit, job.jobId));
 		// A decision's entry is durable a moment after the decision.
 		if (this.#parts.states.hasEnded(job.jobId)) this.#statements.set(job, recorded);
-		return withRecordedStatement(
-			detail,
-			recorded.disclosure,
-			jobDisclosure(job, job.self, recorded.submitter),
-		);
+		return withRecordedStatement(detail, recorded);
 	}
 
 	async status(job: JobRuntime, caller?: Caller): Promise<JobStatus> {

@@ -1,6 +1,6 @@
 /** Builds the facts on a model card: provenance, privacy loss, and the limits of the guarantee. */
 
-import { correctionText } from "../../src/audit/disclosureCorrection.ts";
+import { describeEarlierVersion } from "#src/jobs/stored/release.ts";
 import { distinctName } from "../../src/audit/memberNames.ts";
 import { stateDisclosure, withExactItem } from "../../src/catalog/disclosureText.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
@@ -37,10 +37,7 @@ import type { LoadedModel } from "./recordedModels.ts";
 import { factsOf, shownMetrics } from "./records.ts";
 
 /** What a card says of the members, and of the statement that they approved. It is unknown once the node has left the job's federation. */
-export type JobMembers = Pick<
-	JobDetail,
-	"coverage" | "assumedCorrupt" | "disclosure" | "disclosureCorrection"
-> & {
+export type JobMembers = Pick<JobDetail, "coverage" | "assumedCorrupt" | "disclosure" | "earlierVersion"> & {
 	/** The members, as they answered the proposal from which the job's dataset was made. */
 	readonly proposedTo?: JobDetail["participants"] | undefined;
 };
@@ -52,7 +49,7 @@ export const UNCERTIFIED =
 export function cardFacts(
 	{ job, spec, record, isBest = false }: LoadedModel & { readonly isBest?: boolean },
 	cost: ModelCost,
-	{ coverage, assumedCorrupt, disclosure, disclosureCorrection, proposedTo = [] }: JobMembers = {},
+	{ coverage, assumedCorrupt, disclosure, earlierVersion, proposedTo = [] }: JobMembers = {},
 	schemaSources?: SchemaSources,
 ): ModelCardFacts {
 	const facts = factsOf(record);
@@ -65,7 +62,7 @@ export function cardFacts(
 	const exactFields = describeExactFields(schemaSources ?? []);
 	// A model stores the federated form of its job, even if a single organization trained it.
 	const stated =
-		(disclosureCorrection && disclosure) ??
+		(earlierVersion === undefined ? undefined : disclosure) ??
 		stateDisclosure(isSingleOrganization ? { ...spec, technique: localTechnique } : spec, {
 			corruption: assumedCorrupt,
 			nameOf: (peer) => (peer === spec.recipient ? distinctName(coverage?.members ?? [], peer) : peer),
@@ -94,9 +91,9 @@ export function cardFacts(
 		...cardMetrics(spec, shown),
 		metricNotes: [...metricNotes(spec, shown, record.round), ...choiceNotes(spec, shown, isBest)],
 		limits: [
+			...(earlierVersion ? [describeEarlierVersion(earlierVersion)] : []),
 			...(isRehearsalSchema(description) ? [REHEARSAL_MODEL_WARNING] : []),
 			...(facts.uncertified === undefined ? [] : [UNCERTIFIED]),
-			...(disclosureCorrection ? [correctionText(disclosureCorrection)] : []),
 			...(hasUncoveredFields ? [`Epsilon does not cover ${exactFields}.`] : []),
 			...describeAbsentColumns(proposedTo),
 			...mechanismLimits(spec, isSingleOrganization),

@@ -10,7 +10,8 @@ const MIGRATION = under("node/", "store/ backup/");
 /** The code that shows or exports a finished result. */
 const DISPLAY = [
 	...under("node/", "jobs/status/ jobs/reporting/ jobs/state/memberAnswers monitoring/advisories"),
-	...under("node/models/", "card fits/fitCard"),
+	...under("node/models/", "card fits/fitCard storedMetrics trainedReport/development"),
+	"src/techniques/psi/disclosure.ts",
 ];
 
 /** Returns why a file must not import from `src/jobs/stored/`, if it does. Type imports count too. */

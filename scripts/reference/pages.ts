@@ -13,7 +13,6 @@ import { registeredSchemaShape } from "../../src/data/schema.ts";
 import { queryReleaseSchema } from "../../src/techniques/queries/release.ts";
 import { tuningSchema } from "../../src/techniques/training/tuning.ts";
 import { itemRows, jobRows } from "../disclosureTables.ts";
-import { ADVISORY_TABLES } from "./advisories.ts";
 import { commandSections, globalOptions } from "./commands.ts";
 import { errorSections } from "./errorCodes.ts";
 import { experimentalTable, stableTable, withStatusCells } from "./featureStatus.ts";
@@ -48,7 +47,6 @@ function checkTable(): string {
 
 export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
 	"SECURITY.md": { trusted: trustedTable },
-	"docs/reference/advisories.md": ADVISORY_TABLES,
 	"docs/reference/alert-rules.md": { rules: alertTable, "Prometheus rules": prometheusRuleTable },
 	"docs/reference/cli.md": { options: globalOptions, commands: commandSections },
 	"docs/reference/compliance-checks.md": { checks: checkTable },

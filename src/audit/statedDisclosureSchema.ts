@@ -29,9 +29,3 @@ export const statedDisclosureSchema = z.object({
 		),
 	keysQueriedText: z.string().optional(),
 });
-
-export const disclosureCorrectionSchema = z.object({
-	message: z.string(),
-	changes: z.array(z.string()).describe("one sentence or more for each difference"),
-	disclosure: statedDisclosureSchema.describe("the whole statement that this version would give the job"),
-});

@@ -1,9 +1,6 @@
-/** `althing doctor` names the results of each released store that the advisories concern. */
+/** A result of a released store says which version computed it, and `althing doctor` lists it. */
 import { expect, it, onTestFinished } from "vitest";
 import type { AdvisoryView } from "../../node/api/operations/advisories.ts";
-import { summaryLines } from "../../node/cli/operations/advisories.ts";
-import { affectedReleases } from "../../node/monitoring/advisories/list/advisory.ts";
-import { ADVISORIES } from "../../node/monitoring/advisories/list/index.ts";
 import type { ReleasedCommit } from "./commits.ts";
 import { waitFor } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
@@ -18,65 +15,56 @@ async function open(commit: ReleasedCommit): Promise<ReleasedOrganizations> {
 	return organizations;
 }
 
-/** Returns each advisory's results as sorted lines. */
-async function examine(organizations: ReleasedOrganizations, options: string[] = []) {
-	const { advisories } = (await organizations.answer(NORTH, "doctor", options)) as {
-		advisories: AdvisoryView[];
-	};
-	const lines = ({ results }: AdvisoryView) =>
-		results.map(({ verdict, kind, name, cause }) => `${verdict} ${kind} ${name}: ${cause}`).sort();
-	return Object.fromEntries(advisories.map((advisory) => [advisory.id, lines(advisory)]));
+async function examine(organizations: ReleasedOrganizations, options: string[] = []): Promise<AdvisoryView> {
+	const report = await organizations.answer(NORTH, "doctor", options);
+	return (report as { advisories: AdvisoryView[] }).advisories[0]!;
 }
 
-it("finds the results of 0.1.0, which kept no log", LONG, async () => {
-	const found = await examine(await open("03bc768"));
+it.each<[ReleasedCommit, string]>([
+	["03bc768", "0.1.0"],
+	["39eec549", "0.2.0"],
+	["d6ae07fd", "0.4.0"],
+	["e17b3432", "0.5.0"],
+])("each result of %s says that %s computed it, and doctor lists it", LONG, async (commit, version) => {
+	const organizations = await open(commit);
+	const client = await organizations.client(NORTH);
+	const notice = `computed by Althing ${version}.`;
+	const { affected, results } = await examine(organizations);
+	expect(affected).toEqual([version]);
 
-	expect(found["ALT-109"]).toHaveLength(3);
-	expect(found["ALT-109"]).toContain("may job digits-8x8: version");
-	expect(found["ALT-111"]).toContain("may dataset digits-8x8: version");
-	expect(found["ALT-041"]).toBeUndefined();
+	for (const { id: job, state, name } of (await client.call("job.list", {})).jobs) {
+		if (state !== "completed") continue;
+		expect(results, name).toContainEqual(expect.objectContaining({ kind: "job", id: job }));
+		expect((await client.call("job.show", { job })).notices?.join(), name).toContain(notice);
+		const { base64 } = await client.call("job.report", { job, format: "html" });
+		expect(Buffer.from(base64, "base64").toString(), name).toContain(notice);
+	}
+	for (const { id: job, name } of (await client.call("model.list", {})).models)
+		expect((await client.call("model.show", { job })).card, name).toContain(notice);
 });
 
-it("finds the results of 0.2.0, and none for what it had fixed", LONG, async () => {
-	const organizations = await open("39eec549");
-	const found = await examine(organizations);
-	const { advisories } = (await organizations.answer(NORTH, "doctor --all-advisories")) as {
-		advisories: AdvisoryView[];
-	};
+it(
+	"an auditor can list the results, also by the ID of a former advisory, but an analyst cannot",
+	LONG,
+	async () => {
+		const organizations = await open("9350ca2f");
+		const ask = (id: string, name: string) =>
+			organizations.answer(NORTH, `doctor --advisory ${id}`, [
+				"--token-file",
+				organizations.path(NORTH, `${name}.token`),
+			]);
 
-	expect(advisories).toHaveLength(ADVISORIES.length);
-	expect(advisories.find(({ id }) => id === "ALT-109")).toHaveProperty("canApply", false);
-	expect(summaryLines(advisories).join("\n")).not.toMatch(/Parquet|\bR\b/);
-	expect(found["ALT-034"]).toContain("may job spambase-boosted-trees: version");
-	expect(found["ALT-058"]).toEqual([
-		"may job breast-cancer-vertical-trees: version",
-		"may job breast-cancer-vertical: version",
-	]);
-	expect(found["ALT-088"]).toEqual(["may key of the federation: version"]);
-	expect(found["ALT-109"]).toBeUndefined();
-});
+		expect(await ask("ALT-046", "auditor")).toEqual(await examine(organizations));
+		await expect(ask("ALT-152", "auditor")).rejects.toMatchObject({ code: "usage.invalid" });
+		await expect(ask("ALT-046", "analyst")).rejects.toMatchObject({ code: "rpc.forbidden" });
+	},
+);
 
-it("finds the results of store format 8, for an auditor but not for an analyst", LONG, async () => {
-	const organizations = await open("9350ca2f");
-	const as = (name: string) => ["--token-file", organizations.path(NORTH, `${name}.token`)];
-	const found = await examine(organizations, as("auditor"));
-
-	expect(found["ALT-016"]).toEqual(["may job exact-survival: mixed"]);
-	expect(found["ALT-046"]).toEqual(["may job exact-study: version", "may job exact-survival: version"]);
-	expect(found["ALT-014"]).toBeUndefined();
-	await expect(organizations.answer(NORTH, "doctor --advisory ALT-046", as("analyst"))).rejects.toMatchObject(
-		{ code: "rpc.forbidden" },
-	);
-});
-
-it("finds the results of store format 9, and no new one", LONG, async () => {
+it("neither a job that never started nor a new one is listed", LONG, async () => {
 	const organizations = await open("50e6a5ce");
-	const found = await examine(organizations);
-
-	expect(found["ALT-046"]).toEqual(["may job mixed-study: version", "may job site-study: version"]);
-	expect(found["ALT-052"]).toEqual(["may job own-code: version"]);
-	expect(found["ALT-016"]).toBeUndefined();
-	expect(JSON.stringify(found)).not.toContain("expired-count");
+	const { results } = await examine(organizations);
+	expect(results.map(({ name }) => name)).toContain("site-study");
+	expect(results.map(({ name }) => name)).not.toContain("expired-count");
 
 	await organizations.registerMoved("admissions");
 	const client = await organizations.client(NORTH);
@@ -93,14 +81,8 @@ it("finds the results of store format 9, and no new one", LONG, async () => {
 	await organizations.stop();
 	await organizations.start();
 
-	const later = await examine(organizations);
-	expect(later["ALT-046"]).toEqual(found["ALT-046"]);
-	expect(JSON.stringify(later)).not.toMatch(/job fresh|dataset admissions/);
-});
-
-it("finds no result of 0.4.0 for a fault that it had fixed", LONG, async () => {
-	const found = await examine(await open("d6ae07fd"));
-	const fixedBefore = ADVISORIES.filter((advisory) => !affectedReleases(advisory).includes("0.4.0"));
-
-	expect(fixedBefore.flatMap(({ id }) => (found[id] ?? []).map((line) => `${id} ${line}`))).toEqual([]);
+	expect((await examine(organizations)).results).toEqual(results);
+	const shown = await (await organizations.client(NORTH)).call("job.show", { job });
+	expect(shown.earlierVersion).toBeUndefined();
+	expect(shown.codedNotices).toBeUndefined();
 });

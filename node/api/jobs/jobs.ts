@@ -1,7 +1,7 @@
 /** Jobs, their rounds and their plans. */
 
 import { z } from "zod";
-import { disclosureCorrectionSchema, statedDisclosureSchema } from "#src/audit/statedDisclosureSchema.ts";
+import { statedDisclosureSchema } from "#src/audit/statedDisclosureSchema.ts";
 import { MAX_RECORD_CAP } from "#src/jobs/keys/recordCap.ts";
 import { accountUnitSchema, privacyUnitSchema } from "#src/privacy/budget/records.ts";
 import { count, jsonObject, peerId, time, upgradeNeeded } from "../common.ts";
@@ -202,11 +202,13 @@ export const jobDetail = jobSummary.extend({
 	 * statement as it was at that time.
 	 */
 	disclosure: statedDisclosureSchema.optional(),
-	disclosureCorrection: disclosureCorrectionSchema
+	disclosureCorrection: z
+		.object({ message: z.string(), changes: z.array(z.string()), disclosure: statedDisclosureSchema })
+		.optional(),
+	earlierVersion: z
+		.string()
 		.optional()
-		.describe(
-			"How the disclosure statement that this software version would generate differs from `disclosure`, if it does. The new statement has not been approved.",
-		),
+		.describe("The version under which the job was proposed, if it is earlier than the node's."),
 	assumedCorrupt: count.optional().describe("The number of corrupt members that the statement allows for."),
 	/** Keys that other organizations have tested exactly against this organization's records so far. */
 	keysQueried: count.optional(),
@@ -220,7 +222,7 @@ export const jobDetail = jobSummary.extend({
 		.array(z.object({ code: z.string(), message: z.string() }))
 		.optional()
 		.describe(
-			"The `notices` that have a code: `job.trainer_error` and `job.epsilon_exceeded`, which repeat an event, and `job.records_omitted`.",
+			"The `notices` that have a code: `job.trainer_error` and `job.epsilon_exceeded`, which repeat an event, `job.records_omitted` and `job.earlier_version`.",
 		),
 	resultSplit: z
 		.object({

@@ -119,14 +119,11 @@ export function registerNode(program: Command, bind: Bind): void {
 		program
 			.command("doctor")
 			.description("diagnose this machine and, if it is running, the node")
-			.option(
-				"--advisory <id>",
-				"only explain this advisory (a known defect) and list the stored results it affects",
-			)
+			.option("--advisory <id>", "the same as --all-advisories, for an ID from ALT-001 to ALT-151")
 			.addOption(
 				new Option(
 					"--all-advisories",
-					"only list all advisories (known defects) and whether each may affect this node",
+					"only list the stored results that an earlier version computed",
 				).conflicts(["advisory", "ticketFile"]),
 			)
 			.addOption(
@@ -143,40 +140,20 @@ export function registerNode(program: Command, bind: Bind): void {
 				return diagnoseTicket(session, (await readInvitation(ticketFile)).ticket);
 			}
 
-			const { detailLines, findAdvisory, indexLines, listAdvisories, summaryLines } = await import(
-				"../operations/advisories.ts"
-			);
-			if (allAdvisories) {
-				const advisories = await listAdvisories(session);
-				session.out.result({ advisories }, () =>
-					indexLines(advisories)
-						.map((line) => printable(line))
-						.join("\n"),
-				);
-				return exitCodes.ok;
-			}
-			if (advisory !== undefined) {
-				const found = await findAdvisory(session, advisory);
-				session.out.result(found, () =>
-					detailLines(found)
-						.map((line) => printable(line))
-						.join("\n"),
-				);
+			if (allAdvisories || advisory !== undefined) {
+				const { describeAdvisory, fetchAdvisory } = await import("../operations/advisories.ts");
+				const found = await fetchAdvisory(session, advisory);
+				session.out.result(allAdvisories ? { advisories: [found] } : found, () => describeAdvisory(found));
 				return exitCodes.ok;
 			}
 
 			const { examine } = await import("../operations/doctor.ts");
 			const report = await examine(session);
-			session.out.result(report, ({ checks, advisories = [], reach }) => {
-				const advised = summaryLines(advisories).map((line) => printable(line));
-				// The checks come after the advisories, where a terminal keeps them in view.
-				return [
-					...(advised.length > 0 ? ["Advisories on earlier results:", ...advised, ""] : []),
-					...checkLines(checks, session.out.colors),
-					summarizeChecks(report),
-					...requestLines(reach),
-				].join("\n");
-			});
+			session.out.result(report, ({ checks, reach }) =>
+				[...checkLines(checks, session.out.colors), summarizeChecks(report), ...requestLines(reach)].join(
+					"\n",
+				),
+			);
 			return report.healthy ? exitCodes.ok : exitCodes.failed;
 		},
 	);

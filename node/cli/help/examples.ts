@@ -13,7 +13,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 	start: ["start", "start --detach --passphrase-file ~/passphrase"],
 	stop: ["stop"],
 	status: ["status", "status --json"],
-	doctor: ["doctor", "doctor --advisory ALT-001"],
+	doctor: ["doctor", "doctor --all-advisories"],
 	backup: ["backup /mnt/backups/monday", "backup /mnt/backups/monday --verify-only"],
 	restore: ["restore /mnt/backups/monday --start --passphrase-file ~/passphrase"],
 	dashboard: ["dashboard", "dashboard --url https://node.example.org:8443 --token-file ann.token"],

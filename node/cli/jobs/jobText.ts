@@ -15,7 +15,7 @@ import { upgradeNotes } from "../../network/upgrades.ts";
 import { formatCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { type Cell, fields, figure, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
-import { correctionBlocks, costText, disclosureBlocks, revealsExactly } from "./disclosureText.ts";
+import { costText, disclosureBlocks, revealsExactly } from "./disclosureText.ts";
 import { checkedForecastText } from "./forecastText.ts";
 import { fieldsOf, jobResultText } from "./resultText.ts";
 import { robustnessText } from "./robustnessText.ts";
@@ -98,7 +98,6 @@ export function jobText(job: JobDetail & JobStatus, out: Output): string {
 		aboutText(job, names),
 		...disclosureBlocks(job.disclosure, out),
 		...explainTrainingPart(job),
-		...correctionBlocks(job.disclosureCorrection, out),
 		...(result === "" ? [] : [result]),
 		...secured,
 		...(robust === undefined ? [] : [robust]),

@@ -1,5 +1,4 @@
 /** Arranges a finished job's presentation and figures as a document, without knowing its technique. */
-import { approvedParagraph } from "#src/audit/disclosureCorrection.ts";
 import { distinctName } from "#src/audit/memberNames.ts";
 import { disclosureOf } from "#src/catalog/techniques.ts";
 import type { Figure } from "#src/charts/figure.ts";
@@ -32,6 +31,7 @@ import {
 	type ResultTable,
 } from "#src/jobs/results/presentation.ts";
 import type { Specification } from "#src/jobs/specification.ts";
+import { describeEarlierVersion } from "#src/jobs/stored/release.ts";
 import { describePart, describeTotal, listCostFacts } from "#src/learning/formats/modelCost.ts";
 import { unitText } from "#src/privacy/budget/unitText.ts";
 import { metricsText } from "#src/techniques/training/evaluation/metricText.ts";
@@ -44,6 +44,7 @@ import {
 import { smoothed } from "#src/techniques/training/evaluation/smoothing.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { SOFTWARE } from "../../version.ts";
+import { restateDisclosure } from "../status/approvedStatement.ts";
 
 /** Longer tables and lists would make hundreds of pages. The report says that it cut them, and the CSV has them whole. */
 const [MAX_ROWS, MAX_LISTED] = [1000, 200];
@@ -81,13 +82,17 @@ export function jobDocument(job: JobDetail, figures: readonly Figure[]): Documen
 		identifier: `althing-job-${job.id}`,
 		isPaper: true,
 		sections: [
-			{ title: "Overview", blocks: [fields(...overviewOf(job))] },
+			{ title: "Overview", blocks: [...warnOfEarlierVersion(job), fields(...overviewOf(job))] },
 			{ title: "Result", blocks: general.length === 0 ? none : general },
 			...sections.map((section, index) => sectionOf(section, figuresOf(index))),
 			{ title: "Methods", blocks: [...methods, ...describeEarlierParts(job)].map(paragraph) },
 			{ title: "Disclosure statement", blocks: statement },
 		].filter(({ blocks }) => blocks.length > 0),
 	};
+}
+
+function warnOfEarlierVersion({ earlierVersion }: JobDetail): Block[] {
+	return earlierVersion ? [paragraph({ text: describeEarlierVersion(earlierVersion), tone: "gap" })] : [];
 }
 
 /** The methods restate the job's own guarantee, which is not that of a model with further parts. */
@@ -99,19 +104,13 @@ function describeEarlierParts({ modelCost: cost }: JobDetail): string[] {
 	];
 }
 
-function statementBlocks({ disclosure, disclosureCorrection: correction }: JobDetail): Block[] {
+function statementBlocks({ disclosure }: JobDetail): Block[] {
 	const items = (disclosure?.items ?? []).map(({ what, to, protectionText, assumes }) => {
 		const assumed = assumes.length === 0 ? "" : ` This assumes ${assumes.join("; ")}.`;
 		return paragraph(`Revealed to ${to} (${protectionText}): ${what}.${assumed}`);
 	});
 	if (disclosure?.statusReason) items.push(paragraph(disclosure.statusReason));
-	if (correction === undefined) return items;
-	return [
-		paragraph("The job was approved under this disclosure statement."),
-		...items,
-		paragraph({ text: `Correction: ${correction.message}`, tone: "gap" }),
-		...correction.changes.map((change) => paragraph(change)),
-	];
+	return items;
 }
 
 function techniqueName({ technique, techniqueTitle }: JobDetail): string {
@@ -152,9 +151,6 @@ function overviewOf(job: JobDetail): Field[] {
 			describeLimit(job) ?? ([...guarantee].join("\n") || "Nothing that depends on records was revealed."),
 		],
 		...costs.map(([label, value]): Field => [capitalized(label), value]),
-		...(job.disclosureCorrection
-			? [["Correction", "The disclosure statement has a later correction, which is shown below it."] as const]
-			: []),
 		["Job", job.id],
 		["Report made with", SOFTWARE],
 	];
@@ -252,8 +248,7 @@ function generalMethods(job: JobDetail): string[] {
 		...dataSentences(specOf(job).data.set, contributorsOf(job).length, derivation),
 		`The technique was ${technique}${stated === "" ? "" : ` (${stated})`}.`,
 	];
-	if (job.disclosure && job.disclosureCorrection)
-		return [computed.join(" "), approvedParagraph(job.disclosure, job.disclosureCorrection)];
+	if (job.disclosure && job.earlierVersion) return [computed.join(" "), restateDisclosure(job.disclosure)];
 
 	const statement = withCorruption(disclosureOf(specOf(job)), job.assumedCorrupt);
 	return [computed.join(" "), disclosureParagraph(statement, namesIn(job))];

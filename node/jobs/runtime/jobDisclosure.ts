@@ -10,19 +10,9 @@ import type { JobRuntime } from "./jobRuntime.ts";
 
 type Proposed = Pick<JobRuntime, "spec" | "charter"> & { readonly proposal: { readonly submitter: PeerId } };
 
-/**
- * This version's statement for this organization, with the names that the job's charter gives to peers.
- * @param submitterName replaces the charter's, which for a single organization changes when it is renamed
- */
-export function jobDisclosure(
-	{ spec, charter, proposal }: Proposed,
-	self: PeerId,
-	submitterName?: string,
-): StatedDisclosure {
-	// The audit log's name lacks the suffix that tells a recipient from a member of the same name.
-	const isRenamed = (peer: PeerId) => peer === proposal.submitter && peer !== spec.recipient;
-	const nameOf = (peer: PeerId) =>
-		(isRenamed(peer) ? submitterName : undefined) ?? organizationOf(charter, peer);
+/** Returns this version's statement for this organization, with the names that the job's charter gives to peers. */
+export function jobDisclosure({ spec, charter, proposal }: Proposed, self: PeerId): StatedDisclosure {
+	const nameOf = (peer: PeerId) => organizationOf(charter, peer);
 	const corruption = assumedCorruptIn({ spec, charter });
 	return stateDisclosure(spec, { self, submitter: proposal.submitter, corruption, nameOf });
 }

@@ -1,20 +1,26 @@
 /**
- * Gives a job's details the disclosure statement that this organization decided on. The audit log is its only record:
- * a statement that is computed again changes with the software.
+ * Gives a job's details the disclosure statement that this organization decided on, and says if an earlier version
+ * computed the job. The audit log is the only record of both: a statement that is computed again changes with the software.
  */
-import { approvedParagraph, correctionOf } from "#src/audit/disclosureCorrection.ts";
 import type { StatedDisclosure } from "#src/audit/statedDisclosure.ts";
+import {
+	BEFORE_AUDIT_LOG,
+	describeEarlierVersion,
+	EARLIER_VERSION_CODE,
+	findEarlierVersion,
+} from "#src/jobs/stored/release.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
+import { VERSION } from "../../version.ts";
 
 const NOT_RECORDED =
 	"This node has no record of the disclosure statement under which the job was approved or rejected. The one shown was computed later.";
 
-/** What the audit log has of a job's statement. */
+/** What the audit log has of a job. */
 export interface RecordedStatement {
 	readonly disclosure: StatedDisclosure | undefined;
-	/** The submitter's name at the time, which the statement may use. */
-	readonly submitter: string | undefined;
+	/** The version under which the job was proposed, unless it is this release. */
+	readonly earlierVersion: string | undefined;
 }
 
 export async function recordedStatement(
@@ -27,33 +33,61 @@ export async function recordedStatement(
 	const decided = entries.find((entry) => entry.type !== "job.proposed");
 	return {
 		disclosure: decided?.facts.disclosure ?? proposed?.facts.disclosure,
-		submitter: proposed?.facts.submitter.organization,
+		earlierVersion: await findVersionAt(audit, proposed?.index),
 	};
 }
 
-/**
- * Replaces the statement in a job's details and in its methods with the recorded one, and adds any correction.
- * @param current this version's statement; undefined if it cannot read the job
- */
+/** @param index of the job's proposal; undefined if the log lacks it */
+async function findVersionAt(
+	audit: Pick<AuditLog, "latest">,
+	index: number | undefined,
+): Promise<string | undefined> {
+	if (index === undefined) {
+		const [began] = await audit.latest(1, { types: ["log.began"], to: 1 });
+		return began?.facts.earlierRecords ? BEFORE_AUDIT_LOG : undefined;
+	}
+	const [started] = await audit.latest(1, { types: ["node.started"], to: index });
+	return started && findEarlierVersion(started.facts.software, VERSION);
+}
+
+/** Replaces the statement in a job's details with the recorded one, and adds the notice of an earlier version. */
 export function withRecordedStatement(
-	{ disclosureCorrection: earlier, ...detail }: JobDetail,
-	recorded: StatedDisclosure | undefined,
-	current: StatedDisclosure | undefined,
+	detail: JobDetail,
+	{ disclosure, earlierVersion }: RecordedStatement,
 ): JobDetail {
-	if (recorded === undefined)
-		return {
-			...detail,
-			...(current && { disclosure: current }),
-			notices: [...new Set([...(detail.notices ?? []), NOT_RECORDED])],
-		};
+	const shown = { ...detail, ...(earlierVersion && { earlierVersion }) };
+	const hasResult = detail.round > 0 || detail.state === "completed" || detail.partialAnswer !== undefined;
+	if (earlierVersion !== undefined && hasResult) {
+		const message = describeEarlierVersion(earlierVersion);
+		// The details of a job from before a restore may have the notice already.
+		const others = (detail.codedNotices ?? []).filter(({ code }) => code !== EARLIER_VERSION_CODE);
+		shown.codedNotices = [{ code: EARLIER_VERSION_CODE, message }, ...others];
+		shown.notices = [...new Set([message, ...(detail.notices ?? [])])];
+	}
 
-	const disclosureCorrection = current === undefined ? earlier : correctionOf(recorded, current);
-	const shown = { ...detail, disclosure: recorded, ...(disclosureCorrection && { disclosureCorrection }) };
-	// The details of a job from before a restore were computed by the release that restored it.
-	const wereOther = earlier ?? (detail.disclosure && correctionOf(recorded, detail.disclosure));
+	if (disclosure === undefined)
+		return { ...shown, notices: [...new Set([...(shown.notices ?? []), NOT_RECORDED])] };
+
 	const result = detail.presentation?.result;
-	if (result?.methods === undefined || (disclosureCorrection ?? wereOther) === undefined) return shown;
+	if (earlierVersion === undefined || result?.methods === undefined) return { ...shown, disclosure };
+	// A technique's own methods end with a summary of the statement that this version would give the job.
+	const methods = result.methods.with(-1, restateDisclosure(disclosure));
+	return { ...shown, disclosure, presentation: { ...detail.presentation, result: { ...result, methods } } };
+}
 
-	const methods = result.methods.with(-1, approvedParagraph(recorded, disclosureCorrection));
-	return { ...shown, presentation: { ...detail.presentation, result: { ...result, methods } } };
+/** Restates a statement on record for the methods of a report. */
+export function restateDisclosure({ items, keysQueriedText, statusReason }: StatedDisclosure): string {
+	const byLead = Map.groupBy(
+		items,
+		({ to, protectionText }) => `The following was revealed to ${to} (${protectionText})`,
+	);
+	const assumptions = [...new Set(items.flatMap(({ assumes }) => assumes))];
+	return [
+		...[...byLead].map(([lead, group]) => `${lead}: ${group.map(({ what }) => what).join("; ")}.`),
+		assumptions.length > 0 && `This assumes ${assumptions.join("; ")}.`,
+		keysQueriedText,
+		statusReason,
+	]
+		.filter(Boolean)
+		.join(" ");
 }

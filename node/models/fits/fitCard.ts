@@ -1,7 +1,6 @@
 /** The model card of a study's fit. Its results are the report's own section, so it hides the same counts. */
 import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
-import { correctionText } from "#src/audit/disclosureCorrection.ts";
 import { distinctName } from "#src/audit/memberNames.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
 import { derivationFacts } from "#src/data/derivation/derivationText.ts";
@@ -9,6 +8,7 @@ import { columnsOf } from "#src/data/features/featureColumns.ts";
 import { isRehearsalSchema, REHEARSAL_MODEL_WARNING } from "#src/data/rehearsalSchema.ts";
 import { coverageSummary, coverageWarnings } from "#src/jobs/results/coverage.ts";
 import { capitalized } from "#src/jobs/results/presentation.ts";
+import { describeEarlierVersion } from "#src/jobs/stored/release.ts";
 import {
 	type CardReporting,
 	type ModelCardFacts,
@@ -114,7 +114,7 @@ function findTask({ outcome }: FitModel, { classes }: FitOutputs) {
 
 function listFacts(fit: FoundFit, model: FitModel, outputs: FitOutputs): Omit<ModelCardFacts, "files"> {
 	const { job, detail, index, federation } = fit;
-	const { coverage, disclosure, disclosureCorrection } = detail;
+	const { coverage, disclosure, earlierVersion } = detail;
 	const organizations = Number(detail.answer!.organizations);
 	const { design, schema } = model;
 	const selection = selectionText(job.analyses[index]!);
@@ -150,8 +150,8 @@ function listFacts(fit: FoundFit, model: FitModel, outputs: FitOutputs): Omit<Mo
 		metrics: {},
 		metricNotes: [APPARENT],
 		limits: [
+			...(earlierVersion ? [describeEarlierVersion(earlierVersion)] : []),
 			...(isRehearsalSchema(job.data.description) ? [REHEARSAL_MODEL_WARNING] : []),
-			...(disclosureCorrection ? [correctionText(disclosureCorrection)] : []),
 			...(job.privacy.mechanism === "none"
 				? []
 				: [

@@ -70,7 +70,7 @@ export const nodeMethods = [
 	}),
 	defineMethod({
 		name: "advisory.list",
-		summary: "List the advisories about known defects, each with the stored results that it affects",
+		summary: "List the stored results that an earlier version computed",
 		roles: ["privacy_officer", "auditor"],
 		params: nothing,
 		result: advisoryReport,

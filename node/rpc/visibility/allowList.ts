@@ -106,8 +106,8 @@ const AUDITOR_FIELDS: Readonly<Record<string, string>> = {
 	"node.resources": `disk{ state freeBytes sizeBytes } clock{ state now aheadMs members{ peer aheadMs } hasJumped }
 		workers{ threads runningTasks waitingTasks } process{ residentBytes cpuSeconds } links{ members reachable quorum neededForRounds }`,
 	"node.expiries": "expiries{ rule name detail remedy endsAt }",
-	"advisory.list": `complete advisories{ id kind severity canApply affected fixed subject fault remedy unchecked
-		results{ kind id name verdict cause unknown } }`,
+	"advisory.list": `complete advisories{ id kind severity canApply affected fixed subject fault remedy
+		results{ kind id name version verdict cause } }`,
 	"alert.list": `alerts{ id rule severity state summary remedy subject *labels entry resolvable firedAt resolvedAt }
 		routes{ name kind destination waiting undeliverable lastDeliveredAt lastError }`,
 	"token.list": "tokens{ id name role createdAt expiresAt revokedAt }",
@@ -221,7 +221,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"job.list": `jobs{ ${JOB} } omitted{ completed stopped }`,
 	"job.show": `${JOB} submittedBy decidedBy -fileWarnings -bucketNames *spec term coordinator neighbours{ peer weight } spectralGap
 		participants{ ${MEMBER} decision reason absentColumns namedCategories{ column values } ${UPGRADE} } promise{ mechanism ${COST} unit sitesPerPerson }
-		${DISCLOSURE} disclosureCorrection{ message changes ${DISCLOSURE} }
+		${DISCLOSURE} earlierVersion
 		assumedCorrupt keysQueried parameters ${RANGE} notices here{ refusal ${BUDGET} } ${ROUNDS} localMetrics
 		codedNotices{ ${MESSAGE} } limit{ ${COST} }
 		resultSplit{ round certifiedHash members{ ${MEMBER} resultHash software build } }

@@ -13,7 +13,6 @@ import { Models } from "#node/models/models.ts";
 import type { FinishedRound } from "#node/models/recordedModels.ts";
 import { StartingModels } from "#node/models/startingModels.ts";
 import { openStore, type Store } from "#node/store/index.ts";
-import { correctionOf } from "#src/audit/disclosureCorrection.ts";
 import { stateDisclosure } from "#src/catalog/disclosureText.ts";
 import { prepare } from "#src/data/schema.ts";
 import type { StartingModel } from "#src/jobs/traits.ts";
@@ -209,17 +208,16 @@ test("an uncertified round is never released, and gives way to the certified one
 	]);
 });
 
-test("a card has the statement that was approved, and its correction", async () => {
+test("the card of an earlier version's model says so, and has the statement that was approved", async () => {
 	const now = stateDisclosure(classes, { nameOf: (peer) => peer });
 	const disclosure = { ...now, items: [{ ...now.items[0]!, what: "the approved wording" }] };
-	const disclosureCorrection = correctionOf(disclosure, now);
-	const job = async () => ({ state: "completed" as const, rounds: 3, disclosure, disclosureCorrection });
+	const job = async () => ({ state: "completed" as const, rounds: 3, disclosure, earlierVersion: "0.4.0" });
 	models = new Models({ ...noTrees, store, predict, own, job });
 	await finish(2);
 
-	const [statement, limits] = (await models.show({ job: jobId })).card.split("Correction:");
-	expect(statement).toMatch(/the approved wording/i);
-	expect(limits).toContain("Nobody approved the differences");
+	const { card } = await models.show({ job: jobId });
+	expect(card).toMatch(/the approved wording/i);
+	expect(card).toContain("computed by Althing 0.4.0");
 });
 
 test("a model warns of its unfinished job, also as a starting model, and has no empty metrics table", async () => {

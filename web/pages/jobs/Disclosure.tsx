@@ -1,6 +1,5 @@
 /** A job's disclosure statement: what it reveals, to whom, and under which protection. */
 
-import type { DisclosureCorrection } from "#src/audit/disclosureCorrection.ts";
 import type { StatedDisclosure } from "#src/audit/statedDisclosure.ts";
 import { type StatedUnit, unitText } from "#src/privacy/budget/unitText.ts";
 import { Notice, Section, Status } from "../../components/index.ts";
@@ -10,10 +9,7 @@ type Props = { readonly disclosure: StatedDisclosure };
 
 const sentence = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 
-export function Disclosure({
-	disclosure,
-	correction,
-}: Props & { readonly correction?: DisclosureCorrection | undefined }) {
+export function Disclosure({ disclosure }: Props) {
 	const { status } = disclosure;
 	return (
 		<Section
@@ -21,22 +17,7 @@ export function Disclosure({
 			actions={<Status tone={status === "stable" ? "neutral" : "warning"}>{sentence(status)}</Status>}
 		>
 			<DisclosedItems disclosure={disclosure} />
-			{correction && <Correction {...correction} />}
 		</Section>
-	);
-}
-
-export function Correction({ message, changes }: DisclosureCorrection) {
-	return (
-		<div class="disclosed exact">
-			<h3>Correction</h3>
-			<p>{message}</p>
-			<ul>
-				{changes.map((change) => (
-					<li key={change}>{change}</li>
-				))}
-			</ul>
-		</div>
 	);
 }
 
@@ -82,17 +63,13 @@ export function DisclosedItems({ disclosure }: Props) {
 export function privacyText({
 	promise,
 	limit,
-	disclosure: approved,
-	disclosureCorrection,
+	disclosure,
 }: {
 	readonly promise?: ({ readonly epsilon: number; readonly delta: number } & StatedUnit) | undefined;
 	/** The epsilon of the whole training, if the job is a part of one. */
 	readonly limit?: { readonly epsilon: number; readonly delta: number } | undefined;
 	readonly disclosure?: StatedDisclosure | undefined;
-	readonly disclosureCorrection?: DisclosureCorrection | undefined;
 }): string {
-	// One line must not sound milder than either statement.
-	const disclosure = approved?.items[0]?.protection === "exact" ? approved : disclosureCorrection?.disclosure;
 	if (disclosure?.items[0]?.protection === "exact") return sentence(disclosure.summary);
 	if (promise === undefined) return sentence(EXACT_TEXT);
 

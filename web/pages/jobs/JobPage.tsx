@@ -25,7 +25,7 @@ import { may } from "../../rpc/session.ts";
 import { Cost } from "../models/Cost.tsx";
 import { Estimate } from "../models/Estimate.tsx";
 import { Quality } from "../models/Quality.tsx";
-import { Correction, DisclosedItems, Disclosure, privacyText } from "./Disclosure.tsx";
+import { DisclosedItems, Disclosure, privacyText } from "./Disclosure.tsx";
 import { FollowingTraining } from "./FollowingTraining.tsx";
 import { Answer, Charts, NoiseNotice, namesIn, RoundTable } from "./History.tsx";
 import { describePhase, isUnderWay, JobState, roundsText, techniqueName } from "./JobState.tsx";
@@ -64,7 +64,7 @@ export function JobPage({ id }: { readonly id: string }) {
 
 function Course({ job: given }: Props) {
 	const job = useMemo(() => ({ ...given, history: smoothed(given.history) }), [given]);
-	const { history, disclosure, disclosureCorrection: correction } = job;
+	const { history, disclosure } = job;
 	const rounds = evaluatedRounds(job);
 	const hasParts = Boolean(job.presentation?.result?.sections?.length);
 	const stats = history.length > 0 && (
@@ -86,7 +86,6 @@ function Course({ job: given }: Props) {
 	const appendices = [
 		disclosure && {
 			title: "What this job reveals",
-			lead: correction && <Correction {...correction} />,
 			body: <DisclosedItems disclosure={disclosure} />,
 		},
 		history[0] && {
@@ -147,7 +146,7 @@ function Course({ job: given }: Props) {
 							<RoundTable job={job} />
 						</Section>
 					)}
-					{disclosure && <Disclosure disclosure={disclosure} correction={correction} />}
+					{disclosure && <Disclosure disclosure={disclosure} />}
 				</>
 			)}
 			<About job={job} />

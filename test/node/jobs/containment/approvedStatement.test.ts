@@ -2,11 +2,9 @@
 import { afterEach, expect, it, vi } from "vitest";
 import type { JobDetail } from "#node/api/jobs/jobs.ts";
 import { FormerJobs, keepFormerJobs } from "#node/jobs/formerJobs.ts";
-import { jobDocument } from "#node/jobs/reporting/jobDocument.ts";
 import { withRecordedStatement } from "#node/jobs/status/approvedStatement.ts";
-import { correctionOf } from "#src/audit/disclosureCorrection.ts";
 import type { StatedDisclosure, StatedItem } from "#src/audit/statedDisclosure.ts";
-import { htmlOf } from "#src/documents/html.ts";
+import { findEarlierVersion } from "#src/jobs/stored/release.ts";
 import { tally } from "./faultyTechnique.ts";
 import { startMembers } from "./member.ts";
 
@@ -27,34 +25,25 @@ function upgrade(): void {
 	});
 }
 
-it("shows the approved statement and a correction: after an upgrade, in a report and after a restore", async () => {
+it("shows the approved statement after an upgrade and after a restore", async () => {
 	const [site] = await startMembers();
 	const job = await site.submit();
 	const summary = await site.until(job, "completed");
 	await site.start();
 	const before = await site.jobs.show({ job });
-	expect(before.disclosureCorrection).toBeUndefined();
 
 	upgrade();
 	await site.start();
 	const after = await site.jobs.show({ job });
 	expect(after.disclosure).toEqual(before.disclosure);
-	expect(after.disclosureCorrection?.changes).toEqual([expect.stringMatching(`^Added.*${ADDED}`)]);
-	const [approved, correction] = htmlOf(jobDocument(after, [])).split("Correction: ");
-	expect(approved).toContain("The job was approved under this disclosure statement");
-	expect([approved?.includes(ADDED), correction?.includes(ADDED)]).toEqual([false, true]);
 
 	// Earlier releases stored the statement that they computed at the restore.
 	const { store } = site.options;
-	const detail = { ...before, disclosure: after.disclosureCorrection?.disclosure };
+	const detail = { ...before, disclosure: STATED };
 	const { spec } = site.jobs.find(job).proposal;
 	const former = { self: site.peer, summary, detail, spec, mayHaveExactResult: true, hasExactResult: true };
 	await keepFormerJobs(store, [former], new Map());
-	const { disclosure, disclosureCorrection } = after;
-	expect(await (await FormerJobs.open(store)).show({ job })).toMatchObject({
-		disclosure,
-		disclosureCorrection,
-	});
+	expect((await (await FormerJobs.open(store)).show({ job })).disclosure).toEqual(before.disclosure);
 });
 
 it("shows the statement that the approver saw, if the job waited through an upgrade", async () => {
@@ -72,7 +61,7 @@ it("shows the statement that the approver saw, if the job waited through an upgr
 	await site.until(job, "completed");
 	await site.start();
 	const shown = await site.jobs.show({ job });
-	expect([shown.disclosure, shown.disclosureCorrection]).toEqual([disclosure, undefined]);
+	expect(shown.disclosure).toEqual(disclosure);
 });
 
 const ITEM: StatedItem = {
@@ -85,19 +74,6 @@ const ITEM: StatedItem = {
 };
 const STATED: StatedDisclosure = { summary: "exact", status: "stable", items: [ITEM] };
 
-it.each<[Partial<StatedDisclosure>, string]>([
-	[{ items: [] }, "No longer listed. Revealed to all (exact): the sum."],
-	[{ items: [{ ...ITEM, details: ["by arm"] }] }, 'Changed. For "the sum", it is now "the sum: (1) by arm".'],
-	[
-		{ items: [{ ...ITEM, to: "anyone", assumes: ["luck"] }] },
-		'Changed. For "the sum", it now goes to anyone, and it now assumes luck.',
-	],
-	[{ status: "experimental", statusReason: "It is new." }, "Changed. The status is experimental. It is new."],
-	[{ keysQueriedText: "Others test 5 keys." }, "Changed. Others test 5 keys."],
-])("names each difference: %j", (changes, text) => {
-	expect(correctionOf(STATED, { ...STATED, ...changes })?.changes).toEqual([text]);
-});
-
 it("replaces the last paragraph of a technique's own methods, and says if no statement is on record", () => {
 	const current = { ...STATED, items: [ITEM, { ...ITEM, id: "weekday", what: ADDED }] };
 	const detail = {
@@ -105,12 +81,23 @@ it("replaces the last paragraph of a technique's own methods, and says if no sta
 		presentation: { result: { methods: ["We added.", ADDED] } },
 	} as unknown as JobDetail;
 
-	expect(withRecordedStatement(detail, current, current)).toEqual(detail);
-	expect(withRecordedStatement(detail, STATED, current).presentation?.result?.methods).toEqual([
+	const show = (disclosure?: StatedDisclosure, earlierVersion?: string) =>
+		withRecordedStatement(detail, { disclosure, earlierVersion });
+
+	expect(show(current)).toEqual(detail);
+	expect(show(STATED, "0.4.0").presentation?.result?.methods).toEqual([
 		"We added.",
-		expect.stringMatching(`^The job was approved under.*: the sum\\. Correction: .*${ADDED}\\.$`),
+		"The following was revealed to all (exact): the sum.",
 	]);
-	expect(withRecordedStatement(detail, undefined, current).notices).toEqual([
-		expect.stringContaining("no record"),
-	]);
+	expect(show(undefined).notices).toEqual([expect.stringContaining("no record")]);
+});
+
+it.each([
+	["althing 0.5.0", "0.6.0-dev.0", "0.5.0"],
+	["althing 0.9.0", "0.10.0", "0.9.0"],
+	["althing 0.6.0-dev.0", "0.6.0", undefined],
+	["althing 0.6.0", "0.6.0", undefined],
+	["althing 0.6.1", "0.6.0", undefined],
+])("the earlier version that %s is to a node of %s: %s", (software, current, expected) => {
+	expect(findEarlierVersion(software, current)).toBe(expected);
 });

@@ -124,7 +124,6 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 		const [here, there] = [await jobsAt(0).show({ job }), await jobsAt(1).show({ job })];
 		expect(here).toMatchObject({ state: "completed", model: job, round: 3 });
 		// All members have the same name here.
-		expect(here.disclosureCorrection).toBeUndefined();
 		// The accuracy is absent at both if noise dominates the small test set.
 		expect(here.finalEvaluation!.accuracy).toBe(there.finalEvaluation!.accuracy);
 		expect(here.finalEvaluation!.epsilonSpent).toBe(NOISE.epsilon);
