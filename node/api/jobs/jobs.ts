@@ -132,7 +132,7 @@ export const jobPlan = z.object({
 	/** For a training job, the predicted model quality, or the reason that there is no forecast. */
 	forecast: forecast.optional(),
 	noForecast: z.string().optional(),
-	/** The job's retired options, and what replaces them. */
+	/** Notices about the job's settings. */
 	notices: z.array(z.string()).optional(),
 	/** The protocol that the job uses or would use. Absent if none supports it. */
 	protocol: z.string().optional(),

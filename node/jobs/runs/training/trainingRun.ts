@@ -107,10 +107,7 @@ class TrainingRun implements Run {
 		PersistedStep<ByteParts>
 	>;
 
-	/**
-	 * @throws AlthingError if the journal's records are inconsistent; `job.invalid` if the job's input
-	 *   validation would reveal its updates
-	 */
+	/** @throws AlthingError if the journal's records are inconsistent */
 	static async open(
 		job: StartedJob<SumPlan>,
 		node: RunSurroundings,
@@ -148,10 +145,6 @@ class TrainingRun implements Run {
 		this.#roundBlobs = new RoundBlobs(node.blobs, job.jobId, traitsOf(job.spec).model !== undefined);
 		for (const blob of blobsNamed(job.records)) this.#roundBlobs.note(blob);
 		this.#machine = machineOf(job, node, initialState, blobs, trees);
-		// An unfinished job from an older version must not keep revealing updates. A finished one is still
-		// served.
-		if (this.round < job.plan.rounds && !this.#machine.done)
-			traitsOf(job.spec).requireSafe?.(job.participants.length);
 		this.#channel = this.#open(maximumStateBytes(initialState.length, job.plan));
 	}
 

@@ -180,8 +180,8 @@ export function requireNegligibleSlack(spec: ResolvedJobSpec, plan: TrainingPlan
 			{ tails },
 		);
 	const values = training.rounds * Math.max(1, plan.localSteps) * plan.length;
-	const samplers =
-		privacy.mechanism === "distributed_gaussian" ? who.participants * drawsPerShare(plan) : sitesOf(privacy);
+	// A stored job may not have split its shares, so only `ownSlack` counts the second draw of a split one.
+	const samplers = privacy.mechanism === "distributed_gaussian" ? who.participants : sitesOf(privacy);
 	const slack = (1 + Math.exp(privacy.epsilon)) * values * samplers * MAX_SAMPLER_DISTANCE;
 	if (slack + tails <= DELTA_RESERVE * privacy.delta) return;
 	throw new AlthingError(

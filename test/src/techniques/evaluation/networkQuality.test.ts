@@ -31,20 +31,16 @@ import { batchOf, drawsOf, fitted, jobOf, numbers } from "../training/additive/f
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
 
 it.each([
-	["record", { mechanism: "none" }],
-	["person", { mechanism: "none" }],
-	[
-		"person",
-		{
-			mechanism: "distributed_gaussian",
-			epsilon: 2,
-			delta: 1e-6,
-			unit: "person",
-			sitesPerPerson: 1,
-			samplingRate: 0.5,
-		},
-	],
-])("tallies a streamed test set as one in memory, per %s", async (unit, privacy) => {
+	{ mechanism: "none" },
+	{
+		mechanism: "distributed_gaussian",
+		epsilon: 2,
+		delta: 1e-6,
+		unit: "person",
+		sitesPerPerson: 1,
+		samplingRate: 0.5,
+	},
+])("tallies a streamed test set as one in memory, per person, with $mechanism", async (privacy) => {
 	const description: DatasetSchema = {
 		...VISITS,
 		label: { kind: "class", column: "group", classes: ["a", "b"] },
@@ -93,10 +89,10 @@ it.each([
 	const open = vi.spyOn(QualityTally.prototype, "openUnit");
 	expect(await exactTally({ ...records, grouping: { memoryMiB: 16 } }, question)).toEqual(inMemory);
 	// The second sum is the rehearsal, which must do the work of the real one.
-	expect(open.mock.calls[1]![2]).toBe(unit === "person");
+	expect(open.mock.calls[1]![2]).toBe(true);
 	open.mockRestore();
 	const counted = inMemory.totals.subarray(0, 4).reduce((sum, count) => sum + count) / VALUE_STEPS;
-	expect(counted).toBeCloseTo(unit === "record" ? heldOutRows : data.heldOut.personStarts!.length - 1, 2);
+	expect(counted).toBeCloseTo(data.heldOut.personStarts!.length - 1, 2);
 });
 
 const HOUSES: DatasetSchema = {

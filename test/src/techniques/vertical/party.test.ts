@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from "vitest";
-import { asProposed, traitsOf } from "#src/catalog/techniques.ts";
+import { traitsOf } from "#src/catalog/techniques.ts";
 import type { Dataset } from "#src/data/dataset.ts";
 import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
 import { gaussian, selfComposed } from "#src/privacy/accounting/events.ts";
@@ -49,7 +49,7 @@ function run(
 }
 
 describe("vertical learning", () => {
-	it("gives a new job's metrics intervals, and keeps the certified form of an older job's", () => {
+	it("gives its metrics intervals", () => {
 		const scoreOf = (spec: Record<string, unknown>) => {
 			const federation = federationOf(spec, datasets, 1);
 			const rounds = Array.from({ length: federation.plan.schedule.rounds }, (_, round) =>
@@ -62,8 +62,7 @@ describe("vertical learning", () => {
 			training: { epochs: 1 },
 			privacy: { ...PRIVATE, epsilon: 100 },
 		});
-		expect(Object.keys(scoreOf(signed))).toEqual(["loss", "accuracy"]);
-		expect(scoreOf({ ...asProposed(signed) })).toHaveProperty("accuracyLow");
+		expect(scoreOf(signed)).toHaveProperty("accuracyLow");
 	});
 
 	it("learns from columns that three organizations never show each other", () => {

@@ -81,9 +81,12 @@ describe.each(TREE_KINDS)("%s", (kind) => {
 		const { sites } = dealt(TABLES.binary, 3);
 		const narrow = { ...job("binary", kind, 1000), privacy: { mechanism: "none", samplingRate: 1 } } as const;
 		const wide = { ...narrow, aggregation: { ...narrow.aggregation, sumBits: 64 } } as const;
-		expect(trainTrees(wide, sites, sitesOf(3), BEACON)).toEqual(
-			trainTrees(narrow, sites, sitesOf(3), BEACON),
-		);
+		const [ofWide, ofNarrow] = [wide, narrow].map((spec) => {
+			const { state, model, metrics } = trainTrees(spec, sites, sitesOf(3), BEACON);
+			// The intervals of wide sums have a margin for rounding.
+			return { state, model, loss: metrics.loss, accuracy: metrics.accuracy };
+		});
+		expect(ofWide).toEqual(ofNarrow);
 	});
 });
 
