@@ -16,6 +16,29 @@ export function readAnswers(commit: ReleasedCommit): Record<string, Record<strin
 	);
 }
 
+const UNFINISHED = ["proposed", "queued", "running", "waiting"];
+/** What a job shows only while it is under way. */
+const UNDER_WAY = [
+	"reason",
+	"now",
+	"nextStep",
+	"progress",
+	"cause",
+	"here",
+	"held",
+	"summary",
+	"presentation",
+];
+
+/** Returns a recorded answer as it is after the upgrade, which ends unfinished jobs. */
+function endUnfinished(answer: unknown): unknown {
+	return JSON.parse(JSON.stringify(answer), (_, value) => {
+		if (value?.technique === undefined || !UNFINISHED.includes(value.state)) return value;
+		const kept = Object.entries(value).filter(([key]) => !UNDER_WAY.includes(key));
+		return { ...Object.fromEntries(kept), state: "failed" };
+	});
+}
+
 /** What is the same on every machine and at every moment: only the ends of absolute paths were kept. */
 function lasting(answer: unknown): object {
 	return JSON.parse(JSON.stringify(answer), (key, value) => {
@@ -23,28 +46,13 @@ function lasting(answer: unknown): object {
 		// A study and its part have the same creation time, so a dataset may list either of them first.
 		if (key === "jobs" && typeof value?.[0] === "string")
 			return expect.toSatisfy((ids: string[]) => ids.toSorted().join() === value.toSorted().join());
-		// A job that runs says so, and after a while alone that it waits for the others.
-		return key === "state" && value === "running" ? expect.stringMatching(/^(running|waiting)$/) : value;
+		return value;
 	});
 }
 
 export async function waitFor(what: string, test: () => Promise<boolean>, why?: () => string): Promise<void> {
 	const limits = { what, timeoutMs: 300_000, signal: new AbortController().signal };
 	await until(async () => (await test()) || undefined, limits, why);
-}
-
-/** Waits for a node that was killed to apply its last round, which it does from its journal some time after its start. */
-export async function waitForRound(
-	organizations: ReleasedOrganizations,
-	slug: string,
-	job: string,
-	round: number,
-): Promise<void> {
-	const client = await organizations.client(slug);
-	await waitFor(`${slug} to apply round ${round}`, async () => {
-		const { models } = await client.call("model.list", {});
-		return models.some((model) => model.job === job && model.round === round);
-	});
 }
 
 /** Expects each command to print what the release printed, new fields aside. */
@@ -57,7 +65,7 @@ export async function expectAnswers(
 		const printed = await organizations.answer(slug, command).catch((error: unknown) => ({ error }));
 		expect
 			.soft(makeComparable(command, printed), `althing ${command}`)
-			.toMatchObject(lasting(makeComparable(command, answer)));
+			.toMatchObject(lasting(makeComparable(command, endUnfinished(answer))));
 	}
 }
 
@@ -107,26 +115,21 @@ export async function expectCompleted(
 	return detail;
 }
 
-/**
- * Expects all organizations to finish an interrupted job with the same model, and with ledgers that match their journals.
- * @param before the job as `slug` showed it before the others were there
- */
-export async function expectOneModel(
-	organizations: ReleasedOrganizations,
-	slug: string,
-	before: JobDetail,
-): Promise<void> {
-	const hashes = new Set<string>();
-	for (const other of organizations.slugs) {
-		const { round, history } = await expectCompleted(organizations, other, before.id);
-		expect(round).toBe(before.rounds);
-		if (other === slug) expect(history.slice(0, before.round)).toEqual(before.history);
-		expect(await organizations.answer(other, "budget audit")).toMatchObject({ differences: [] });
+/** Expects an interrupted training to have ended everywhere, with its charges and the model of its last round. */
+export async function expectEndedByUpgrade(organizations: ReleasedOrganizations, job: string): Promise<void> {
+	for (const slug of organizations.slugs) {
+		const client = await organizations.client(slug);
+		const { state, reason, round, history } = await client.call("job.show", { job });
+		expect([state, reason], slug).toEqual(["failed", expect.stringContaining("Submit it again")]);
+		expect(history.at(-1)!.epsilonSpent).toBeGreaterThan(0);
+		await expect(client.call("job.resume", { job })).rejects.toMatchObject({ code: "job.ended" });
+		expect(await organizations.answer(slug, "budget audit")).toMatchObject({ differences: [] });
 
-		const { models } = await (await organizations.client(other)).call("model.list", {});
-		hashes.add(models.find((model) => model.job === before.id && model.round === round)!.hash);
+		const model = await client.call("model.show", { job });
+		expect.soft(model.round, slug).toBe(round);
+		const { files } = await client.call("model.export", { job, format: model.formats[0]! });
+		expect(files.length).toBeGreaterThan(0);
 	}
-	expect(hashes.size).toBe(1);
 }
 
 /** Restarts the nodes alone at a date by which the token `NAME.token` has ended, and expects their logs to verify. */

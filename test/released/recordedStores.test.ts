@@ -3,21 +3,18 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { JobDetail, KeyStatus } from "../../node/index.ts";
-import {
-	keepLasting,
-	type Predictions,
-	waitForInterrupted,
-} from "../../scripts/releases/organizations/answers.ts";
+import { keepLasting, type Predictions } from "../../scripts/releases/organizations/answers.ts";
 import { RELEASED_COMMITS, UNPACKED_AT } from "./commits.ts";
 import {
 	expectAnswers,
+	expectCompleted,
+	expectEndedByUpgrade,
 	expectLimitedToken,
-	expectOneModel,
 	expectOpensLater,
 	expectRenewal,
 	expectReports,
 	readAnswers,
-	waitForRound,
+	waitFor,
 } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
 
@@ -47,20 +44,11 @@ describe.each(COMMITS)("the stores of %s", { timeout: TEST_MS }, (commit) => {
 	const answers = readAnswers(commit);
 	const listJobs = (slug: string) => (answers[slug]!["job ls"] as { jobs: JobDetail[] }).jobs;
 	let organizations: ReleasedOrganizations;
-	let interrupted: string;
+	const interrupted = listJobs(NORTH).find(({ state }) => state === "waiting")!.id;
 
 	beforeAll(async () => {
 		organizations = await ReleasedOrganizations.unpack(commit);
 		await organizations.start();
-		for (const slug of organizations.slugs) {
-			interrupted = await waitForInterrupted(organizations, slug);
-			await waitForRound(
-				organizations,
-				slug,
-				interrupted,
-				listJobs(slug).find(({ id }) => id === interrupted)!.round,
-			);
-		}
 	}, TEST_MS);
 
 	afterAll(() => organizations?.end());
@@ -68,6 +56,10 @@ describe.each(COMMITS)("the stores of %s", { timeout: TEST_MS }, (commit) => {
 	describe("each organization alone", () => {
 		it.each(Object.keys(answers))("%s answers as it did, new fields aside", async (slug) => {
 			await expectAnswers(organizations, slug, answers[slug]!);
+		});
+
+		it("ends the interrupted job, and keeps its charges and its last model", async () => {
+			await expectEndedByUpgrade(organizations, interrupted);
 		});
 
 		it("reports each completed job", async () => {
@@ -91,16 +83,26 @@ describe.each(COMMITS)("the stores of %s", { timeout: TEST_MS }, (commit) => {
 	});
 
 	describe("all three together", () => {
-		let before: JobDetail;
-
 		beforeAll(async () => {
-			before = await (await organizations.client(NORTH)).call("job.show", { job: interrupted });
 			await organizations.start(await organizations.stopAndRelocate("visits"));
 		}, TEST_MS);
 
-		it("finish the interrupted job with one model", async () => {
-			expect(before.round).toBeLessThan(before.rounds);
-			await expectOneModel(organizations, NORTH, before);
+		it("train a new model", async () => {
+			const client = await organizations.client(NORTH);
+			const { spec } = await client.call("job.show", { job: interrupted });
+			const { id } = await client.call("job.submit", {
+				spec: { ...spec, training: { ...(spec.training as object), rounds: 2 } },
+			});
+			for (const slug of organizations.slugs) {
+				const member = await organizations.client(slug);
+				await waitFor(`${slug} to be asked`, async () =>
+					(await member.call("job.list", {})).jobs.some((job) => job.id === id),
+				);
+				await member
+					.call("job.approve", { job: id })
+					.catch((error) => expect(error.code).toBe("job.decided"));
+			}
+			for (const slug of organizations.slugs) await expectCompleted(organizations, slug, id);
 		});
 
 		it("renew their shares of the same key", async () => {

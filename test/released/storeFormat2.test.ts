@@ -1,10 +1,10 @@
-/** Data directories written by commit 39eec549 open whole. Their interrupted job and their threshold key keep working. */
+/** Data directories written by commit 39eec549 open whole. Their threshold key keeps working. */
 import { hash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import answers from "./39eec549/answers.json" with { type: "json" };
-import { expectAnswers, expectRenewal, expectReports, waitFor } from "./expectations.ts";
+import { expectAnswers, expectEndedByUpgrade, expectRenewal, expectReports } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
 
 /** Stopped in round 5 of 40. */
@@ -28,6 +28,10 @@ it.each(slugs)("%s alone answers as it did, new fields aside", async (slug) => {
 	await expectAnswers(organizations, slug, answers[slug]);
 });
 
+it("ends the interrupted job, and keeps its charges and its last model", async () => {
+	await expectEndedByUpgrade(organizations, INTERRUPTED);
+});
+
 it("reports the completed job of each technique", { timeout: TEST_MS }, async () => {
 	const reports = await expectReports(organizations, NORTH);
 	expect(reports.length).toBeGreaterThan(4);
@@ -41,19 +45,6 @@ describe("all four together", { timeout: TEST_MS }, () => {
 		await organizations.stop();
 		await organizations.start(peers);
 	}, TEST_MS);
-
-	it("resume the interrupted job, and their ledgers match their journals", async () => {
-		for (const slug of slugs) {
-			const client = await organizations.client(slug);
-			await waitFor(
-				`${slug} to reach round 8`,
-				async () => (await client.call("job.show", { job: INTERRUPTED })).round >= 8,
-			);
-		}
-		await (await organizations.client(NORTH)).call("job.abort", { job: INTERRUPTED });
-		for (const slug of slugs)
-			expect(await organizations.answer(slug, "budget audit")).toMatchObject({ differences: [] });
-	});
 
 	it("renew their shares of the same key, and decrypt what was encrypted to it", async () => {
 		await expectRenewal(organizations, NORTH, answers[NORTH]["keys show"].key);

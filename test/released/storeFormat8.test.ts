@@ -1,12 +1,12 @@
-/** Data directories written by commit 9350ca2f open whole. Their interrupted job, tokens and key keep working. */
+/** Data directories written by commit 9350ca2f open whole. Their tokens and key keep working. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { JobDetail, KeyStatus } from "../../node/index.ts";
+import type { KeyStatus } from "../../node/index.ts";
 import {
 	expectAnswers,
+	expectEndedByUpgrade,
 	expectLimitedToken,
-	expectOneModel,
 	expectOpensLater,
 	expectRenewal,
 	expectReports,
@@ -36,6 +36,10 @@ describe("each organization alone", { timeout: TEST_MS }, () => {
 		await expectAnswers(organizations, slug, answers[slug]!);
 	});
 
+	it("ends the interrupted job, and keeps its charges and its last model", async () => {
+		await expectEndedByUpgrade(organizations, INTERRUPTED);
+	});
+
 	it("reports each completed job", async () => {
 		expect(await expectReports(organizations, NORTH)).toHaveLength(5);
 	});
@@ -50,19 +54,11 @@ describe("each organization alone", { timeout: TEST_MS }, () => {
 });
 
 describe("all four together", { timeout: TEST_MS }, () => {
-	let before: JobDetail;
-
 	beforeAll(async () => {
-		before = await (await organizations.client(NORTH)).call("job.show", { job: INTERRUPTED });
 		const peers = await organizations.registerMoved("visits");
 		await organizations.stop();
 		await organizations.start(peers);
 	}, TEST_MS);
-
-	it("finish the interrupted job with one model", async () => {
-		expect(before).toMatchObject({ round: 14, rounds: 60 });
-		await expectOneModel(organizations, NORTH, before);
-	});
 
 	it.each(readdirSync(join(FOLDER, "jobs")))("still plan %s", async (file) => {
 		const plan = await organizations.answer(NORTH, `job check ${join(FOLDER, "jobs", file)}`);

@@ -1,17 +1,16 @@
-/** Data directories written by commit 50e6a5ce open whole. Their interrupted job, approvals, tokens and key keep working. */
+/** Data directories written by commit 50e6a5ce open whole. Their approvals, tokens and key keep working. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { JobDetail, KeyStatus } from "../../node/index.ts";
+import type { KeyStatus } from "../../node/index.ts";
 import {
 	expectAnswers,
 	expectCompleted,
+	expectEndedByUpgrade,
 	expectLimitedToken,
-	expectOneModel,
 	expectOpensLater,
 	expectRenewal,
 	expectReports,
 	readAnswers,
-	waitForRound,
 } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
 
@@ -27,7 +26,6 @@ let organizations: ReleasedOrganizations;
 beforeAll(async () => {
 	organizations = await ReleasedOrganizations.unpack("50e6a5ce");
 	await organizations.start();
-	await waitForRound(organizations, "eastgate", INTERRUPTED, 14);
 }, TEST_MS);
 
 afterAll(() => organizations?.end());
@@ -35,6 +33,10 @@ afterAll(() => organizations?.end());
 describe("each organization alone", { timeout: TEST_MS }, () => {
 	it.each(Object.keys(answers))("%s answers as it did, new fields aside", async (slug) => {
 		await expectAnswers(organizations, slug, answers[slug]!);
+	});
+
+	it("ends the interrupted job, and keeps its charges and its last model", async () => {
+		await expectEndedByUpgrade(organizations, INTERRUPTED);
 	});
 
 	it("reports each completed job", async () => {
@@ -50,18 +52,10 @@ describe("each organization alone", { timeout: TEST_MS }, () => {
 });
 
 describe("all three together", { timeout: TEST_MS }, () => {
-	let before: JobDetail;
-
 	beforeAll(async () => {
-		before = await (await organizations.client(NORTH)).call("job.show", { job: INTERRUPTED });
 		await organizations.registerMoved("admissions");
 		await organizations.start(await organizations.stopAndRelocate("visits"));
 	}, TEST_MS);
-
-	it("finish the interrupted job with one model", async () => {
-		expect(before).toMatchObject({ round: 14, rounds: 60 });
-		await expectOneModel(organizations, NORTH, before);
-	});
 
 	it.each(["expired-count", "interrupted", "mixed-study", "site-study"])("still plan %s", async (name) => {
 		const plan = await organizations.answer(NORTH, `job check ${join(JOBS, `${name}.yaml`)}`);

@@ -1,20 +1,19 @@
-/** Data directories written by release 0.4.0 open whole. Their unfinished jobs, models and restored member keep working. */
+/** Data directories written by release 0.4.0 open whole. Their models and restored member keep working. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { JobDetail, KeyStatus, ModelSummary } from "../../node/index.ts";
+import type { KeyStatus, ModelSummary } from "../../node/index.ts";
 import type { CoxFit, StudyAnswer } from "../../src/techniques/study/contract/answer.ts";
 import predictions from "./d6ae07fd/predictions.json" with { type: "json" };
 import {
 	expectAnswers,
 	expectCompleted,
+	expectEndedByUpgrade,
 	expectLimitedToken,
-	expectOneModel,
 	expectOpensLater,
 	expectRenewal,
 	expectReports,
 	readAnswers,
-	waitForRound,
 } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
 
@@ -39,7 +38,6 @@ let organizations: ReleasedOrganizations;
 beforeAll(async () => {
 	organizations = await ReleasedOrganizations.unpack("d6ae07fd");
 	await organizations.start();
-	await waitForRound(organizations, HARBOR, INTERRUPTED, 12);
 }, TEST_MS);
 
 afterAll(() => organizations?.end());
@@ -47,6 +45,28 @@ afterAll(() => organizations?.end());
 describe("each organization alone", { timeout: TEST_MS }, () => {
 	it.each(Object.keys(answers))("%s answers as it did, new fields aside", async (slug) => {
 		await expectAnswers(organizations, slug, answers[slug]!);
+	});
+
+	it("ends the interrupted job, and keeps its charges and its last model", async () => {
+		await expectEndedByUpgrade(organizations, INTERRUPTED);
+	});
+
+	it("keeps the interrupted job's earlier checkpoints", async () => {
+		const client = await organizations.client(NORTH);
+		const { checkpoints = [] } = await client.call("model.show", { job: INTERRUPTED });
+		expect(checkpoints.map(({ round }) => round)).toEqual(expect.arrayContaining([5, 10]));
+	});
+
+	it("ends the held study, and still shows the analysis that ran", async () => {
+		const client = await organizations.client(HARBOR);
+		const held = await client.call("job.show", { job: HELD_STUDY });
+		expect(held).toMatchObject({ state: "failed", reason: expect.stringContaining("Submit it again") });
+		expect((held.partialAnswer as unknown as StudyAnswer).analyses[0]).toHaveProperty("coefficients");
+
+		await expect(client.call("job.approve", { job: HELD_STUDY })).rejects.toMatchObject({
+			code: "job.decided",
+		});
+		expect(JSON.stringify(await organizations.answer(HARBOR, "inbox"))).not.toContain(HELD_STUDY);
 	});
 
 	it("reports each completed job", async () => {
@@ -86,7 +106,7 @@ describe("each organization alone", { timeout: TEST_MS }, () => {
 			{
 				names: ["relative hazard"],
 				outputs: [[expect.closeTo(Math.exp(60 * age!.estimate! + smoker!.estimate!), 9)]],
-				warning: expect.stringContaining("revision: 5"),
+				warning: expect.stringContaining("baseline hazard"),
 			},
 		);
 	});
@@ -100,41 +120,9 @@ describe("each organization alone", { timeout: TEST_MS }, () => {
 });
 
 describe("all three together", { timeout: TEST_MS }, () => {
-	let before: JobDetail;
-
 	beforeAll(async () => {
-		before = await (await organizations.client(NORTH)).call("job.show", { job: INTERRUPTED });
 		await organizations.start(await organizations.stopAndRelocate("visits"));
 	}, TEST_MS);
-
-	it("finish the interrupted job with one model, and keep its earlier checkpoints", async () => {
-		expect(before).toMatchObject({ round: 12, rounds: 60 });
-		await expectOneModel(organizations, NORTH, before);
-
-		const { checkpoints = [] } = await (await organizations.client(NORTH)).call("model.show", {
-			job: INTERRUPTED,
-		});
-		expect(checkpoints.map(({ round }) => round)).toEqual(expect.arrayContaining([5, 10, 15, 55]));
-	});
-
-	it("complete the held study once the officer approves it", async () => {
-		const held = await (await organizations.client(HARBOR)).call("job.show", { job: HELD_STUDY });
-		expect(held).toMatchObject({ state: "proposed", decision: "pending", held: { analyses: [1] } });
-
-		const officer = ["--token-file", organizations.path(HARBOR, "officer.token")];
-		await organizations.answer(HARBOR, `job approve ${HELD_STUDY} --yes`, officer);
-
-		const results = [];
-		for (const slug of organizations.slugs)
-			results.push((await expectCompleted(organizations, slug, HELD_STUDY)).answer);
-		for (const result of results) expect(result).toEqual(results[0]);
-
-		// Release 0.4.0 computed the first analysis as a part, from the same records.
-		const [first, second] = (results[0] as unknown as StudyAnswer).analyses as CoxFit[];
-		const [released] = (held.partialAnswer as unknown as StudyAnswer).analyses as CoxFit[];
-		expect(first!.coefficients).toEqual(released!.coefficients);
-		expect(second!.coefficients).toHaveLength(2);
-	});
 
 	it("run a new job with the restored member, which stays charged for the job that it missed", async () => {
 		const { id } = (await organizations.answer(NORTH, `job submit ${join(JOBS, "missed-count.yaml")}`)) as {

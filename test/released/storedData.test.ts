@@ -1,10 +1,10 @@
-/** Data directories written by commit 03bc768 open whole, and what was interrupted there goes on. */
+/** Data directories written by commit 03bc768 open whole. */
 import { createHash } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { JobDetail, RoundView } from "../../node/api/jobs/jobs.ts";
 import answers from "./03bc768/answers.json" with { type: "json" };
-import { expectAnswers, waitFor } from "./expectations.ts";
+import { expectAnswers, expectEndedByUpgrade, waitFor } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
 
 /** Stopped when 19 of its 100 rounds were certified. */
@@ -53,6 +53,10 @@ describe("each organization alone", () => {
 		}
 	});
 
+	it("ends the interrupted job, and keeps its charges and its last model", async () => {
+		await expectEndedByUpgrade(organizations, INTERRUPTED);
+	});
+
 	it("begins an audit log that says what is older than it", async () => {
 		const factsOf = async (type: string) =>
 			(
@@ -76,14 +80,11 @@ describe("each organization alone", () => {
 });
 
 describe("all five together", () => {
-	it("take the interrupted job up after its last certified round", { timeout: TEST_MS }, async () => {
-		const before = await show(NORTH);
+	beforeAll(async () => {
 		const peers = await organizations.registerMoved("digits-8x8");
 		await organizations.stop();
 		await organizations.start(peers);
-		const later = await Promise.all(slugs.map((slug) => reached(slug, CERTIFIED_ROUNDS + 2)));
-		expect(later[slugs.indexOf(NORTH)]?.history.slice(0, CERTIFIED_ROUNDS)).toEqual(before.history);
-	});
+	}, TEST_MS);
 
 	it("make themselves a key, which their charter does not speak of", { timeout: TEST_MS }, async () => {
 		for (const slug of slugs) {
@@ -119,17 +120,4 @@ function certified({ round, survivors, evaluationLoss, accuracy }: RoundView): P
 
 async function show(slug: string): Promise<JobDetail> {
 	return (await organizations.client(slug)).call("job.show", { job: INTERRUPTED });
-}
-
-async function reached(slug: string, round: number): Promise<JobDetail> {
-	let last = await show(slug);
-	await waitFor(
-		`${slug} to reach round ${round}`,
-		async () => {
-			last = await show(slug);
-			return last.round >= round;
-		},
-		() => `it is ${last.state} in round ${last.round}: ${last.reason}`,
-	);
-	return last;
 }
