@@ -9,7 +9,7 @@ import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import { INITIAL_TECHNIQUES } from "../node/config/techniques.ts";
 import { Fleet } from "../test/daemon/fleet.ts";
-import { EXACT_RESULTS } from "../test/daemon/rollingUpgrade.ts";
+import { EXACT_RESULTS } from "../test/daemon/smallStudy.ts";
 import type * as opener from "../test/released/organizations.ts";
 import { checkOut, programOf, ROOT } from "./releases/earlierBuild.ts";
 import { collectAnswers, collectPredictions } from "./releases/organizations/answers.ts";

@@ -10,7 +10,7 @@ import { runCli } from "../node/cli/cli.ts";
 import { buildAltered, replaceInSources } from "./alteredBuild.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 import { approveIfHeld, completeEverywhere } from "./generatedStudies.ts";
-import { addSlices, EXACT_RESULTS, ORGANIZATIONS, STUDY } from "./rollingUpgrade.ts";
+import { addSlices, EXACT_RESULTS, ORGANIZATIONS, STUDY } from "./smallStudy.ts";
 
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 240_000 });
 

@@ -8,7 +8,7 @@ import type { StudyAnswer } from "../../src/techniques/study/contract/answer.ts"
 import { CASES } from "../released/studies/cases.ts";
 import { describeTable, generateRows, type Layout } from "../released/studies/tables.ts";
 import type { Fleet, FleetNode } from "./fleet.ts";
-import { EXACT_RESULTS } from "./rollingUpgrade.ts";
+import { EXACT_RESULTS } from "./smallStudy.ts";
 
 const ENDS = ["completed", "failed", "rejected", "aborted"];
 

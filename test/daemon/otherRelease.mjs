@@ -13,7 +13,8 @@ if (existsSync(file)) {
 		load(url, context, next) {
 			const loaded = next(url, context);
 			if (!url.includes("/dist/")) return loaded;
-			const source = String(loaded.source).replace(/\b(?<=PROTOCOL_VERSION = )\d+/, version);
+			// The bundler inlines the constant.
+			const source = String(loaded.source).replace(/(?<=protocolVersion: )\d+/g, version);
 			return { ...loaded, source };
 		},
 	});

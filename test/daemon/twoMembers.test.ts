@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { parse, stringify } from "yaml";
 import { runCli } from "../node/cli/cli.ts";
 import { digitsJob, digitsSlice, Fleet } from "./fleet.ts";
-import { addSlices, STUDY } from "./rollingUpgrade.ts";
+import { addSlices, STUDY } from "./smallStudy.ts";
 
 let fleet: Fleet;
 
