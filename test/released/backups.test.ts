@@ -54,7 +54,7 @@ it.each(RELEASED_COMMITS)("restores a backup of %s", { timeout: 600_000 }, async
 	const bounded = expect.stringMatching(/history\.0\.epsilonSpent: 2\.716\d* -> 3\.99/);
 	expect(changed).toEqual(commit === "39eec549" ? [bounded, bounded] : []);
 	expect(Object.keys(lost).filter((subject) => /^(Unknown|Unreadable)/.test(subject))).toEqual([]);
-	const [interrupted = ""] = idsIn("failed").toReversed();
+	const interrupted = jobs.find(({ reason, round }) => round > 0 && reason?.includes("Submit it again"))!.id;
 	expect(await (await organizations.client(NORTH)).call("job.show", { job: interrupted })).toMatchObject({
 		state: "failed",
 	});

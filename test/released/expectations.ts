@@ -19,6 +19,8 @@ export function readAnswers(commit: ReleasedCommit): Record<string, Record<strin
 const UNFINISHED = ["proposed", "queued", "running", "waiting"];
 /** What a job shows only while it is under way. */
 const UNDER_WAY = [
+	"awaited",
+	"expiresAt",
 	"reason",
 	"now",
 	"nextStep",
@@ -115,7 +117,7 @@ export async function expectCompleted(
 	return detail;
 }
 
-/** Expects an interrupted training to have ended everywhere, with its charges and the model of its last round. */
+/** Expects an interrupted training to have ended everywhere, with its charges and its last model. */
 export async function expectEndedByUpgrade(organizations: ReleasedOrganizations, job: string): Promise<void> {
 	for (const slug of organizations.slugs) {
 		const client = await organizations.client(slug);
@@ -126,7 +128,8 @@ export async function expectEndedByUpgrade(organizations: ReleasedOrganizations,
 		expect(await organizations.answer(slug, "budget audit")).toMatchObject({ differences: [] });
 
 		const model = await client.call("model.show", { job });
-		expect.soft(model.round, slug).toBe(round);
+		// A node that was killed may not have applied its last round.
+		expect([round - 1, round], slug).toContain(model.round);
 		const { files } = await client.call("model.export", { job, format: model.formats[0]! });
 		expect(files.length).toBeGreaterThan(0);
 	}

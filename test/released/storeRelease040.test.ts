@@ -32,6 +32,12 @@ const answers = readAnswers("d6ae07fd");
 // Release 0.4.0 stated 0.86 for this model, and left out the joint measurement that it contains.
 const { models } = answers[NORTH]!["model ls"] as { models: ModelSummary[] };
 Object.assign(models.find(({ job }) => job === LOCAL_MODEL)!, { epsilon: 1.1510487860558025 });
+// The held analysis never ran, so its standing approval gets it back.
+const [{ left, used }] = (
+	answers[RESTORED]!["approval ls"] as { approvals: [Record<"left" | "used", object>] }
+).approvals;
+Object.assign(left, { exactAnalyses: 18 });
+Object.assign(used, { exactAnalyses: 2 });
 
 let organizations: ReleasedOrganizations;
 
