@@ -1,4 +1,4 @@
-/** The oldest Node.js that runs the package. Earlier releases of Node.js 26 have a compiler fault (advisory ALT-001). */
+/** The oldest Node.js that runs the package. Earlier releases of Node.js 26 have a compiler fault. */
 export const MIN_NODE = [26, 15, 1];
 
 export function isNewEnough() {

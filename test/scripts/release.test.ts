@@ -141,7 +141,7 @@ describe("the previous release", () => {
 
 	it("needs every one of them", () => {
 		const missing = () => requireRecords(ROOT, "50e6a5ce");
-		expect(missing).toThrow(/50e6a5ce\/studies.json.br.*wire\/50e6a5ce.json.br/s);
+		expect(missing).toThrow(/50e6a5ce\/studies.json.br.*predictions.json/s);
 		expect(missing).not.toThrow(/surface|commits/);
 	});
 

@@ -19,7 +19,7 @@ test.each([...new Set([REQUIRED, "26.100.0", "27.0.0", ...Object.values(manifest
 	},
 );
 
-// The last three have the compiler fault of advisory ALT-001.
+// The last three have a compiler fault that can corrupt results.
 test.each(["24.24.0", "25.9.0", "26.0.0", "26.15.0"])(
 	"Node.js %s is told which version it needs",
 	(version) => {
