@@ -1,73 +1,88 @@
 /**
- * Draws a chart as PNG, for word processors that show no SVG. It knows only what src/charts writes. General renderers
- * need native code, megabytes of WebAssembly, or a license that the package cannot include.
+ * Draws a chart as PNG, for word processors that show no SVG. It knows only what src/charts writes. The renderers of
+ * whole SVG files need native code, or have a license that the package cannot include.
  */
+import type { Path } from "fontkit";
 import { PNG } from "pngjs";
-import type { Point } from "../../charts/figure.ts";
-import { numbersIn, type SvgNode } from "../../charts/svgTree.ts";
+import { type Context, make } from "pureimage";
+import { anchorShare, numbersIn, type SvgNode } from "../../charts/svgTree.ts";
 import type { Glyphs } from "../textRuns.ts";
-import { Canvas, type Color } from "./canvas.ts";
-import { shapeOutlines, textOutlines } from "./outlines.ts";
-
-type Transform = (point: Point) => Point;
+import { fillShape, strokeShape } from "./shapes.ts";
 
 /** Red, green and blue, each as the difference from the row above (https://www.w3.org/TR/png-3/). */
-const ENCODING = { colorType: 2, inputColorType: 2, inputHasAlpha: false, filterType: 2 } as const;
+const ENCODING = { colorType: 2, filterType: 2 } as const;
 
 /** @param scale the bitmap's pixels for each pixel of the chart */
 export function pngOf(chart: SvgNode, glyphs: Glyphs, scale: number): Buffer {
 	const width = Math.ceil(scale * Number(chart.attributes.width));
 	const height = Math.ceil(scale * Number(chart.attributes.height));
-	const canvas = new Canvas(width, height);
+	const bitmap = make(width, height);
+	bitmap.data.fill(255);
+	const canvas = bitmap.getContext("2d");
 
-	function draw(node: SvgNode | string, outer: Transform): void {
+	function draw(node: SvgNode | string, isSmooth: boolean): void {
 		if (typeof node === "string" || node.name === "title") return;
-		const {
-			transform = "",
-			fill = "none",
-			stroke: paint = fill,
-			"fill-opacity": opacity = "1",
-		} = node.attributes;
-		const own = parseTransform(transform);
-		const place: Transform = (point) => outer(own(point));
+		const { transform = "", fill = "none", stroke, "fill-opacity": opacity = "1" } = node.attributes;
+		canvas.save();
+		applyTransform(canvas, transform);
+		canvas.globalAlpha = Number(opacity);
+		// Smooth cells that touch would have seams between them.
+		canvas.imageSmoothingEnabled = isSmooth && node.attributes["shape-rendering"] !== "crispEdges";
 
-		if (node.name === "svg" || node.name === "g") {
-			const inner = node.attributes["shape-rendering"] === "crispEdges" ? snapped(place) : place;
-			for (const child of node.children) draw(child, inner);
-		} else if (paint !== "none") {
-			const outlines = node.name === "text" ? textOutlines(node, glyphs) : shapeOutlines(node);
-			const placed = outlines.map((outline) => outline.map(place));
-			canvas.fill(placed, parseColor(paint), Number(opacity));
+		if (node.name === "g") {
+			const { imageSmoothingEnabled } = canvas;
+			for (const child of node.children) draw(child, imageSmoothingEnabled);
+		} else if (stroke !== undefined) strokeShape(canvas, node, scale);
+		else if (node.name === "text") drawText(canvas, node, glyphs);
+		else if (fill !== "none") fillShape(canvas, node);
+		canvas.restore();
+	}
+
+	canvas.scale(scale, scale);
+	// The first two are the title and the white background, which would take most of the time to paint.
+	for (const child of chart.children.slice(2)) draw(child, true);
+	return PNG.sync.write({ width, height, data: Buffer.from(bitmap.data.buffer) } as PNG, { ...ENCODING });
+}
+
+function applyTransform(canvas: Context, transform: string): void {
+	const [first = 0, second = 0, third = 0] = numbersIn(transform);
+	if (transform.startsWith("translate")) canvas.translate(first, second);
+	if (!transform.startsWith("rotate")) return;
+	canvas.translate(second, third);
+	canvas.rotate((Math.PI * first) / 180);
+	canvas.translate(-second, -third);
+}
+
+/** Draws U+FFFD for each character that the fonts lack. */
+function drawText(canvas: Context, { attributes, children }: SvgNode, glyphs: Glyphs): void {
+	const text = children.join("").replace(/[^ -~]/gu, (letter) => (glyphs.has(letter) ? letter : "\uFFFD"));
+	const paths: Path[] = [];
+	let widthPx = 0;
+	for (const run of glyphs.runsOf(text)) {
+		const font = glyphs.fontFor(run, attributes["font-weight"] === "bold");
+		const unitPx = Number(attributes["font-size"]) / font.unitsPerEm;
+		const shaped = font.layout(run.text);
+		for (const [at, { xOffset, yOffset, xAdvance }] of shaped.positions.entries()) {
+			const { path } = shaped.glyphs[at]!;
+			paths.push(path.translate(xOffset, yOffset).scale(unitPx, -unitPx).translate(widthPx, 0));
+			widthPx += xAdvance * unitPx;
 		}
 	}
 
-	draw(chart, ([x, y]) => [scale * x, scale * y]);
-	return PNG.sync.write({ width, height, data: Buffer.from(canvas.pixels.buffer) } as PNG, { ...ENCODING });
+	canvas.translate(Number(attributes.x) - anchorShare(attributes) * widthPx, Number(attributes.y));
+	canvas.fillStyle = attributes.fill!;
+	for (const path of paths) fillGlyph(canvas, path);
 }
 
-/** Cells that meet on whole pixels have no seam between them. */
-function snapped(place: Transform): Transform {
-	return (point) => {
-		const [x, y] = place(point);
-		return [Math.round(x), Math.round(y)];
-	};
-}
-
-function parseTransform(text: string): Transform {
-	if (!text.startsWith("rotate")) {
-		const [dx = 0, dy = 0] = numbersIn(text);
-		return ([x, y]) => [x + dx, y + dy];
+function fillGlyph(canvas: Context, { commands }: Path): void {
+	if (commands.length === 0) return;
+	let start = [0, 0];
+	canvas.beginPath();
+	for (const { command, args } of commands) {
+		if (command === "moveTo") start = args;
+		// The library closes only the first contour of a path.
+		if (command === "closePath") canvas.lineTo(start[0], start[1]);
+		else Reflect.apply(canvas[command], canvas, args);
 	}
-
-	const [degrees = 0, cx = 0, cy = 0] = numbersIn(text);
-	const [cos, sin] = [Math.cos((Math.PI * degrees) / 180), Math.sin((Math.PI * degrees) / 180)];
-	return ([x, y]) => [cx + cos * (x - cx) - sin * (y - cy), cy + sin * (x - cx) + cos * (y - cy)];
-}
-
-/** @param text as `#fff`, `#0072b2` or `rgb(0,114,178)` */
-function parseColor(text: string): Color {
-	if (text.startsWith("rgb")) return numbersIn(text);
-	if (!text.startsWith("#")) throw new Error(`A chart cannot have the color "${text}".`);
-	const digits = text.slice(1);
-	return [...Buffer.from(digits.length === 3 ? digits.replace(/./g, "$&$&") : digits, "hex")];
+	canvas.fill();
 }
