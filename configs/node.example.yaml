@@ -73,7 +73,6 @@ data:
     engineThreads: 1
 
 training:
-  backend: onnx # or tfjs
   threads: 1
   # sampleThreads: 2 # for a large sample of a private additive model; by default one for each core, up to 8
 

@@ -68,8 +68,6 @@ const UNUSED_AWS_PROVIDERS =
 /** Files that the bundle reads from its own folder at run time. */
 const ASSETS = [
 	"@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm",
-	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm.wasm",
-	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm-simd.wasm",
 	"chardetng-wasm/dist/chardetng_wasm_bg.wasm",
 	"dcmjs-codecs/build/dcmjs-codecs.min.js",
 	"dcmjs-codecs/build/dcmjs-native-codecs.wasm",
@@ -108,23 +106,16 @@ function bundleEntries(directory: string, onnxRuntime: string) {
 		preserveEntrySignatures: "allow-extension",
 		// One entry may load on demand a module that another imports statically.
 		checks: { ineffectiveDynamicImport: false },
-		// TensorFlow.js finds its WebAssembly modules through this CommonJS variable.
+		// Some libraries find their files through this CommonJS variable.
 		transform: { define: { __dirname: "import.meta.dirname" } },
 		treeshake: {
-			moduleSideEffects: [
-				// Importing it registers the backend, although its manifest declares no such effect for Node.js.
-				{ test: /tf-backend-wasm\.node\.js$/, sideEffects: true },
-				...WITHOUT_SIDE_EFFECTS.map((test) => ({ test, sideEffects: false })),
-			],
+			moduleSideEffects: WITHOUT_SIDE_EFFECTS.map((test) => ({ test, sideEffects: false })),
 		},
 		external: [
 			...Object.keys(dependencies).map((name) => new RegExp(`^${name}(/|$)`)),
 			// Optional: used only if the user has installed them.
-			"@tensorflow/tfjs-node",
 			"pg-native",
 			"onnxruntime-node",
-			// TensorFlow.js loads it only where there is no global fetch.
-			"node-fetch",
 			UNUSED_AWS_PROVIDERS,
 		],
 		output: {

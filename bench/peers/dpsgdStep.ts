@@ -11,7 +11,7 @@ import {
 	multilayerPerceptron,
 	parameterCount,
 } from "../../src/learning/model.ts";
-import { type BackendName, createTrainer } from "../../src/learning/trainer.ts";
+import { createTrainer } from "../../src/learning/trainer.ts";
 import { addNoiseOnGrid } from "../../src/privacy/bulkEncoding.ts";
 import { type EncodingPlan, planEncoding } from "../../src/privacy/fixedPoint.ts";
 import { sigmaFor } from "../../src/privacy/integerNoise.ts";
@@ -39,9 +39,9 @@ export interface Steps {
 }
 
 /** @param batch the number of rows per step, which is the whole of a random dataset */
-export async function prepareSteps(name: ModelName, backend: BackendName, batch: number): Promise<Steps> {
+export async function prepareSteps(name: ModelName, batch: number): Promise<Steps> {
 	const model = MODELS[name]();
-	const trainer = await createTrainer({ model, backend });
+	const trainer = await createTrainer({ model });
 	const length = parameterCount(model);
 	const parameters = initialParameters(model, randomBytes(32));
 	const data = randomBatch(model.inputs, batch);

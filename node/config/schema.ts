@@ -355,7 +355,10 @@ const data = z
 
 const training = z
 	.strictObject({
-		backend: z.enum(["onnx", "tfjs"]).default("onnx").describe("The engine for local training."),
+		backend: z
+			.enum(["onnx", "tfjs"])
+			.default("onnx")
+			.describe("Has no effect. ONNX Runtime computes the networks with either value."),
 		threads: z
 			.int()
 			.min(1)

@@ -101,7 +101,6 @@ export async function openData(
 	node: NodeContext,
 	{ store, entries, pool, auditProofs }: Pick<LocalParts, "store" | "entries" | "pool" | "auditProofs">,
 ): Promise<DataParts> {
-	const { backend } = node.config.training;
 	const state = await store.journal.state();
 	const accountant = new TightAccountant({
 		runningJobs: () => node.later.jobs?.running ?? 0,
@@ -135,14 +134,12 @@ export async function openData(
 		auditLog: store.audit,
 		ledger: budgets.ledger,
 		datasets,
-		engine: { backend, threads: 1 },
 		nowMs: node.clock.nowMs,
 	});
 	const tuning = new Tunings({
 		store,
 		datasets,
 		budgets,
-		backend,
 		log: node.log.child({ component: "tuning" }),
 	});
 	const localStates = new LocalStates(store, node.self.peer);

@@ -103,7 +103,6 @@ export async function openJobs(node: NodeContext, local: LocalParts, scope: JobS
 		former: local.data.formerJobs,
 		policy: config.policy,
 		characteristics: config.organization.characteristics,
-		backend: config.training.backend,
 		limits: { ...config.jobs, messageBytes: jobPayloadBytes(config.network.limits) },
 		timing: DEFAULT_TIMING,
 		gatherMs: GATHER_MS,
@@ -182,7 +181,7 @@ function modelRecorder(
 			// Without a recorded spending, a model states its job's bound.
 			...(promise === undefined || job.isRecipient ? {} : { epsilonSpent, delta: promise.delta }),
 			participants: job.participants?.length ?? 0,
-			backend: node.config.training.backend,
+			backend: "onnx",
 			isUncertified,
 		});
 		if (!isEvaluation || model?.isFinalOnly || job.isRecipient)

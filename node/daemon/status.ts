@@ -33,7 +33,7 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 		startedAt: node.startedAt,
 		dataDirectory: node.directory,
 		addresses: network?.addresses() ?? [],
-		backend: node.config.training.backend,
+		backend: "onnx",
 		ready: federation.isMember,
 		federation:
 			chain === undefined

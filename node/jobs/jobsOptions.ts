@@ -5,7 +5,6 @@ import type { LeaderTiming } from "../../protocols/aggregation/index.ts";
 import type { Charter } from "../../protocols/federation/index.ts";
 import type { OfferList } from "../../protocols/offers/offerList.ts";
 import type { Characteristics } from "../../src/jobs/keys/selectionChoice.ts";
-import type { BackendName } from "../../src/learning/trainer.ts";
 import type { BrokenLink } from "../api/federation/links.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
@@ -38,7 +37,6 @@ export interface JobsOptions extends JobProgressOptions {
 	readonly policy: JobPolicy;
 	/** The characteristics that this organization declares for participant selection. */
 	readonly characteristics: Characteristics;
-	readonly backend: BackendName;
 	readonly limits: JobLimits;
 	readonly timing: LeaderTiming;
 	readonly gatherMs: number;

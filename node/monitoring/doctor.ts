@@ -11,7 +11,7 @@ import {
 	listMembersWithRecords,
 	protectionOf,
 } from "../../protocols/federation/index.ts";
-import { describeBackends } from "../../src/learning/trainer.ts";
+import { checkBackend } from "../../src/learning/trainer.ts";
 import { bytesText } from "../api/bytesText.ts";
 import { describeNeededSpace, FREE_SPACE_REMEDY } from "../api/diskFull.ts";
 import type { KeyStatus } from "../api/federation/thresholdKey.ts";
@@ -77,7 +77,7 @@ export async function examineNode(node: {
 		...(await membersClocks(node.federation)),
 		...budgetClock(node.budgetTime),
 		node.store,
-		...(await backends(node.config)),
+		await checkEngine(),
 		...(node.datasets === undefined ? [] : await dataChecks(node.datasets, node.isForOperator === true)),
 		...(node.cluster ?? []),
 		...(node.isolation ?? []),
@@ -168,22 +168,13 @@ function budgets(accounts: readonly AccountStanding[]): Check[] {
 	});
 }
 
-async function backends(config: NodeConfig): Promise<Check[]> {
-	const wanted = config.training.backend;
-	return (await describeBackends()).map(({ backend, runtime, available, note }) => {
-		const used = backend === wanted;
-		const detail = `${runtime}${used ? ", in use" : ""}${note === undefined ? "" : ` (${note})`}`;
-		const name = `engine ${backend}`;
-		if (available) return { name, state: "ok", detail };
-		return {
-			name,
-			state: used ? "failed" : "warning",
-			detail,
-			remedy: used
-				? "reinstall, or choose the other engine under training.backend"
-				: "nothing to do: the engine in use works",
-		};
-	});
+async function checkEngine(): Promise<Check> {
+	const name = "engine onnx";
+	try {
+		return { name, state: "ok", detail: await checkBackend() };
+	} catch (error) {
+		return { name, state: "failed", detail: (error as Error).message, remedy: "reinstall" };
+	}
 }
 
 function federation(node: Federation): Check[] {

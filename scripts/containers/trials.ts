@@ -93,7 +93,7 @@ export async function tryPod(podman: Podman, folder: string): Promise<void> {
 	await pod.create();
 	await started();
 	assert.deepEqual(await kept(), before);
-	assert.match(await althing("doctor"), /^ok +engine tfjs/m, "the bundled TensorFlow.js starts");
+	assert.match(await althing("doctor"), /^ok +engine onnx/m, "the bundled ONNX Runtime starts");
 	assert.equal(await pod.terminate(), 0);
 
 	await rm(join(folder, "data/node/keystore"));

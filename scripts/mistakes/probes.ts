@@ -91,7 +91,7 @@ async function streamed(job: PlannedJob): Promise<undefined> {
 			open: () =>
 				openLocation(location, description, { batchMemoryMiB: 8, engineMemoryMiB: 256, engineThreads: 1 }),
 			records: { description, splitKey: new Uint8Array(32), split: "scaled", ...sizes },
-			...{ spec, plan: planned, backend: "onnx", batchMemoryMiB: 8, signal: new AbortController().signal },
+			...{ spec, plan: planned, batchMemoryMiB: 8, signal: new AbortController().signal },
 		});
 
 		const site = await openSite(job);

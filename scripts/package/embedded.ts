@@ -38,7 +38,6 @@ const IJG_CREDIT = "This software is based in part on the work of the Independen
 
 const nodeAddonApi = () =>
 	`Its binding for Node.js contains node-addon-api.\n\n${storedText("node-addon-api")}`;
-const tslib = () => copied("tslib", "0BSD");
 const emscripten = () => stored("github/emscripten-core", "emscripten", "MIT");
 
 /** An npm package that another one's build has inlined. */
@@ -92,30 +91,6 @@ const HOSTS: Readonly<Record<string, Host>> = {
 				texts: [IJG_CREDIT, readText(join(folder, "codec/LICENSE.codec.md"))],
 			},
 			emscripten(),
-		],
-	},
-	"@tensorflow/tfjs-backend-wasm": {
-		reviewed: ["4.22.0"],
-		libraries: (folder, version) => [
-			stored("github/google", "xnnpack", "BSD-3-Clause"),
-			stored("github/maratyszcza", "pthreadpool", "BSD-2-Clause"),
-			{
-				origin: "github/maratyszcza",
-				name: "fxdiv",
-				license: "MIT",
-				texts: [standardText("MIT", "Marat Dukhan")],
-			},
-			emscripten(),
-			tslib(),
-			{ ...inlined("@tensorflow/tfjs-backend-cpu", "Apache-2.0", folder), version },
-		],
-	},
-	"@tensorflow/tfjs-core": {
-		reviewed: ["4.22.0"],
-		libraries: (folder) => [
-			{ ...inlined("long", "Apache-2.0", folder), version: "4.0.0" },
-			inlined("seedrandom", "MIT", folder),
-			tslib(),
 		],
 	},
 	"@uwdata/flechette": {

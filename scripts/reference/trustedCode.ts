@@ -23,7 +23,7 @@ function defaultLibraries(): string[] {
 		.flatMap(importsOf)
 		.filter(({ target, isPackage }) => isPackage && !target.startsWith("node:"))
 		.map(({ target }) => target.split("/", target.startsWith("@") ? 2 : 1).join("/"))
-		.map((name) => name.replace(/^(@libp2p|@tensorflow)\/.*/, "$1/*"));
+		.map((name) => name.replace(/^(@libp2p)\/.*/, "$1/*"));
 	return [...new Set(names)].sort();
 }
 

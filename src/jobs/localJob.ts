@@ -4,7 +4,6 @@ import type { BlankSizes } from "../data/blankRecords.ts";
 import type { Dataset, Floats } from "../data/dataset.ts";
 import type { DatasetSchema } from "../data/schema.ts";
 import type { SplitDataset } from "../data/split/partition.ts";
-import type { BackendName } from "../learning/trainer.ts";
 import type { Specification } from "./specification.ts";
 
 /** Everything that a worker needs to run a job, as plain data, so that a new worker can replace one that crashed. */
@@ -31,7 +30,7 @@ export interface LocalJob<Spec extends Specification = Specification, Plan = unk
 	readonly withholdsLeftOutRow?: boolean;
 	/** This node's secret 32-byte key for the train/test split. */
 	readonly splitKey: Uint8Array;
-	readonly backend: BackendName;
+	readonly backend?: "onnx";
 	readonly threads: number;
 }
 

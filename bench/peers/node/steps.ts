@@ -21,7 +21,7 @@ async function writeGradients(name: ModelName): Promise<void> {
 	const write = (part: string, values: ArrayLike<number>) =>
 		writeFile(join(folder, `${name}.${part}`), Float32Array.from(values));
 	const model = MODELS[name]();
-	const trainer = await createTrainer({ model, backend: "onnx" });
+	const trainer = await createTrainer({ model });
 	const parameters = initialParameters(model, randomBytes(32));
 	const features = Float32Array.from(randomBytes(model.inputs * rows), (byte) => byte / 255);
 	const labels = Float32Array.from(randomBytes(rows), (byte) => byte % 10);
@@ -36,7 +36,7 @@ async function writeGradients(name: ModelName): Promise<void> {
 const figures: Record<string, number> = {};
 for (const name of ["dense", "convolutional"] as const) {
 	await writeGradients(name);
-	const { step, dispose } = await prepareSteps(name, "onnx", rows);
+	const { step, dispose } = await prepareSteps(name, rows);
 	for (const kind of ["plain", "private"] as const) {
 		await step(kind);
 		const times: number[] = [];

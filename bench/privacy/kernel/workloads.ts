@@ -118,7 +118,7 @@ async function prepareJob(file: { technique: string }, description: DatasetSchem
 			: { kind: "parts", train: tableOf(ROWS, description), heldOut: tableOf(ROWS / 5, description) };
 	const job = {
 		...{ jobId: "job", peer: "a", spec, plan: plan.planned, planHash: "", description, records },
-		...{ submitted: true, splitKey: KEY, backend: "onnx" as const, threads: 1 },
+		...{ submitted: true, splitKey: KEY, threads: 1 },
 	};
 	const cache = new JobCache(2 ** 30);
 	const tasks = (await technique.workerTasks(cache)) as SumTasks;

@@ -39,7 +39,6 @@ export interface PrivacyParts {
 		/** Returns the records of an in-memory dataset. */
 		parts(dataset: RegisteredDataset, description?: DatasetSchema): Promise<LocalData>;
 	};
-	readonly engine: { readonly backend: "onnx" | "tfjs"; readonly threads: number };
 	readonly nowMs: () => number;
 }
 
@@ -228,7 +227,6 @@ export class Privacy implements PrivacyService {
 				spec: withRoom(resolved, dataset.trainingRows + canaries),
 				who: { participants, corruption, minimumSurvivors: participants },
 				records: await this.#parts.datasets.parts(dataset, description),
-				engine: this.#parts.engine,
 				attacker,
 				canaries,
 				rounds: Math.min(rounds, spec.training.rounds),

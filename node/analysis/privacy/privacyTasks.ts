@@ -2,7 +2,6 @@
 
 import type { TrainingAudit } from "#src/analysis/privacyAudit/trainingAudit.ts";
 import type { Participation } from "#src/jobs/participation.ts";
-import type { TrainerOptions } from "#src/learning/trainer.ts";
 import type { PrivacyEvent } from "#src/privacy/accounting/events.ts";
 import type { Allocation, AllocationRequest } from "#src/privacy/planning/allocation.ts";
 import type { BudgetState, Forecast } from "#src/privacy/planning/forecast.ts";
@@ -41,7 +40,6 @@ export type PrivacyTask =
 			readonly spec: ResolvedJobSpec;
 			readonly who: Participation;
 			readonly records: LocalData;
-			readonly engine: Omit<TrainerOptions, "model">;
 			readonly attacker: "sums" | "model";
 			readonly canaries: number;
 			readonly rounds: number;

@@ -58,7 +58,7 @@ function earliest(states: readonly BudgetState[], nowMs: number, windowMs: numbe
 async function audit(task: Extract<PrivacyTask, { kind: "audit" }>): Promise<PrivacyResults["audit"]> {
 	const { spec, who, rounds, significance, records: data } = task;
 	const plan = planTraining(spec, who);
-	const trainer = await createTrainer({ ...task.engine, model: plan.model });
+	const trainer = await createTrainer({ model: plan.model });
 	try {
 		const canaries =
 			task.attacker === "sums" ? task.canaries : mislabelledCanaries(data.train, task.canaries);

@@ -1,6 +1,5 @@
 /** Task and result types of the tuning worker. Both are plain data. */
 
-import type { BackendName } from "#src/learning/trainer.ts";
 import type { Noised } from "#src/privacy/kernel/opaque.ts";
 import type { ResolvedJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import type { LocalData } from "#src/techniques/training/local/localData.ts";
@@ -14,7 +13,6 @@ export type TuningTask =
 			readonly plan: TuningPlan;
 			/** The records that the trials train on. */
 			readonly records: LocalData;
-			readonly backend: BackendName;
 	  };
 
 export type TuningResult =

@@ -6,8 +6,8 @@ import type { TuningResult, TuningTask } from "./tuningTasks.ts";
 
 async function run(task: TuningTask): Promise<TuningResult> {
 	if (task.kind === "plan") return { kind: "plan", plan: planTuning(task.spec, task.tuning, task.rows) };
-	const { plan, records, backend } = task;
-	const options = { backend, threads: 1 };
+	const { plan, records } = task;
+	const options = { threads: 1 };
 	if (task.kind === "rehearse") return { kind: "rehearse", tookMs: await rehearse(plan, records, options) };
 	return { kind: "run", tuned: await runTuning(plan, records, options) };
 }

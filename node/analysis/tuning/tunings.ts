@@ -11,7 +11,6 @@ import { randomBytes } from "#crypto/primitives/random.ts";
 import { blankLike } from "#src/data/blankRecords.ts";
 import { isEffective } from "#src/data/schema.ts";
 import { checkSpecification } from "#src/jobs/specification.ts";
-import type { BackendName } from "#src/learning/trainer.ts";
 import { PARTITIONS } from "#src/privacy/budget/records.ts";
 import type { Receipt } from "#src/privacy/kernel/release.ts";
 import { resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
@@ -38,7 +37,6 @@ export interface TuningsOptions {
 	readonly store: Pick<Store, "mechanismExecutions" | "audit">;
 	readonly datasets: Datasets;
 	readonly budgets: Budgets;
-	readonly backend: BackendName;
 	readonly log: Logger;
 }
 
@@ -178,10 +176,10 @@ export class Tunings implements TuningService {
 		{ data, plan, tuning, receipt }: PaidTuning,
 		record: KeepOutcome,
 	): Promise<{ readonly outcome: Outcome; readonly ms: number }> {
-		const { backend, datasets } = this.#options;
+		const { datasets } = this.#options;
 		const { description } = plan.jobs[0]!.data;
 		const records = await datasets.parts(data, description);
-		const work = { plan, records, backend };
+		const work = { plan, records };
 		const options = { timeoutMs: RUN_TIMEOUT_MS };
 		// The rehearsal's duration is revealed, so it must not depend on the size of a cohort.
 		const rehearsal = isEffective(description) ? blankLike(records, paddedSizes(data)) : records;

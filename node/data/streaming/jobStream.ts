@@ -11,12 +11,7 @@ import { inputCount } from "#src/data/features/featureEncoder.ts";
 import { isEffective } from "#src/data/schema.ts";
 import type { StreamedRound } from "#src/jobs/passes.ts";
 import { diverged, trainOverEpochs } from "#src/learning/localTraining.ts";
-import {
-	type BackendName,
-	createTrainer,
-	type EngineTrainer,
-	type Evaluation,
-} from "#src/learning/trainer.ts";
+import { createTrainer, type EngineTrainer, type Evaluation } from "#src/learning/trainer.ts";
 import { unlessFailed } from "#src/privacy/kernel/failures.ts";
 import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
 import { isFinalEvaluation } from "#src/techniques/training/evaluation/evaluationBudget.ts";
@@ -44,7 +39,6 @@ import type { ShardedSet } from "./shardedSet.ts";
 export interface JobStreamOptions extends JobRecords {
 	readonly spec: ResolvedJobSpec;
 	readonly plan: TrainingPlan;
-	readonly backend: BackendName;
 	/** Present for a folder. It runs all passes but local epochs. */
 	readonly shards?: ShardedSet | undefined;
 	/** Randomness for shuffling local epochs. Defaults to the system CSPRNG. */
@@ -177,8 +171,8 @@ export class JobStream {
 		{ parameters }: GlobalState,
 		others: readonly EveryRecord[],
 	): Promise<NonNullable<StreamedRound["gradient"]>> {
-		const { shards, plan, backend } = this.#options;
-		if (shards !== undefined) return shards.gradient({ model: plan.model, backend, parameters });
+		const { shards, plan } = this.#options;
+		if (shards !== undefined) return shards.gradient({ model: plan.model, backend: "onnx", parameters });
 		const { total, every } = gradientSums(await this.#training(), parameters);
 		await passOfJob(this.#options, { every: [every, ...others] });
 		return total;
@@ -252,7 +246,7 @@ export class JobStream {
 		const kept = this.#roomForHeldOut();
 		const { shards, spec, plan } = this.#options;
 		if (shards !== undefined) {
-			const backend = chooseBackend(spec, this.#options.backend);
+			const backend = chooseBackend(spec);
 			const result = async () => {
 				if (kept === undefined) return shards.losses({ model: plan.model, backend, parameters }, lossBound);
 				await shards.testRows(kept.add);
@@ -281,7 +275,7 @@ export class JobStream {
 
 	#openModel(): Promise<PaddedModel> {
 		const { spec, plan } = this.#options;
-		const backend = chooseBackend(spec, this.#options.backend);
+		const backend = chooseBackend(spec);
 		const { model } = plan;
 		this.#model ??= createTrainer({ model, backend, threads: 1 }).then(
 			(trainer) => new PaddedModel(trainer, model),

@@ -15,7 +15,7 @@ import type { SplitKind } from "#src/data/split/split.ts";
 import type { SplitPart } from "#src/data/split/splitSurvey.ts";
 import type { DataSummary, RecordsPart } from "#src/data/survey/recordSurvey.ts";
 import type { StreamedRound } from "#src/jobs/passes.ts";
-import type { BackendName, EngineName } from "#src/learning/trainer.ts";
+import type { BackendName } from "#src/learning/trainer.ts";
 import type { CellSum } from "#src/privacy/kernel/sumCells.ts";
 import type { ParticipantQuery } from "#src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "#src/techniques/evaluation/request.ts";
@@ -101,7 +101,7 @@ export interface SampledShard {
 
 export interface ModelAt {
 	readonly model: TrainingPlan["model"];
-	readonly backend: EngineName;
+	readonly backend: BackendName;
 	readonly parameters: Float32Array;
 }
 
@@ -207,7 +207,6 @@ export type StreamTask =
 			readonly set: RegisteredStream;
 			readonly spec: ResolvedJobSpec;
 			readonly plan: TrainingPlan;
-			readonly backend: BackendName;
 			readonly round: number;
 			readonly state: Uint8Array;
 			/** The participant's encoded local state, if any. */

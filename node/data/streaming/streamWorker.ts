@@ -53,13 +53,13 @@ async function setOfJob(set: RegisteredStream, mapper: Mapper): Promise<SizedSet
 }
 
 async function streamOf(
-	{ spec, plan, backend, ...task }: Extract<StreamTask, { kind: "round" }>,
+	{ spec, plan, ...task }: Extract<StreamTask, { kind: "round" }>,
 	mapper: Mapper,
 ): Promise<JobStream> {
 	const { set, shards } = await setOfJob(task.set, mapper);
 	// Imported lazily, so that other tasks do not wait for the training engine to load.
 	stream ??= import("./jobStream.ts").then(
-		(jobs) => new jobs.JobStream({ ...recordsOf(set, ending.signal), spec, plan, backend, shards }),
+		(jobs) => new jobs.JobStream({ ...recordsOf(set, ending.signal), spec, plan, shards }),
 	);
 	return stream;
 }

@@ -20,7 +20,6 @@ import type { LocalJob, LocalOutcome, LocalRecords } from "#src/jobs/localJob.ts
 import type { Participation } from "#src/jobs/participation.ts";
 import type { StreamedPart } from "#src/jobs/passes.ts";
 import { isNoPasses } from "#src/jobs/passes.ts";
-import type { BackendName } from "#src/learning/trainer.ts";
 import { isTallyPasses } from "#src/techniques/evaluation/passes.ts";
 import { type KeyedRecords, keyedRecords } from "#src/techniques/psi/keyedRecords.ts";
 import type { KeyPass, KeyPassResult } from "#src/techniques/psi/lists/keyPasses.ts";
@@ -77,7 +76,6 @@ export interface LocalWorkOptions extends KeyQuotaOptions, TimeLimits {
 	/** The directory for local results and for the working files of running jobs. */
 	readonly resultsDirectory: string;
 	readonly log: Pick<Logger, "error">;
-	readonly backend: BackendName;
 	readonly policy: KeyQuotaOptions["policy"] & Pick<JobPolicy, "leftOutPerformance">;
 }
 
@@ -337,7 +335,7 @@ export class LocalWork {
 		requireAccounted(job);
 		requireCurrentFit(job, dataset, this.self);
 		await this.#followEdition(job, dataset);
-		const { datasets, backend } = this.#options;
+		const { datasets } = this.#options;
 		const { streams } = datasets;
 		const { passes } = plan;
 		const { description } = spec.data;
@@ -385,10 +383,10 @@ export class LocalWork {
 		if (isTallyRound(passes, round)) {
 			const { qualityQuery } = await import("#src/techniques/evaluation/qualityQuery.ts");
 			const paddedRows = this.#siteJob(job).paddedTo?.heldOut.rows;
-			const question = qualityQuery(passes, state, { backend, paddedRows });
+			const question = qualityQuery(passes, state, { paddedRows });
 			return { kind: "cells", cells: await streams.tally(set, question, jobId) };
 		}
-		const task = { set, spec: passes.spec, plan: passes.plan, backend, round, state, own };
+		const task = { set, spec: passes.spec, plan: passes.plan, round, state, own };
 		return { kind: "round", round: await streams.round(jobId, task) };
 	}
 
@@ -570,7 +568,6 @@ export class LocalWork {
 			peer: this.self,
 			withholdsLeftOutRow: this.#options.policy?.leftOutPerformance === "withhold",
 			splitKey: dataset?.splitKey ?? new Uint8Array(),
-			backend: this.#options.backend,
 			threads: 1,
 		};
 	}

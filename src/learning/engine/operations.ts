@@ -1,7 +1,7 @@
 /**
  * The tensor operations that the layer rules are written against, and the backend interface.
  *
- * `T` is a backend's tensor: a live tfjs tensor for the eager backend, the name of a value in a
+ * `T` is a backend's tensor: a live tfjs tensor in the tests' reference, the name of a value in a
  * graph under construction for ONNX. All tensors are float32 and the first dimension of everything
  * but parameters is the batch, one example a row: vectors are [rows, features], sequences [rows,
  * steps, features], images [rows, channels, height, width]. Arithmetic broadcasts as in NumPy.

@@ -1,6 +1,6 @@
 import { AlthingError } from "#crypto/error.ts";
 import type { SurvivalForm } from "../../learning/survival/survivalForm.ts";
-import { type BackendName, createTrainer } from "../../learning/trainer.ts";
+import { createTrainer } from "../../learning/trainer.ts";
 import { findSurvivalForm } from "../boostedSplines/formats/onnx.ts";
 import type { ResolvedSplineJob } from "../boostedSplines/job/splineJob.ts";
 import { decodeModel } from "../boostedSplines/model/encoding.ts";
@@ -53,7 +53,6 @@ export type PortableModel =
 	| {
 			readonly spec: ResolvedJobSpec;
 			readonly parameters: Float32Array;
-			readonly backend?: BackendName;
 			readonly form?: SurvivalForm;
 	  }
 	| EncodedModel;
@@ -77,8 +76,8 @@ export async function predictorOf(portable: PortableModel, fit: Fit = "tested"):
 		const { run, form } = READERS[portable.family](portable.state, portable.spec as never, fit);
 		return { form, outputs: async ({ codes }) => run(codes), dispose: async () => {} };
 	}
-	const { spec, parameters, backend, form } = portable;
-	const trainer = await createTrainer({ model: modelOf(spec), backend: chooseBackend(spec, backend) });
+	const { spec, parameters, form } = portable;
+	const trainer = await createTrainer({ model: modelOf(spec), backend: chooseBackend(spec) });
 	const outputs = networkOutputs(spec, trainer, parameters);
 	return { form, outputs: ({ features }) => outputs(features), dispose: () => trainer.dispose() };
 }

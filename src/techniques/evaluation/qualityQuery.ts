@@ -1,5 +1,4 @@
 /** Asks a pass over a streamed dataset for the quality tally of a network's final model. */
-import type { BackendName } from "../../learning/trainer.ts";
 import { personBounds } from "../training/job/privacyChoice.ts";
 import type { RoundPasses } from "../training/plan/opaque.ts";
 import { publicCentre } from "../training/quality/networkTally.ts";
@@ -10,11 +9,11 @@ import type { QualityQuery } from "./heldOutPass.ts";
 export function qualityQuery(
 	{ spec, plan }: RoundPasses,
 	encodedState: Uint8Array,
-	{ backend, paddedRows }: { readonly backend: BackendName } & Pick<QualityQuery, "paddedRows">,
+	{ paddedRows }: Pick<QualityQuery, "paddedRows">,
 ): QualityQuery {
 	const state = withNetwork(plan, decodeGlobalState(encodedState, plan.parameterCount));
 	return {
-		models: [{ spec, parameters: state.parameters, backend }],
+		models: [{ spec, parameters: state.parameters }],
 		by: undefined,
 		quality: plan.final!.quality!,
 		centre: publicCentre(spec, state),

@@ -206,7 +206,7 @@ async function openSite(
 	const records = recordsOf(job);
 	const parts = records?.kind === "parts" ? records : NO_RECORDS;
 	const data = spec.training.records === "all" ? unsplit(parts) : parts;
-	const engine = { backend: chooseBackend(spec, job.backend), threads: job.threads };
+	const engine = { backend: chooseBackend(spec), threads: job.threads };
 	const trainer = attached ?? (await createTrainer({ model: plan.model, ...engine }));
 	const roundPlan = spec.training.schedule === "buffered" ? withoutShares(plan) : plan;
 	const paddedTo = attached === undefined ? job.paddedTo : undefined;

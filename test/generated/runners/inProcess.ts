@@ -112,7 +112,6 @@ async function readPart(
 		paddedTo:
 			traitsOf(spec).promise && isEffective(description) ? paddedSizes(registered as never) : undefined,
 		splitKey: set.splitKey,
-		backend: "onnx",
 		threads: 1,
 	};
 

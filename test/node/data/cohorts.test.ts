@@ -122,7 +122,7 @@ it("streams the persons of a cohort as they are in memory", { tags: "slow" }, as
 	const spec = resolved("logistic_regression", { rounds: 1, expectedBatch: 800 }) as ResolvedJobSpec;
 	const plan = planTraining(spec, WHO);
 	const state = encodeGlobalState(initialState(spec, plan, "job", new Uint8Array(32)));
-	const round = await datasets.streams.round("network", { ...task, spec, plan, state, backend: "onnx" });
+	const round = await datasets.streams.round("network", { ...task, spec, plan, state });
 	expect(round.batches[0]!.personStarts).toEqual(parts.train.personStarts);
 	expect(round.evaluation!.examples).toBe(personCount(parts.heldOut));
 });

@@ -86,7 +86,6 @@ function opened(overrides: Overrides, memoryMiB = settings.batchMemoryMiB, words
 		records: { description, splitKey, split, ...counts() },
 		spec,
 		plan,
-		backend: "onnx",
 		batchMemoryMiB: memoryMiB,
 		signal: ending.signal,
 		...(words === undefined ? {} : { words }),
@@ -397,7 +396,7 @@ describe("streams of a node", () => {
 		const spec = digitsJob(everyRecord);
 		const plan = planTraining(spec, WHO);
 		const state = encodeGlobalState(initialState(spec, plan, "job", new Uint8Array(32)));
-		const task = { set: registered, spec, plan, backend: "onnx", round: 1, state } as const;
+		const task = { set: registered, spec, plan, round: 1, state } as const;
 		const { batches } = await streams.round("job", task);
 		expect(batches[0]!.features).toEqual(train.features);
 		// Whatever is under way, also a pass ahead, is given up; the job may begin anew.

@@ -77,7 +77,7 @@ afterAll(async () => {
 async function beforeNoise(spec: ResolvedJobSpec, { data, job }: Table, isStreamed: boolean) {
 	const plan = planTraining(spec, WHO);
 	const state = initialState(spec, plan, "job", new Uint8Array(32).fill(1));
-	const stream = isStreamed ? new JobStream({ ...job, spec, plan, backend: "onnx" }) : undefined;
+	const stream = isStreamed ? new JobStream({ ...job, spec, plan }) : undefined;
 	const site = new LocalTrainer({
 		spec,
 		plan,

@@ -58,7 +58,6 @@ export function jobsOptions({
 			autoApproveJobs: true,
 		},
 		characteristics: {},
-		backend: "onnx",
 		// Nodes may take up two jobs in different orders, and each wait for the other's for minutes.
 		limits: { running: 2, taskSeconds: 60, messageBytes: 2 ** 26 },
 		timing: { heartbeatMs: 1000, suspicionMs: 10_000, stallMs: 60_000 },

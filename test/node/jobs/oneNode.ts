@@ -146,7 +146,6 @@ export class OneNode {
 				autoApproveJobs: false,
 			},
 			characteristics: {},
-			backend: "onnx",
 			limits: { running: 2, taskSeconds: 60, messageBytes: 2 ** 26 },
 			timing: { heartbeatMs: 1000, suspicionMs: 3000, stallMs: 60_000 },
 			gatherMs: 1000,

@@ -8,7 +8,8 @@ import {
 	equalLayerNorms,
 } from "#src/learning/clipping.ts";
 import { multilayerPerceptron, parameterCount, parameterLayout, parseModel } from "#src/learning/model.ts";
-import { type BackendName, createTrainer } from "#src/learning/trainer.ts";
+import { createTrainer } from "#src/learning/trainer.ts";
+import { type ComparedBackend, createTrainerOn } from "./engine/tfjsBackend.ts";
 import { LAYER_MODELS, recordsFor } from "./layerModels.ts";
 import { randomBatch, randomParameters, seededRandomForTests } from "./reference.ts";
 
@@ -60,7 +61,7 @@ describe.each<[string, Clipping]>([
 	});
 });
 
-describe.each<BackendName>(["onnx", "tfjs"])("on %s", (backend) => {
+describe.each<ComparedBackend>(["onnx", "tfjs"])("on %s", (backend) => {
 	/**
 	 * One window after the other holds the same pixels, and errors of opposite signs: what the
 	 * positions contribute cancels but for rounding, so a norm computed from their products is nearly
@@ -77,7 +78,7 @@ describe.each<BackendName>(["onnx", "tfjs"])("on %s", (backend) => {
 			],
 			task: "regression",
 		});
-		const trainer = await createTrainer({ model, backend });
+		const trainer = await createTrainerOn(backend, model);
 		const parameters = randomParameters(parameterCount(model), 5);
 		// The dense kernel of the second window is minus that of the first, but for one unit in the last place.
 		for (let i = 0; i < 3; i++) parameters[15 + i] = -parameters[12 + i]! * (1 + 2 ** -23);
@@ -106,7 +107,7 @@ describe.each<BackendName>(["onnx", "tfjs"])("on %s", (backend) => {
 			],
 			task: "regression",
 		});
-		const trainer = await createTrainer({ model, backend });
+		const trainer = await createTrainerOn(backend, model);
 		const parameters = randomParameters(parameterCount(model), 5);
 		const batch = { features: Float32Array.of(1, 1, 1, 1, 1, 1), labels: Float32Array.of(50), rows: 1 };
 		const { sum } = await trainer.clippedGradientSum(parameters, batch, {
@@ -124,7 +125,7 @@ describe.each<BackendName>(["onnx", "tfjs"])("on %s", (backend) => {
 		"a record with the token %d counts as zero and leaves the others alone",
 		async (token) => {
 			const model = LAYER_MODELS.embedding!;
-			const trainer = await createTrainer({ model, backend });
+			const trainer = await createTrainerOn(backend, model);
 			const parameters = randomParameters(parameterCount(model), 5);
 			const clipping: Clipping = { mode: "flat", norm: 0.1 };
 			const good = Float32Array.of(0, 1, 2, 3, 4);

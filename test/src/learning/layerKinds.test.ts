@@ -3,7 +3,8 @@ import { type Clipping, equalLayerNorms } from "#src/learning/clipping.ts";
 import { ghostIsCheaper } from "#src/learning/gradientCost.ts";
 import { layerSchema } from "#src/learning/layers.ts";
 import { parameterCount, parameterLayout } from "#src/learning/model.ts";
-import { type BackendName, type Batch, createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import type { Batch, Trainer } from "#src/learning/trainer.ts";
+import { type ComparedBackend, createTrainerOn } from "./engine/tfjsBackend.ts";
 import { LAYER_MODELS, recordsFor, testedKinds } from "./layerModels.ts";
 import { numericalGradient, referenceLogits } from "./layerReference.ts";
 import { randomParameters, relativeDistance, rowOf } from "./reference.ts";
@@ -53,10 +54,10 @@ describe.each(Object.entries(LAYER_MODELS))("%s", (_, model) => {
 	/** Above some of the norms and below others. */
 	const middle = gradients.map((gradient) => normOf(gradient)).sort((a, b) => a - b)[2]! * 1.01;
 
-	describe.each<BackendName>(["onnx", "tfjs"])("%s", (backend) => {
+	describe.each<ComparedBackend>(["onnx", "tfjs"])("%s", (backend) => {
 		let trainer: Trainer;
 		beforeAll(async () => {
-			trainer = await createTrainer({ model, backend });
+			trainer = await createTrainerOn(backend, model);
 		});
 		afterAll(() => trainer.dispose());
 

@@ -200,7 +200,7 @@ test("three sites' summed clipped gradients train the common model as pooled dat
 });
 
 test("training that diverges on one record takes all its steps before it fails", async () => {
-	const real = await createTrainer({ model, backend: "onnx", threads: 1 });
+	const real = await createTrainer({ model, threads: 1 });
 	const finiteSteps: boolean[] = [];
 	const counting = {
 		gradientSum: (parameters, batch) => {

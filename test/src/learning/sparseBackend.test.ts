@@ -68,8 +68,8 @@ it("refuses gradients and other networks", async () => {
 
 it.each([
 	["additive", {}, "sparse"],
-	["additive", { derivation: {} }, "tfjs"],
-	["multilayer_perceptron", {}, "tfjs"],
+	["additive", { derivation: {} }, "onnx"],
+	["multilayer_perceptron", {}, "onnx"],
 ])("is chosen only for an additive model whose work is not padded: %s %j", (kind, description, expected) => {
-	expect(chooseBackend({ model: { kind }, data: { description } } as never, "tfjs")).toBe(expected);
+	expect(chooseBackend({ model: { kind }, data: { description } } as never)).toBe(expected);
 });

@@ -8,13 +8,8 @@ import {
 	parameterCount,
 	softmaxRegression,
 } from "#src/learning/model.ts";
-import {
-	type BackendName,
-	type Batch,
-	createTrainer,
-	describeBackends,
-	type Trainer,
-} from "#src/learning/trainer.ts";
+import { type Batch, checkBackend, createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import { type ComparedBackend, createTrainerOn } from "./engine/tfjsBackend.ts";
 import {
 	exampleGradient,
 	numericalGradientSum,
@@ -53,13 +48,13 @@ const slice = (batch: Batch, inputs: number, start: number, end: number): Batch 
 	rows: end - start,
 });
 
-describe.each<BackendName>(["onnx", "tfjs"])("trainer on %s", (backend) => {
+describe.each<ComparedBackend>(["onnx", "tfjs"])("trainer on %s", (backend) => {
 	describe.each(Object.entries(MODELS))("%s", (_, model) => {
 		let trainer: Trainer;
 		const parameters = randomParameters(parameterCount(model), 1);
 		const batch = randomBatch(model, 37, 2);
 		beforeAll(async () => {
-			trainer = await createTrainer({ model, backend });
+			trainer = await createTrainerOn(backend, model);
 		});
 		afterAll(() => trainer.dispose());
 
@@ -195,7 +190,7 @@ describe.each<BackendName>(["onnx", "tfjs"])("trainer on %s", (backend) => {
 
 	test("a target that is not finite counts as zero in the clipped sum and as the bound in evaluation", async () => {
 		const model = MODELS["sigmoid perceptron, regression"]!;
-		const trainer = await createTrainer({ model, backend });
+		const trainer = await createTrainerOn(backend, model);
 		const parameters = randomParameters(parameterCount(model), 3);
 		const batch = randomBatch(model, 3, 4);
 		batch.labels.set([Number.NaN, Number.NEGATIVE_INFINITY], 1);
@@ -211,7 +206,7 @@ describe.each<BackendName>(["onnx", "tfjs"])("trainer on %s", (backend) => {
 		"enormous features with a tiny error do not escape clipping (bias: %s)",
 		async (useBias) => {
 			const model: Model = { inputs: 1, layers: [{ kind: "dense", units: 1, useBias }], task: "regression" };
-			const trainer = await createTrainer({ model, backend });
+			const trainer = await createTrainerOn(backend, model);
 			const parameters = new Float32Array(parameterCount(model));
 			for (const [feature, label] of [
 				[1.8e19, -1e-24],
@@ -228,7 +223,7 @@ describe.each<BackendName>(["onnx", "tfjs"])("trainer on %s", (backend) => {
 
 	test("no example exceeds the clipping norm by rounding, however wide the layers", async () => {
 		const model = multilayerPerceptron(700, [90], 3, "relu");
-		const trainer = await createTrainer({ model, backend });
+		const trainer = await createTrainerOn(backend, model);
 		const parameters = randomParameters(parameterCount(model), 7, 0.1);
 		for (let seed = 0; seed < 12; seed++) {
 			const { sum } = await trainer.clippedGradientSum(parameters, randomBatch(model, 1, seed), flat(0.1));
@@ -240,7 +235,7 @@ describe.each<BackendName>(["onnx", "tfjs"])("trainer on %s", (backend) => {
 
 	test("batches longer than the largest compiled size are summed in chunks", async () => {
 		const model = MODELS["relu perceptron"]!;
-		const trainer = await createTrainer({ model, backend });
+		const trainer = await createTrainerOn(backend, model);
 		const parameters = randomParameters(parameterCount(model), 3);
 		const batch = randomBatch(model, 1100, 4);
 		const { sum, examples } = await trainer.clippedGradientSum(parameters, batch, flat(0.2));
@@ -258,7 +253,7 @@ test("both backends agree closely", async () => {
 	const batch = randomBatch(model, 200, 6);
 	const results = [];
 	for (const backend of ["onnx", "tfjs"] as const) {
-		const trainer = await createTrainer({ model, backend });
+		const trainer = await createTrainerOn(backend, model);
 		results.push(await trainer.clippedGradientSum(parameters, batch, flat(0.3)));
 		await trainer.dispose();
 	}
@@ -280,12 +275,8 @@ test("concurrent calls on one trainer do not disturb each other", async () => {
 	await trainer.dispose();
 });
 
-test("describeBackends runs each backend and names its runtime", async () => {
-	const [onnx, tfjs] = await describeBackends();
-	expect(onnx).toEqual({ backend: "onnx", runtime: "onnxruntime-node (CPU)", available: true });
-	expect(tfjs).toMatchObject({ backend: "tfjs", available: true });
-	expect(["tfjs (WASM)", "tfjs-node (native)"]).toContain(tfjs!.runtime);
-	expect(tfjs!.note === undefined).toBe(tfjs!.runtime === "tfjs-node (native)");
+test("checkBackend runs the backend and names its runtime", async () => {
+	expect(await checkBackend()).toBe("onnxruntime-node (CPU)");
 });
 
 describe("refusals", () => {

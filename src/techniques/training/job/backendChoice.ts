@@ -1,6 +1,6 @@
 /** Chooses the backend that computes a job's network. */
 import { isEffective } from "#src/data/schema.ts";
-import type { BackendName, EngineName } from "#src/learning/trainer.ts";
+import type { BackendName } from "#src/learning/trainer.ts";
 import { isAdditive } from "./additiveChoice.ts";
 import type { ResolvedJobSpec } from "./jobSpec.ts";
 
@@ -8,9 +8,6 @@ import type { ResolvedJobSpec } from "./jobSpec.ts";
  * An additive model is sparse and needs no gradients. But work on a cohort is padded to a time that was measured with
  * other parameters, so it needs a backend whose time does not depend on them.
  */
-export function chooseBackend(
-	spec: Pick<ResolvedJobSpec, "model" | "data">,
-	configured: BackendName = "onnx",
-): EngineName {
-	return isAdditive(spec) && !isEffective(spec.data.description) ? "sparse" : configured;
+export function chooseBackend(spec: Pick<ResolvedJobSpec, "model" | "data">): BackendName {
+	return isAdditive(spec) && !isEffective(spec.data.description) ? "sparse" : "onnx";
 }

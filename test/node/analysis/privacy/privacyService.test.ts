@@ -86,7 +86,6 @@ beforeAll(async () => {
 						: undefined,
 			parts: () => partsIn(unread(path), description, registered.splitKey),
 		},
-		engine: { backend: "onnx", threads: 1 },
 		nowMs: () => clock.atMs,
 	});
 });

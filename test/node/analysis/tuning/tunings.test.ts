@@ -36,7 +36,6 @@ function opened(changes: object = {}): Tunings {
 		budgets: {
 			chargeForGood: async (_: string, __: string, ___: string, costs: Cost[]) => new Receipt(costs),
 		} as unknown as Budgets,
-		backend: "onnx",
 		log: { error: (facts: unknown) => expect.fail(String(facts)) } as unknown as Logger,
 		...changes,
 	});

@@ -130,7 +130,6 @@ it("streams converted records to a training round", { tags: "slow" }, async () =
 		plan,
 		state,
 		round: 0,
-		backend: "onnx",
 	});
 	const { features, labels } = batches[0]!;
 	const drawn = Array.from(features, (dose, row) => `${dose},${labels[row] ? "yes" : "no"}`);

@@ -151,7 +151,6 @@ describe("a job over shards", { tags: "slow" }, () => {
 				batchMemoryMiB,
 				spec,
 				plan,
-				backend: "onnx",
 				shards,
 			});
 			const { gradient, evaluation } = await stream.round(1, state).finally(() => stream.close());
@@ -182,7 +181,7 @@ describe("a job over shards", { tags: "slow" }, () => {
 		const plan = planTraining(noisy, WHO);
 		const state = encodeGlobalState(initialState(noisy, plan, "job", BEACON));
 		const batch = async () =>
-			(await streams.round("job", { set, spec: noisy, plan, backend: "onnx", round: 0, state })).batches[0]!;
+			(await streams.round("job", { set, spec: noisy, plan, round: 0, state })).batches[0]!;
 		const [first, again] = [await batch(), await batch()];
 		expect(first.rows / set.trainingRows).toBeCloseTo(0.5, 1);
 		expect(String(first.features) === String(again.features)).toBe(false);

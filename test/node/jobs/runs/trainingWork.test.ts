@@ -96,7 +96,6 @@ function openSite() {
 			},
 		},
 		siteStates: { settle: async (_: string, content: { round: number }) => void settled.push(content.round) },
-		backend: "onnx",
 	};
 	const site = new LocalWork({ resultsDirectory: "", ...options } as unknown as LocalWorkOptions);
 	return {

@@ -46,7 +46,7 @@ async function openNode(members: 2 | 3 | 4, privacy = {}) {
 	const rowsEach = "unit" in privacy ? 2 : 1;
 	const local = {
 		...{ jobId: "job", spec, plan: planned, planHash: "", description: spec.data.description },
-		...{ submitted: true, splitKey: new Uint8Array(32), backend: "onnx" as const, threads: 1 },
+		...{ submitted: true, splitKey: new Uint8Array(32), threads: 1 },
 		records: { kind: "parts", train: tableOf(200, rowsEach), heldOut: tableOf(50, rowsEach) },
 	};
 	async function compute(

@@ -12,7 +12,6 @@ import { codesOf, featuresOf, predictionsOf } from "#node/models/rows.ts";
 import { featureComputation } from "#src/data/derivation/modelInputs.ts";
 import { FeatureEncoder, inputCount } from "#src/data/features/featureEncoder.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import { loadTfjs } from "#src/learning/engine/tfjsBackend.ts";
 import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
 import { exportOnnx } from "#src/learning/formats/onnx/onnx.ts";
 import { recordsJson } from "#src/learning/formats/recordsJson.ts";
@@ -20,6 +19,7 @@ import { linearRegression, logisticRegression, parameterCount } from "#src/learn
 import { exportTreesOnnx } from "#src/techniques/trees/formats/onnx.ts";
 import { exportXgboost } from "#src/techniques/trees/formats/xgboost.ts";
 import { predict, type TreeModel } from "#src/techniques/trees/model/treeModel.ts";
+import { loadTfjs } from "#test/src/learning/engine/tfjsBackend.ts";
 import { HAS_RUNTIMES, python } from "../trees/python.ts";
 import { BMI_JOB, derived, TABLE, WIDE_JOB } from "./admissions.ts";
 

@@ -114,7 +114,7 @@ export async function openSite(job: PlannedJob, data?: SplitDataset) {
 	const tasks = trainingWorkerTasks(cache);
 	const local = {
 		...{ jobId, spec, plan: planned, planHash: "", description: spec.data.description, submitted: true },
-		...{ splitKey: new Uint8Array(32), backend: "onnx" as const, threads: 1 },
+		...{ splitKey: new Uint8Array(32), threads: 1 },
 		records: data && { kind: "parts", ...data },
 	};
 	return {

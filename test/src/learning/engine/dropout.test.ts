@@ -2,10 +2,10 @@ import { describe, expect, test } from "vitest";
 import { drawDropoutMasks } from "#src/learning/dropout.ts";
 import { createOnnxBackend } from "#src/learning/engine/onnxBackend.ts";
 import type { Backend, ProgramKind } from "#src/learning/engine/operations.ts";
-import { createTfjsBackend } from "#src/learning/engine/tfjsBackend.ts";
 import { type Model, parameterCount, parseModel } from "#src/learning/model.ts";
 import { createTrainer } from "#src/learning/trainer.ts";
 import { randomBatch, randomParameters, relativeDistance } from "../reference.ts";
+import { createTfjsBackend } from "./tfjsBackend.ts";
 
 const RATE = 0.25;
 const withDropout = (rate: number | undefined): Model =>

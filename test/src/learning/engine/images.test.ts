@@ -1,10 +1,12 @@
 /** The fast ways of the ONNX backend against TensorFlow.js, which unfolds windows and knows none of them. */
+
 import { expect, test } from "vitest";
 import type { z } from "zod";
 import { channelBlock } from "#src/learning/engine/emitter/channelBlock.ts";
 import { type modelSchema, parameterCount, parameterLayout, parseModel } from "#src/learning/model.ts";
 import { createTrainer } from "#src/learning/trainer.ts";
 import { randomBatch, randomParameters, relativeDistance } from "../reference.ts";
+import { createTrainerOn } from "./tfjsBackend.ts";
 
 type Layers = z.input<typeof modelSchema>["layers"];
 
@@ -81,7 +83,7 @@ test.each(Object.entries(CASES))(
 		// A blank image, in which every window is a tie.
 		batch.features.fill(0.5, 0, model.inputs);
 		const sumOn = async (backend: "onnx" | "tfjs") => {
-			const trainer = await createTrainer({ model, backend, threads: 2 });
+			const trainer = await createTrainerOn(backend, model, 2);
 			const clipped = await trainer.clippedGradientSum(parameters, batch, CLIPPING);
 			const plain = await trainer.gradientSum(parameters, batch);
 			await trainer.dispose();

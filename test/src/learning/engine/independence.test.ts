@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { compactTanhNetwork, convolutionalNetwork, recurrentNetwork } from "#src/learning/architectures.ts";
 import { createOnnxBackend } from "#src/learning/engine/onnxBackend.ts";
-import { createTfjsBackend } from "#src/learning/engine/tfjsBackend.ts";
 import { type Model, multilayerPerceptron, parameterCount } from "#src/learning/model.ts";
 import { LAYER_MODELS, recordsFor } from "../layerModels.ts";
 import { randomParameters } from "../reference.ts";
+import { createTfjsBackend } from "./tfjsBackend.ts";
 
 /** Odd widths, so that rows begin at every alignment in memory. */
 const MODELS: Record<string, Model> = {

@@ -4,10 +4,11 @@ import { type Clipping, equalLayerNorms } from "#src/learning/clipping.ts";
 import { groupedChunkSize } from "#src/learning/engine/chunkSizes.ts";
 import { createOnnxBackend } from "#src/learning/engine/onnxBackend.ts";
 import { type Model, parameterCount, parameterLayout, parseModel } from "#src/learning/model.ts";
-import { type BackendName, type Batch, createTrainer, type Trainer } from "#src/learning/trainer.ts";
+import type { Batch, Trainer } from "#src/learning/trainer.ts";
 import { LAYER_MODELS, recordsFor } from "../layerModels.ts";
 import { numericalGradient } from "../layerReference.ts";
 import { randomParameters, relativeDistance } from "../reference.ts";
+import { type ComparedBackend, createTrainerOn } from "./tfjsBackend.ts";
 
 const PERCEPTRON = parseModel({
 	inputs: 3,
@@ -65,8 +66,8 @@ function referenceSum(model: Model, means: readonly Float64Array[], clipping: Cl
 	return { sum, withinNorm };
 }
 
-async function using(model: Model, backend: BackendName, use: (trainer: Trainer) => Promise<void>) {
-	const trainer = await createTrainer({ model, backend });
+async function using(model: Model, backend: ComparedBackend, use: (trainer: Trainer) => Promise<void>) {
+	const trainer = await createTrainerOn(backend, model);
 	try {
 		await use(trainer);
 	} finally {
@@ -167,7 +168,7 @@ test("an embedding's example has at most as many tokens as the clipping margin c
 	expect(groupedChunkSize(model, 8)).toBeUndefined();
 });
 
-describe.each<BackendName>(["onnx", "tfjs"])("on %s", (backend) => {
+describe.each<ComparedBackend>(["onnx", "tfjs"])("on %s", (backend) => {
 	const parameters = randomParameters(parameterCount(PERCEPTRON), 1, 0.7);
 	const clipping = { mode: "flat", norm: 0.1 } as const;
 

@@ -6,7 +6,6 @@ import { describe, expect, test } from "vitest";
 import { codeOf } from "#src/data/features/cellCodes.ts";
 import { FeatureEncoder, inputCount } from "#src/data/features/featureEncoder.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
-import { loadTfjs } from "#src/learning/engine/tfjsBackend.ts";
 import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
 import { importLayersModel } from "#src/learning/formats/layersModelImport.ts";
 import { exportOnnx, importOnnx } from "#src/learning/formats/onnx/onnx.ts";
@@ -21,6 +20,7 @@ import {
 	softmaxRegression,
 } from "#src/learning/model.ts";
 import { createTrainer } from "#src/learning/trainer.ts";
+import { loadTfjs } from "../engine/tfjsBackend.ts";
 import { randomParameters, relativeDistance } from "../reference.ts";
 
 const columns = {

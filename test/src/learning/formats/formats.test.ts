@@ -3,7 +3,6 @@ import { loadLayersModel } from "@tensorflow/tfjs-layers";
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { describe, expect, test } from "vitest";
 import { encodeOnnxModel, floatTensor, type OnnxGraph, onnxNode } from "#src/learning/engine/onnxProtobuf.ts";
-import { loadTfjs } from "#src/learning/engine/tfjsBackend.ts";
 import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
 import { importLayersModel } from "#src/learning/formats/layersModelImport.ts";
 import { exportOnnx, importOnnx } from "#src/learning/formats/onnx/onnx.ts";
@@ -18,6 +17,7 @@ import {
 	softmaxRegression,
 } from "#src/learning/model.ts";
 import { createTrainer } from "#src/learning/trainer.ts";
+import { loadTfjs } from "../engine/tfjsBackend.ts";
 import { randomBatch, randomParameters, relativeDistance } from "../reference.ts";
 
 const MODELS: Record<string, Model> = {

@@ -9,7 +9,6 @@ import {
 	floatTensor,
 	onnxNode,
 } from "#src/learning/engine/onnxProtobuf.ts";
-import { loadTfjs } from "#src/learning/engine/tfjsBackend.ts";
 import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
 import { importLayersModel } from "#src/learning/formats/layersModelImport.ts";
 import { exportOnnx, importOnnx } from "#src/learning/formats/onnx/onnx.ts";
@@ -17,6 +16,7 @@ import { exportSafetensors, importSafetensors } from "#src/learning/formats/safe
 import type { TrainedModel } from "#src/learning/formats/trainedModel.ts";
 import { type Model, parameterCount, parseModel } from "#src/learning/model.ts";
 import { createTrainer } from "#src/learning/trainer.ts";
+import { loadTfjs } from "../engine/tfjsBackend.ts";
 import { randomBatch, randomParameters, relativeDistance } from "../reference.ts";
 
 const ROWS = 5;

@@ -14,7 +14,6 @@ import { bucketOfText } from "#src/data/features/buckets.ts";
 import { inputCount } from "#src/data/features/featureEncoder.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import { decodeOnnxModel, encodeOnnxModel } from "#src/learning/engine/onnxProtobuf.ts";
-import { loadTfjs } from "#src/learning/engine/tfjsBackend.ts";
 import { characterTables } from "#src/learning/formats/characterTables.ts";
 import { offsetsOf } from "#src/learning/formats/describedRecords.ts";
 import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
@@ -31,6 +30,7 @@ import { recordsJson } from "#src/learning/formats/recordsJson.ts";
 import { linearRegression } from "#src/learning/model.ts";
 import { scratch } from "#test/node/data/files/tables.ts";
 import { csvText, HAS_RUNTIMES, python } from "#test/node/models/trees/python.ts";
+import { loadTfjs } from "../engine/tfjsBackend.ts";
 
 type Row = Record<string, string>;
 

@@ -83,7 +83,6 @@ it.each([
 	const inMemory = await networkTally({ spec, plan, data, trainer }, state, INITIAL_LOCAL_STATE);
 	await trainer.dispose();
 	const question = qualityQuery(roundPasses(spec, plan), encodeGlobalState(state), {
-		backend: "onnx",
 		paddedRows: 500,
 	});
 	const open = vi.spyOn(QualityTally.prototype, "openUnit");

@@ -4,13 +4,13 @@ import * as tf from "@tensorflow/tfjs-core";
 import { loadLayersModel } from "@tensorflow/tfjs-layers";
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { expect, it } from "vitest";
-import { loadTfjs } from "#src/learning/engine/tfjsBackend.ts";
 import { exportLayersModel } from "#src/learning/formats/layersModel.ts";
 import { exportOnnx } from "#src/learning/formats/onnx/onnx.ts";
 import { recordsJson } from "#src/learning/formats/recordsJson.ts";
 import { exportSafetensors, importSafetensors } from "#src/learning/formats/safetensors.ts";
 import { scorerOf } from "#src/techniques/training/additive/scorer.ts";
 import { shapesOf } from "#src/techniques/training/additive/terms.ts";
+import { loadTfjs } from "#test/src/learning/engine/tfjsBackend.ts";
 import { rowAt } from "../exactSums.ts";
 import {
 	batchOf,

@@ -26,7 +26,7 @@ it("gives the state and the metrics of a full vector, with noise on every value"
 	const { spec } = job;
 	const local = {
 		...{ jobId: "job", spec, plan: planned, planHash: "", description: spec.data.description },
-		...{ submitted: true, splitKey: new Uint8Array(32), backend: "onnx" as const, threads: 1 },
+		...{ submitted: true, splitKey: new Uint8Array(32), threads: 1 },
 		records: { kind: "parts", train: tableOf(200), heldOut: tableOf(50) },
 	};
 	const cache = new JobCache(2 ** 24);

@@ -3,9 +3,9 @@
  * engine.
  */
 import * as tf from "@tensorflow/tfjs-core";
-import type { ActivationFunction } from "../layers.ts";
-import { averageShares, type Windows } from "../shapes.ts";
-import type { ImageSize, TensorOperations } from "./operations.ts";
+import type { ImageSize, TensorOperations } from "#src/learning/engine/operations.ts";
+import type { ActivationFunction } from "#src/learning/layers.ts";
+import { averageShares, type Windows } from "#src/learning/shapes.ts";
 
 const MAX_FLOAT32 = 3.4028234663852886e38;
 const ACTIVATIONS: Readonly<Record<ActivationFunction, (a: tf.Tensor) => tf.Tensor>> = {
