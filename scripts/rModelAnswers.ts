@@ -98,9 +98,7 @@ function store(analyses: readonly object[], files: readonly string[]): void {
 	const labels = { age: "Age (years)", tgrade: "Grade" };
 	const details = Array.from({ length: Math.ceil(analyses.length / MAX_ANALYSES) }, (_, at) => {
 		const batch = analyses.slice(at * MAX_ANALYSES, (at + 1) * MAX_ANALYSES);
-		return JSON.parse(
-			JSON.stringify(detailOfStudy(finishedStudy(batch, undefined, { revision: 5, labels }))),
-		);
+		return JSON.parse(JSON.stringify(detailOfStudy(finishedStudy(batch, undefined, { labels }))));
 	});
 
 	// The tests' node picks from all analyses, so those beyond a study's limit join the first study.

@@ -1,5 +1,5 @@
 /**
- * Runs the studies of test/released/studies/cases.ts that have a commit's newest revision with that commit's code, and
+ * Runs the studies of test/released/studies/cases.ts with a commit's code, and
  * writes their hashes and answers to test/released/COMMIT/studies.json.br. Usage: `node scripts/record-studies.ts COMMIT`.
  */
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
@@ -19,7 +19,7 @@ async function record(commit: string, checkout: string): Promise<void> {
 	cpSync(join(ROOT, RUNNER), join(checkout, RUNNER), { recursive: true });
 	const released: typeof runner = await import(pathToFileURL(join(checkout, RUNNER, "run.ts")).href);
 
-	const studies = CASES.filter(({ revision }) => revision === released.NEWEST_REVISION).map((study) => {
+	const studies = CASES.map((study) => {
 		const description = describeTable(study);
 		return { study, description, outcome: released.runCase(study, description) };
 	});
@@ -27,11 +27,11 @@ async function record(commit: string, checkout: string): Promise<void> {
 	const unpinned = findUnpinnedModes({ studies }, modes);
 	if (unpinned.length > 0)
 		throw new Error(
-			`No study has a result for these kinds, mechanisms and revisions. Add them to ${RUNNER}/cases.ts.\n${unpinned.join("\n")}`,
+			`No study has a result for these kinds and mechanisms. Add them to ${RUNNER}/cases.ts.\n${unpinned.join("\n")}`,
 		);
 
 	mkdirSync(join(ROOT, "test/released", commit), { recursive: true });
-	writeStudies(commit, { modes, studies });
+	writeStudies(commit, { studies });
 	console.log(`recorded ${studies.length} studies`);
 }
 

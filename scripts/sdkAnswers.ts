@@ -11,7 +11,7 @@ export function storeSdkAnswers(file: string, analyses: readonly object[], scrip
 	const root = join(import.meta.dirname, "..");
 	const inR = JSON.parse(String(execFileSync("Rscript", ["-"], { input: script, cwd: root })));
 	const { id, state, technique, spec, participants, answer, presentation } = detailOfStudy(
-		finishedStudy(analyses, undefined, { revision: 5 }),
+		finishedStudy(analyses),
 	);
 	const stored = gzipSync(
 		JSON.stringify({ id, state, technique, spec, participants, answer, presentation, inR }),

@@ -40,7 +40,7 @@ cat(jsonlite::toJSON(digits = 10, dataframe = "columns", c(list(newdata = new), 
 const root = join(import.meta.dirname, "..");
 const inR = JSON.parse(String(execFileSync("Rscript", ["-"], { input: IN_R, cwd: root })));
 const { id, state, technique, spec, participants, answer, presentation } = detailOfStudy(
-	finishedStudy(ANALYSES, undefined, { revision: 5 }),
+	finishedStudy(ANALYSES),
 );
 const stored = gzipSync(
 	JSON.stringify({ id, state, technique, spec, participants, answer, presentation, inR }),

@@ -45,7 +45,7 @@ const WITH_SMALL_CELLS = [
 
 function storedStudy(analyses: Parameters<typeof finishedStudy>[0]) {
 	const { id, state, technique, spec, participants, answer, presentation } = detailOfStudy(
-		finishedStudy(analyses, undefined, { revision: 2 }),
+		finishedStudy(analyses),
 	);
 	return { id, state, technique, spec, participants, answer, presentation };
 }

@@ -2,16 +2,9 @@
 import { hasCode } from "../../crypto/error.ts";
 import type { Fit } from "../../src/techniques/study/contract/answer.ts";
 import type { AnalysisKind } from "../../src/techniques/study/contract/kind.ts";
-import type { Revision } from "../../src/techniques/study/contract/revisions.ts";
 import { coxKind } from "../../src/techniques/study/cox/kind.ts";
 import { glmKind } from "../../src/techniques/study/glm/kind.ts";
-import {
-	makePrivate,
-	noiseOf,
-	runExact,
-	runPrivate,
-	splitStudy,
-} from "../../test/src/techniques/study/harness.ts";
+import { noiseOf, runExact, runPrivate, splitStudy } from "../../test/src/techniques/study/harness.ts";
 import { median } from "../bench.ts";
 import { formulaOf, type SimulatedModel, simulateTable } from "./regressionModels.ts";
 
@@ -21,15 +14,13 @@ export interface RegressionScenario {
 	readonly epsilon: number;
 	/** The analysis's share of the study's mu². The default is all of it. */
 	readonly budgetShare?: number;
-	/** The default is 5. */
-	readonly revision?: Revision;
 	readonly trials: number;
 }
 
 /** Returns a model's analysis on one seeded table, split among three or four participants. */
 function trialOf(
 	model: SimulatedModel,
-	{ units, epsilon, budgetShare = 1, revision = 5 }: RegressionScenario,
+	{ units, epsilon, budgetShare = 1 }: RegressionScenario,
 	seed: number,
 ) {
 	const { columns, ...split } = simulateTable(model, units, seed);
@@ -40,7 +31,7 @@ function trialOf(
 	const formula = formulaOf(model);
 	const spec = family === "cox" ? { kind: family, formula } : { kind: "glm" as const, family, formula };
 	const bounds = rowsPerPerson === undefined ? undefined : { rowsPerPerson, sitesPerPerson: 1 };
-	const analysis = kind.private!(spec, makePrivate(setting, revision), bounds);
+	const analysis = kind.private!(spec, setting, bounds);
 	return {
 		fit: () => runPrivate(analysis, tables, { epsilon, budgetShare, seed }) as Fit,
 		exactFit: () => runExact(kind.exact(spec, setting), tables) as Fit,

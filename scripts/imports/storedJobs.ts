@@ -12,6 +12,10 @@ const DISPLAY = [
 	...under("node/", "jobs/status/ jobs/reporting/ jobs/state/memberAnswers monitoring/advisories"),
 	...under("node/models/", "card fits/fitCard storedMetrics trainedReport/development"),
 	"src/techniques/psi/disclosure.ts",
+	...under(
+		"src/techniques/study/",
+		"results/ job/labeledWarnings job/storedSetting tableOne/wideBounds validation/section",
+	),
 ];
 
 /** Returns why a file must not import from `src/jobs/stored/`, if it does. Type imports count too. */

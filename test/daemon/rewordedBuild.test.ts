@@ -1,8 +1,7 @@
 /** Four daemons, of which two run a copy of the sources in which every sentence of the current table is changed. */
-import { appendFile, mkdir, writeFile } from "node:fs/promises";
+import { appendFile, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { SPOKEN } from "../../protocols/version.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
 import type { StudyAnswer } from "../../src/techniques/study/contract/answer.ts";
 import { buildAltered } from "./alteredBuild.ts";
@@ -18,8 +17,6 @@ const REWORDING = `for (const [key, word] of Object.entries(SENTENCES))
 
 let fleet: Fleet;
 
-const releasePath = () => join(fleet.base, "release.json");
-
 beforeAll(async () => {
 	fleet = await Fleet.empty();
 	const copy = join(fleet.base, "copy");
@@ -27,10 +24,9 @@ beforeAll(async () => {
 	const reworded = await buildAltered(copy, () =>
 		appendFile(join(copy, "src/techniques/study/findings/shared.ts"), REWORDING),
 	);
-	const preload = `${new URL("./otherRelease.mjs", import.meta.url)}?file=${encodeURIComponent(releasePath())}`;
 
 	for (const program of [builtProgram("althing.mjs"), reworded])
-		for (let count = 0; count < 2; count++) await fleet.add({ ...STUDY_SETTINGS, program, preload });
+		for (let count = 0; count < 2; count++) await fleet.add({ ...STUDY_SETTINGS, program });
 	await Promise.all(fleet.nodes.map((node) => node.start()));
 	await fleet.found(STUDY_RULES);
 });
@@ -49,15 +45,9 @@ function listSentences({ analyses }: StudyAnswer): { refusals: string[]; warning
 it.each([
 	["an exact", "exact warnings", 0],
 	["a private", "too much noise", 2],
-])("%s study of revision 5 has one final state, and each node's own wording", async (_, name, submitter) => {
-	const { revision, answers } = await completePinnedStudy(
-		fleet,
-		fleet.node(submitter),
-		name,
-		`study-${submitter}`,
-	);
+])("%s study has one final state, and each node's own wording", async (_, name, submitter) => {
+	const { answers } = await completePinnedStudy(fleet, fleet.node(submitter), name, `study-${submitter}`);
 
-	expect(revision).toBe(5);
 	expect(answers[1]).toEqual(answers[0]);
 	expect(answers[3]).toEqual(answers[2]);
 	expect(omitSentences(answers[2])).toEqual(omitSentences(answers[0]));
@@ -66,21 +56,4 @@ it.each([
 		expect(sentences).not.toHaveLength(0);
 		for (const sentence of sentences) expect(sentence).toContain(REWORDED);
 	}
-});
-
-it("a study of revision 4 has one final state, whose released sentences every node shows", async () => {
-	const capabilities = SPOKEN.capabilities!.filter((name) => name !== "edition-5");
-	await writeFile(releasePath(), JSON.stringify({ capabilities }));
-	await fleet.node(1).stop();
-	await fleet.node(1).start();
-	await fleet.connected();
-
-	const { revision, answers } = await completePinnedStudy(fleet, fleet.node(2), "exact warnings", "earlier");
-
-	expect(revision).toBe(4);
-	for (const answer of answers) expect(omitSentences(answer)).toEqual(omitSentences(answers[0]));
-	const { refusals } = listSentences(answers[0]!);
-	expect(refusals).not.toHaveLength(0);
-	expect(listSentences(answers[2]!).refusals).toEqual(refusals);
-	expect(JSON.stringify(answers[0])).not.toContain(REWORDED);
 });

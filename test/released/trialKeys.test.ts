@@ -6,7 +6,7 @@
  */
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { nameJob } from "../../src/techniques/study/released/trialNames.ts";
+import { nameJob } from "../../src/techniques/study/contract/trialNames.ts";
 import type { FindingFacts } from "../../src/techniques/study/trial/facts.ts";
 import type { OtherJob } from "../../src/techniques/study/trial/question.ts";
 import { deriveFindingKey } from "../../src/techniques/study/trial/reviews.ts";

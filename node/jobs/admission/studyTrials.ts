@@ -9,6 +9,7 @@ import type { PeerId } from "#crypto/primitives/identity.ts";
 import { shownSchema } from "#src/catalog/ownSchema.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
+import { nameJob } from "#src/techniques/study/contract/trialNames.ts";
 import {
 	analysesText,
 	isDivisible,
@@ -18,7 +19,6 @@ import {
 } from "#src/techniques/study/held/studyPart.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { applyModelAt } from "#src/techniques/study/passes/question.ts";
-import { nameJob } from "#src/techniques/study/released/trialNames.ts";
 import {
 	isExactStudy,
 	MAX_FLAGGED_STUDIES,

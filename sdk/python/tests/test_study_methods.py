@@ -121,7 +121,7 @@ class TestFits(unittest.TestCase):
         self.assertRaisesRegex(ValueError, "no column 'tgrade'", predict, {"age": [50]})
         self.assertRaisesRegex(ValueError, "level that is not in the fit", predict, {"age": [50], "tgrade": ["IV"]})
         self.assertRaisesRegex(ValueError, "type must be", predict, NEW, "terms")
-        self.assertRaisesRegex(althing.AlthingError, "revised-studies", quietly(STUDIES["exact"])[1].predict, NEW)
+        self.assertRaisesRegex(althing.AlthingError, "earlier version", quietly(STUDIES["exact"])[1].predict, NEW)
 
     def test_says_why_a_term_has_no_test(self) -> None:
         fit = quietly(copy.deepcopy(JOB))["size"]

@@ -104,7 +104,7 @@ with_named_sites <- function(data, sites) {
 }
 
 unsupported_by_fit <- function(lack) {
-  refusal(paste("This fit has no", lack, "ran on an Althing version that lacks the capability `revised-studies`."), "study.unsupported")
+  refusal(paste("This fit has no", lack, "was computed by an earlier version. Run the study again."), "study.unsupported")
 }
 
 # A matrix of the offset, and then a column for each coefficient.

@@ -118,7 +118,9 @@ change_request <- function(request, changes, node) {
   privacy <- study_privacy(node, request$data$set, changes[["epsilon"]], bounds, request[["waitFor"]])
   isPrivate <- privacy$mechanism != "none"
   request$privacy <- if (wasPrivate && isPrivate) utils::modifyList(request$privacy, c(privacy["epsilon"], bounds)) else privacy
-  if (wasPrivate != isPrivate) request[c("revision", "aggregation", if (isPrivate) "smallestCell")] <- NULL
+  # The node writes it again, and refuses that of a stored fit.
+  request$revision <- NULL
+  if (wasPrivate != isPrivate) request[c("aggregation", if (isPrivate) "smallestCell")] <- NULL
   request
 }
 

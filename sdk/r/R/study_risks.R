@@ -97,7 +97,7 @@ require_baseline <- function(fit) {
   if (length(strata) == 1 || (length(strata) > 1 && !is.null(strata[[1]][["conditions"]]))) return()
   stop(refusal(
     paste(
-      "This fit cannot predict survival, because it has no baseline hazard. A baseline hazard requires version 0.5.0 at every member, a finite bound on",
+      "This fit cannot predict survival, because it has no baseline hazard. A baseline hazard requires a study of version 0.5.0 or later, a finite bound on",
       "the time, at most 125 strata (none in a private study), and neither `competing` nor `split_at`."
     ),
     "study.unsupported"

@@ -22,7 +22,7 @@ export interface ExternalColumns {
 /** @throws AlthingError `job.invalid` */
 export function openExternalScorer(keys: SourceSpec, { schema, levels }: ExternalColumns): Scorer {
 	const privacy = { mechanism: "none" } as const;
-	const setting = settingOf({ data: { description: schema }, analyses: [], privacy, revision: 5, levels });
+	const setting = settingOf({ data: { description: schema }, analyses: [], privacy, levels });
 	const source = openSource(keys, setting);
 	const columns = setting.columns.filter(({ name }) => source.columns.includes(name));
 	const inputs = readableColumns(schema).filter(({ name }) => source.columns.includes(name));

@@ -32,9 +32,6 @@ const OUTSIDE_VALUES =
 	"a number or date outside the schema's bounds, if it dominates a sum, because such values are summed as recorded";
 const LAST_DIGITS =
 	"in the last digits of each total, a trace of how it is split among the participants, because each rounds its own part";
-/** Only in the 32-bit ring. */
-const COARSE_TOTALS =
-	"for each sum in high precision, also the total of the participants' coarsely rounded and randomly blurred parts. Like the last digits of any total of rounded parts, it depends slightly on how the sum is split among the participants";
 
 const CRAFTED_MODEL =
 	"only the members that trained it can tell that it is genuine. A crafted model can single out records, by its predictions or by a cohort and an outcome that the job does not show";
@@ -66,7 +63,7 @@ const FLAGGED_ANALYSES: DisclosedItem = {
 type Numbered = readonly [index: number, spec: AnalysisSpec];
 
 export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
-	const { privacy, analyses, aggregation } = job;
+	const { privacy, analyses } = job;
 	const item = (id: string, what: string, details: readonly string[]): DisclosedItem => ({
 		...aggregated(id, what, privacy),
 		details,
@@ -86,7 +83,6 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 		return statementOf([item("aggregate", what, listed), own, model, DECLARED_SIZE], ["privateStudies"]);
 	}
 	const setting = settingOf(job);
-	const isWide = aggregation.sumBits !== undefined;
 	const families = [...Map.groupBy(analyses.entries(), ([, spec]) => kindOf(spec).disclosedAs.id)];
 	const rounds = "the number of rounds, which shows how fast the fits converge or whether one is refused";
 	return statementOf(
@@ -103,15 +99,8 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 			),
 			item(
 				"indirect",
-				`small counts, ${isWide ? "" : "totals of coarsely rounded parts, "}the magnitude of sums that overflow and, by subtraction, sums that can cover a single organization or record`,
-				[
-					...INDIRECT,
-					...(setting.behaviors.containsStreamingLimits && analyses.some(isSurvivalModel)
-						? [MANY_TIMES]
-						: []),
-					...(setting.behaviors.keepsOutsideValues ? [OUTSIDE_VALUES] : []),
-					isWide ? LAST_DIGITS : COARSE_TOTALS,
-				],
+				"small counts, the magnitude of sums that overflow and, by subtraction, sums that can cover a single organization or record",
+				[...INDIRECT, ...(analyses.some(isSurvivalModel) ? [MANY_TIMES] : []), OUTSIDE_VALUES, LAST_DIGITS],
 			),
 			{ ...aggregated("round_count", rounds, privacy), to: { kind: "members" } },
 			isDivisible(job) ? FLAGGED_ANALYSES : FLAGGED,

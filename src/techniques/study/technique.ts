@@ -5,7 +5,9 @@ import { AlthingError } from "#crypto/error.ts";
 import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import { registeredSchemaOf } from "../../data/derivation/effectiveSchema.ts";
+import type { DatasetSchema } from "../../data/schema.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
+import type { Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
 import { type SumPlan, sumBytes } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
@@ -14,17 +16,10 @@ import { exp } from "../../statistics/elementary.ts";
 import type { StudyAnswer } from "./contract/answer.ts";
 import { hasModelColumns, OUTCOME_COLUMN } from "./contract/predictions.ts";
 import { studyDisclosure } from "./disclosure.ts";
-import { describeOutdated } from "./imputation/outdated.ts";
-import { kindOf, requireConsistentStudy, studyOf } from "./job/analyses.ts";
+import { explainOversize, kindOf, requireConsistentStudy, studyOf } from "./job/analyses.ts";
 import { analysisTitle } from "./job/analysisText.ts";
 import { translateMarked } from "./job/markedExpressions.ts";
-import {
-	boundsOf,
-	hasFixedSweeps,
-	type ResolvedStudyJob,
-	type StudyJob,
-	studyJobSchema,
-} from "./job/studyJob.ts";
+import { boundsOf, REVISION, type ResolvedStudyJob, type StudyJob, studyJobSchema } from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
 import { requireFileValidation } from "./performance/validationStudy.ts";
 import { presentStudy } from "./results/presentStudy.ts";
@@ -40,14 +35,8 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 		requireConsistentStudy(spec, where);
 		return spec;
 	},
-	resolved: (spec, own) => {
-		const job = described(translateMarked(spec, own), own, "statistics");
-		requireFreeNames(job);
-		requireFileValidation(job);
-		// Building the analyses refuses a bad formula or column before anyone is asked to approve.
-		const { setting } = studyOf(job);
-		return { ...job, analyses: job.analyses.map((one) => kindOf(one).resolved?.(one, setting) ?? one) };
-	},
+	refuseRemovedOptions: requireCurrentRevision,
+	resolved: resolveStudy,
 	hash: studyHash,
 	traits: traitsOf,
 	proposed,
@@ -58,9 +47,43 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	plan: planStudy,
 	jobPlan: studyJobPlan,
 	foresee,
-	unfit: (spec, own) => (hasFixedSweeps(spec) ? describeOutdated() : schemaMismatch(spec, own)),
+	unfit: (spec, own) => findInvalid(spec) ?? schemaMismatch(spec, own),
 	workerTasks: async (cache) => (await import("./workerTasks.ts")).studyWorkerTasks(cache),
 };
+
+function requireCurrentRevision({ revision = REVISION }: StudyJob, where: string): void {
+	if (revision === REVISION) return;
+	throw new AlthingError(
+		"job.invalid",
+		`${where}: revision ${revision} of studies no longer exists. Remove \`revision\`, and the study uses the current computations.`,
+		{ where, key: "revision" },
+	);
+}
+
+function resolveStudy(spec: StudyJob, own: DatasetSchema | undefined): ResolvedStudyJob {
+	const job = described(translateMarked(spec, own), own, "statistics");
+	requireFreeNames(job);
+	requireFileValidation(job);
+	// Building the analyses refuses a bad formula or column before anyone is asked to approve.
+	const study = studyOf(job);
+
+	// A stored study, which has its schema, must open whatever its sums would take today. findInvalid checks a signed one.
+	const oversize = spec.data.description === undefined ? explainOversize(study) : undefined;
+	if (oversize !== undefined) throw new AlthingError("job.invalid", oversize, { key: "analyses" });
+
+	return { ...job, analyses: job.analyses.map((one) => kindOf(one).resolved?.(one, study.setting) ?? one) };
+}
+
+/** A result without the revision would be shown and applied as that of an earlier version. */
+function findInvalid(job: ResolvedStudyJob): Unfit | undefined {
+	if (job.revision !== REVISION)
+		return {
+			code: "job.invalid",
+			reason: `the study was not signed with revision ${REVISION}. Submit it again`,
+		};
+	const oversize = explainOversize(studyOf(job));
+	return oversize === undefined ? undefined : { code: "job.invalid", reason: oversize };
+}
 
 function requireFreeNames({ predictions, data: { description } }: ResolvedStudyJob): void {
 	if (predictions !== undefined && [description, registeredSchemaOf(description)].some(hasModelColumns))
@@ -76,8 +99,8 @@ function proposed(written: StudyJob, smallestCell?: number): StudyJob {
 	const spec = takesCell ? { ...written, smallestCell: written.smallestCell ?? smallestCell } : written;
 	return {
 		...spec,
-		revision: 5,
-		// An exact study declares no sizes to plan by, and in 32 bits its precise sums reveal a second total.
+		revision: REVISION,
+		// An exact study declares no sizes to plan by, so it always has 64 bits.
 		...(spec.privacy.mechanism === "none" && { aggregation: { ...spec.aggregation, sumBits: WIDE_BITS } }),
 	};
 }

@@ -25,7 +25,7 @@ it("needs no choice for a study's only fit, and finds none before it has complet
 it("hides on the card and in the export the counts that the report hides", async () => {
 	// The second analysis lacks only a few records, which the two sizes would reveal.
 	const cox = { kind: "cox", formula: "Surv(time, cens) ~ horTh + age" };
-	const study = finishedStudy([cox, { ...cox, where: "age > 25" }], undefined, { revision: 5 });
+	const study = finishedStudy([cox, { ...cox, where: "age > 25" }]);
 	const fit = (await openFits(study).find("0f0f#2"))!;
 	expect(fit.result).toMatchObject({ baselineHazard: { strata: [{ times: expect.any(Array) }] } });
 	expect(686 - fit.result.records).toBeLessThan(10);

@@ -1,7 +1,4 @@
-/**
- * The studies that scripts/record-studies.ts pins. It records those of a release's newest revision. A recording has its own
- * copy, so a change affects only later ones.
- */
+/** The studies that scripts/record-studies.ts pins. A recording has its own copy, so a change affects only later ones. */
 import {
 	cox,
 	curves,
@@ -15,14 +12,12 @@ import {
 	tableOne,
 	validation,
 } from "./analyses.ts";
-import * as added5 from "./revision5.ts";
+import * as further from "./furtherAnalyses.ts";
 import type { Layout } from "./tables.ts";
 
 export interface StudyCase extends Layout {
 	readonly name: string;
-	/** Revision 1 is a job without the key `revision`. */
-	readonly revision: number;
-	/** The keys of the job file, without its name, technique, data and revision. */
+	/** The keys of the job file, without its name, technique and data. */
 	readonly job: object;
 }
 
@@ -244,47 +239,36 @@ const PRIVATE_WARNINGS = [
 	cox("Surv(rawDays, died) ~ cost"),
 ];
 
-function inRevisions(
-	revisions: readonly number[],
-	name: string,
-	layout: Layout,
-	keys: object,
-	analyses: object[],
-) {
-	return revisions.map((revision): StudyCase => ({ name, revision, ...layout, job: { ...keys, analyses } }));
+function defineCase(name: string, layout: Layout, keys: object, analyses: object[]): StudyCase {
+	return { name, ...layout, job: { ...keys, analyses } };
 }
 
 const PER_PERSON = withEpsilon(10, { unit: "person", rowsPerPerson: 2 });
 
-/**
- * Revision 3 changed only imputation, and revision 4 only exact studies. Cases with the same name must have the same job,
- * because scripts/releases/mixedStudies.ts selects a job by its name, and runs it together with the previous release.
- */
 export const CASES: readonly StudyCase[] = [
-	...inRevisions([1, 2, 3, 4, 5], "every exact kind", RECORDS, EXACT, EVERY_KIND),
-	...inRevisions([1], "exact sums of 32 bits", RECORDS, { ...EXACT, aggregation: {} }, COMMON_KINDS),
-	...inRevisions([2, 4, 5], "exact options", RECORDS, EXACT, OPTIONS),
-	...inRevisions([1, 2, 4, 5], "exact warnings", RECORDS, EXACT, WARNINGS),
-	...inRevisions([1, 2, 4, 5], "exact refusals", RECORDS, EXACT, REFUSALS),
-	...inRevisions([1, 2, 4, 5], "exact guards", RECORDS, EXACT, GUARDS),
-	...inRevisions([1, 2, 4, 5], "exact persons", PERSONS, EXACT, REPEATED_PERSONS),
-	...inRevisions([1, 2, 4, 5], "a small site", SMALL_SITE, EXACT, AT_A_SMALL_SITE),
-	...inRevisions([4, 5], "clustered errors", RECORDS, EXACT, CLUSTERED_ERRORS),
-	...inRevisions([3, 4, 5], "imputation", RECORDS, EXACT, IMPUTATIONS),
-	...inRevisions([1, 2, 3, 4, 5], "every private kind", MANY_RECORDS, withEpsilon(10), COMMON_KINDS),
-	...inRevisions([1, 2, 5], "private warnings", MANY_RECORDS, withEpsilon(10), PRIVATE_WARNINGS),
-	...inRevisions([1, 2, 5], "private persons", PERSONS, PER_PERSON, COMMON_KINDS),
-	...inRevisions([1, 2, 5], "much noise", RECORDS, withEpsilon(2), PRIVATE_WARNINGS),
-	...inRevisions([1, 2, 5], "too much noise", RECORDS, withEpsilon(0.05), COMMON_KINDS),
+	defineCase("every exact kind", RECORDS, EXACT, EVERY_KIND),
+	defineCase("exact options", RECORDS, EXACT, OPTIONS),
+	defineCase("exact warnings", RECORDS, EXACT, WARNINGS),
+	defineCase("exact refusals", RECORDS, EXACT, REFUSALS),
+	defineCase("exact guards", RECORDS, EXACT, GUARDS),
+	defineCase("exact persons", PERSONS, EXACT, REPEATED_PERSONS),
+	defineCase("a small site", SMALL_SITE, EXACT, AT_A_SMALL_SITE),
+	defineCase("clustered errors", RECORDS, EXACT, CLUSTERED_ERRORS),
+	defineCase("imputation", RECORDS, EXACT, IMPUTATIONS),
+	defineCase("every private kind", MANY_RECORDS, withEpsilon(10), COMMON_KINDS),
+	defineCase("private warnings", MANY_RECORDS, withEpsilon(10), PRIVATE_WARNINGS),
+	defineCase("private persons", PERSONS, PER_PERSON, COMMON_KINDS),
+	defineCase("much noise", RECORDS, withEpsilon(2), PRIVATE_WARNINGS),
+	defineCase("too much noise", RECORDS, withEpsilon(0.05), COMMON_KINDS),
 
-	...inRevisions([5], "kinds of revision 5", RECORDS, EXACT, added5.KINDS),
-	...inRevisions([5], "regressions of revision 5", RECORDS, EXACT, added5.REGRESSIONS),
-	...inRevisions([5], "survival of revision 5", RECORDS, EXACT, added5.SURVIVAL_METHODS),
-	...inRevisions([5], "tables and expressions of revision 5", RECORDS, EXACT, added5.TABLES_AND_EXPRESSIONS),
-	...inRevisions([5], "persons of revision 5", PERSONS, EXACT, added5.REPEATED_PERSONS),
-	...inRevisions([5], "findings of revision 5", RECORDS, EXACT, added5.FINDINGS),
-	...inRevisions([5], "exact performance", RECORDS, EXACT, added5.PERFORMANCE),
-	...inRevisions([5], "private performance", MANY_RECORDS, withEpsilon(30), added5.PERFORMANCE),
-	...inRevisions([5], "private performance of persons", PERSONS, PER_PERSON, added5.PERFORMANCE.slice(0, 3)),
-	...inRevisions([5], "performance with too much noise", RECORDS, withEpsilon(0.05), added5.PERFORMANCE),
+	defineCase("further kinds", RECORDS, EXACT, further.KINDS),
+	defineCase("further regressions", RECORDS, EXACT, further.REGRESSIONS),
+	defineCase("further survival", RECORDS, EXACT, further.SURVIVAL_METHODS),
+	defineCase("further tables and expressions", RECORDS, EXACT, further.TABLES_AND_EXPRESSIONS),
+	defineCase("further persons", PERSONS, EXACT, further.REPEATED_PERSONS),
+	defineCase("further findings", RECORDS, EXACT, further.FINDINGS),
+	defineCase("exact performance", RECORDS, EXACT, further.PERFORMANCE),
+	defineCase("private performance", MANY_RECORDS, withEpsilon(30), further.PERFORMANCE),
+	defineCase("private performance of persons", PERSONS, PER_PERSON, further.PERFORMANCE.slice(0, 3)),
+	defineCase("performance with too much noise", RECORDS, withEpsilon(0.05), further.PERFORMANCE),
 ];

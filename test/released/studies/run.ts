@@ -9,12 +9,11 @@ import type { SumPlan } from "#src/jobs/sumRounds.ts";
 import { Noise } from "#src/privacy/kernel/noise.ts";
 import { residuesOf } from "#src/privacy/signedSums.ts";
 import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
-import { REVISIONS } from "#src/techniques/study/contract/revisions.ts";
 import { scanTable } from "#src/techniques/study/contract/scan.ts";
 import type { StudyColumn, StudyTable } from "#src/techniques/study/contract/table.ts";
 import { studyOf } from "#src/techniques/study/job/analyses.ts";
 import { KINDS } from "#src/techniques/study/job/kinds.ts";
-import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { REVISION, type ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import type { NoisedRequest } from "#src/techniques/study/rounds/noisedSums.ts";
 import { scanUnits } from "#src/techniques/study/rounds/privateSums.ts";
 import { Replay } from "#src/techniques/study/rounds/replay.ts";
@@ -34,23 +33,19 @@ export interface Outcome {
 	readonly answer: StudyAnswer;
 }
 
-export const NEWEST_REVISION: number = REVISIONS.at(-1)!;
-
-/** Lists each kind of analysis with each of its privacy mechanisms and the newest revision, such as `glm none 5`. */
+/** Lists each kind of analysis with each of its privacy mechanisms, such as `glm none`. */
 export function listModes(): string[] {
 	return Object.entries(KINDS).flatMap(([name, kind]) =>
-		(kind.private ? ["none", "distributed_gaussian"] : ["none"]).map(
-			(mechanism) => `${name} ${mechanism} ${NEWEST_REVISION}`,
-		),
+		(kind.private ? ["none", "distributed_gaussian"] : ["none"]).map((mechanism) => `${name} ${mechanism}`),
 	);
 }
 
 /**
  * @param description the schema of the dataset, as users write it
  */
-export function runCase({ name, revision, job, ...layout }: StudyCase, description: object): Outcome {
+export function runCase({ name, job, ...layout }: StudyCase, description: object): Outcome {
 	const data = { set: "patients", description: datasetSchemaShape.parse(description) };
-	const signed = { name: "pinned", technique: "study", data, ...job, ...(revision > 1 && { revision }) };
+	const signed = { name: "pinned", technique: "study", data, ...job, revision: REVISION };
 	const spec = resolveSpecification(checkSignedJob(signed)) as ResolvedStudyJob;
 
 	const organizations = layout.sites.map((_, site) => `site-${site}`);

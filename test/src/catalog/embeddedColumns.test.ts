@@ -2,7 +2,6 @@
 import { expect, it } from "vitest";
 import { datasetSchemaShape, prepare } from "#src/data/schema.ts";
 import { placeInRecord } from "#src/techniques/study/rounds/studyTable.ts";
-import { exactBehaviors } from "../techniques/study/harness.ts";
 
 const schemaOf = (columns: object) =>
 	datasetSchemaShape.parse({
@@ -19,7 +18,7 @@ it("finds a study's columns behind the text", () => {
 		recordColumns: ["note", "age", "urgent"],
 		hasPersons: false,
 		smallestCell: 10,
-		behaviors: exactBehaviors(2),
+		clampsValues: false,
 		organizations: [],
 	};
 	expect(placeInRecord(setting, "age")).toBe(1);

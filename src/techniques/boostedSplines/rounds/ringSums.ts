@@ -18,7 +18,7 @@ export function encodeValues(sum: FitSum, values: Float64Array, participants: nu
 	if (values.length !== sum.length)
 		throw new RangeError(`The sum "${sum.name}" has ${sum.length} values, not ${values.length}.`);
 	const words = new Uint32Array(wordCount(countElements(sum.length), WIDE_BITS));
-	if (!buildGrid(sum, participants).write(values, words, systemWords)) systemWords(words);
+	if (!buildGrid(sum, participants).write(values, words)) systemWords(words);
 	return words;
 }
 

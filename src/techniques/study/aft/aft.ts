@@ -4,6 +4,7 @@ import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/ana
 import type { Fit, HypothesisTest } from "../contract/answer.ts";
 import { alongside, pastGuards } from "../contract/composition.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { TEST_NAMES } from "../contract/testNames.ts";
 import { describeMeans } from "../regression/columnMeans.ts";
 import { errorsOf } from "../regression/glmFit.ts";
 import { MAX_GUARD_SUMS } from "../regression/guards.ts";
@@ -11,7 +12,6 @@ import { describeSolution } from "../regression/likelihood.ts";
 import { clusterGuardSums } from "../regression/localGuards.ts";
 import { MAX_NEWTON_SUMS, newtonLength, type Solution } from "../regression/newton.ts";
 import { MAX_ROBUST_SUMS } from "../regression/robustErrors.ts";
-import { TEST_NAMES } from "../released/testNames.ts";
 import { buildDesign, countGuardWords, type GuardedTimes, guardTimes } from "./design.ts";
 import type { AftSpec, Distribution } from "./keys.ts";
 import { type AftModel, buildModel, convertParameters, maximize } from "./likelihood.ts";

@@ -84,9 +84,7 @@ export function readFlow(
 		(group) => ({
 			reasons: group.map(({ index }) => reasons[index]!),
 			records: recordsIn(group),
-			...(setting.behaviors.hidesFewPersons &&
-				setting.hasPersons &&
-				isFew(group, setting) && { hasFewPersons: true as const }),
+			...(setting.hasPersons && isFew(group, setting) && { hasFewPersons: true as const }),
 		}),
 	);
 	const isHidden = exclusions.some(({ records }) => records === null);

@@ -12,7 +12,7 @@ import type { StudySetting } from "../contract/table.ts";
 import { adviseRefusal, createFinding } from "../findings/shared.ts";
 import { isRefusal } from "../findings/table.ts";
 import { findColumn } from "../formula/columns.ts";
-import { listCertifiedHidden, withoutSmallCounts } from "./countedWarnings.ts";
+import { withoutSmallCounts } from "./countedWarnings.ts";
 import { type Cohort, flowLength, readFlow, sumFlow } from "./flow.ts";
 import { valueIn, weightIn } from "./needs.ts";
 import { conditionsOf, type Selection, selectionKeys, selectionOf } from "./selection.ts";
@@ -44,26 +44,14 @@ export function withCohort(kind: AnalysisKind): KindWithCohort {
 			// With one row each, persons are independent records, and a model needs no clustered errors.
 			const hasPersons = setting.hasPersons && spec.onePerPerson === undefined;
 			const analysis = kind.exact(spec, { ...setting, hasPersons });
-			return hasCohort(spec, setting)
-				? exactOver(analysis, { spec, kind }, cohortOf(spec, setting))
-				: analysis;
+			return exactOver(analysis, { spec, kind }, cohortOf(spec, setting));
 		},
 		...(kind.private && {
-			private(spec, setting, bounds) {
-				const analysis = kind.private!(spec, setting, bounds);
-				return hasCohort(spec, setting) ? privateOver(analysis, cohortOf(spec, setting)) : analysis;
-			},
+			private: (spec, setting, bounds) =>
+				privateOver(kind.private!(spec, setting, bounds), cohortOf(spec, setting)),
 		}),
-		reveals: (spec, setting) => [
-			...kind.reveals(spec, setting),
-			...(hasCohort(spec, setting) ? flowReveals(spec) : []),
-		],
+		reveals: (spec, setting) => [...kind.reveals(spec, setting), ...flowReveals(spec)],
 	};
-}
-
-/** A modified submitter can leave out `revision`. The rows must still be those that approvers and the local trial saw. */
-function hasCohort({ where, onePerPerson }: AnalysisSpec, { behaviors }: StudySetting): boolean {
-	return behaviors.countsFlow || where !== undefined || onePerPerson !== undefined;
 }
 
 /** Approvers read the canonical text, in which layout cannot hide anything. */
@@ -98,8 +86,7 @@ function exactOver<Result extends AnalysisResult>(
 		needs: [...cohort.needs, weightIn(spec.weights ?? "weights", weights)],
 	});
 	// The flow of an analysis that excludes sites depends on its result. Room for it would lengthen an imputation's many sums.
-	const sharesRound =
-		cohort.setting.behaviors.sharesRounds && !kind.excludesSites && !("impute" in spec && spec.impute);
+	const sharesRound = !kind.excludesSites && !("impute" in spec && spec.impute);
 	const length = flowLength(weightedBy(() => new Float64Array()));
 	return {
 		maxSums: analysis.maxSums + 1,
@@ -115,16 +102,14 @@ function exactOver<Result extends AnalysisResult>(
 			// An analysis that excludes sites counts its own contributors.
 			const contributors = result.contributors ?? counted.contributors;
 			const whole = { ...result, ...counted, contributors, warnings: [...warnings, ...result.warnings] };
-			return cohort.setting.behaviors.hidesFewPersons ? hideSmallCounts(whole, cohort.setting) : whole;
+			return hideSmallCounts(whole, cohort.setting);
 		},
 	};
 }
 
 /** A field of the result can be a result with warnings of its own, as the fit of a validation is. */
 function hideSmallCounts<Result extends AnalysisResult>(result: Result, setting: StudySetting): Result {
-	const codes = listCertifiedHidden(setting.behaviors);
-	const hidden = ({ warnings }: AnalysisResult) =>
-		withoutSmallCounts({ ...result, warnings }, setting, codes);
+	const hidden = ({ warnings }: AnalysisResult) => withoutSmallCounts({ ...result, warnings }, setting);
 	const inner = Object.entries(result).flatMap(([field, value]) =>
 		Array.isArray(value?.warnings) ? [[field, { ...value, warnings: hidden(value) }]] : [],
 	);

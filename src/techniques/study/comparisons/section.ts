@@ -39,10 +39,7 @@ export function extendPresentation<Spec, Result extends ComparedFit>(
 			};
 		},
 		method: (fit, context) => [own.method(fit, context), ...describeMethods(fit, context)].join(". "),
-		diagnose: (fit, spec, behaviors) => [
-			...(own.diagnose?.(fit, spec, behaviors) ?? []),
-			...listWarnings(fit),
-		],
+		diagnose: (fit, spec, earlier) => [...(own.diagnose?.(fit, spec, earlier) ?? []), ...listWarnings(fit)],
 	};
 }
 

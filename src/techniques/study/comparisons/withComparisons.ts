@@ -77,7 +77,7 @@ export function withComparisons<Spec extends ComparedSpec, Result extends Analys
 
 /** Nothing is predicted from a further model. */
 function withoutBaseline(setting: StudySetting): StudySetting {
-	return { ...setting, behaviors: { ...setting.behaviors, estimatesBaselineHazard: false } };
+	return { ...setting, skipsBaselineHazard: true };
 }
 
 function listRevealedSums({ crude, levelCounts, subgroups }: Comparing): string[] {
@@ -112,7 +112,7 @@ function compare<Spec extends ComparedSpec, Result extends AnalysisResult & Fit>
 	const main = kind.exact(spec, setting);
 	const further = [...crude, ...subgroups].map((model) => kind.exact(model.spec, withoutBaseline(setting)));
 	return {
-		// A fit waits while another one counts, and one precise sum makes all that share its round precise.
+		// A fit waits while another one counts.
 		maxSums: main.maxSums + 1 + 2 * Math.max(0, ...further.map(({ maxSums }) => maxSums)),
 		maxLength: Math.max(main.maxLength, countsLength, 2 * sumOf(further.map(({ maxLength }) => maxLength))),
 		*steps(weights) {

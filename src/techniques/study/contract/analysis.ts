@@ -11,24 +11,19 @@ export type Steps<Sum, Result> = Generator<Sum, Result, Float64Array>;
 export interface ExactSum extends LocalValues {
 	/**
 	 * Identifies the step, so that nodes that disagree about it never add their vectors. It is hashed with the plan and
-	 * every state, so it is an identifier and not prose. Never rename a released one.
+	 * every state, so it is an identifier and not prose.
 	 */
 	readonly name: string;
 	readonly length: number;
 	/**
-	 * The expected bound on one participant's values, for all coordinates or for each. The resolution is about
-	 * span × participants / 2^31. If a value exceeds it, the sum is repeated with a wider span. `counts` are
+	 * The expected bound on one participant's values, for all coordinates or for each. The resolution is
+	 * span / 2^46 or finer. If a value exceeds it, the sum is repeated with a wider span. `counts` are
 	 * non-negative integers, and their total is exact.
 	 */
 	readonly span: "counts" | number | Float64Array;
-	/**
-	 * Refines the resolution to span × participants / 2^46, for values that cancel between participants. The sum then
-	 * takes twice its `length` of the analysis's `maxLength`. It does not apply to counts.
-	 */
-	readonly precise?: boolean;
 	/** Whether every disclosure guard of the analysis has passed, so that the cohort flow may share the round. */
 	readonly isPastGuards?: boolean;
-	/** Is called before the total is returned, if a wider span or the 64-bit ring multiplied its resolution by `factor`. */
+	/** Is called before the total is returned, with the factor that `preciseRounding` takes. A wider span raises it. */
 	widened?(factor: number): void;
 }
 

@@ -142,7 +142,7 @@ function* carry(
 		widening = factor;
 	};
 	const isMixed = other.span === "counts" && sum.span !== "counts";
-	const carried = isMixed ? { ...other, span: COUNT_SPAN, precise: true, widened } : other;
+	const carried = isMixed ? { ...other, span: COUNT_SPAN, widened } : other;
 	const joined = joinedSum([sum, carried].map((one, index) => ({ index, sum: one })));
 	const totals = yield { ...joined, name: `${sum.name} + ${other.name}`, isPastGuards: true };
 
@@ -152,7 +152,7 @@ function* carry(
 	return [own, isExact ? rest.map(Math.round) : undefined];
 }
 
-/** Bounds a precise total's error, as a share of its span. Each participant rounds to span × participants / 2^46. */
+/** Bounds a total's rounding error, as a share of its span. Each participant rounds to a step of at most span / 2^46. */
 export function preciseRounding(widening: number, organizations: number): number {
 	return (widening * organizations ** 2) / 2 ** 47;
 }
@@ -174,7 +174,6 @@ function joinedSum(
 		name: `${sums[0]!.name} and ${sums.length - 1} more`,
 		length: sums.reduce((all, { length }) => all + length, 0),
 		span: sums[0]!.span === "counts" ? "counts" : concatenated(sums.map(spanOf)),
-		precise: sums.some(({ precise }) => precise),
 		widened(factor) {
 			for (const sum of sums) sum.widened?.(factor);
 		},

@@ -7,7 +7,7 @@ export interface Counted {
 	/** The number of rows dropped for missing values. Tables hide it if it is small. */
 	readonly dropped: number;
 	readonly persons?: number;
-	/** The number of organizations with a complete record. Like `flow`, it is only in a revised exact study. */
+	/** The number of organizations with a complete record. Like `flow`, it is only in an exact study. */
 	readonly contributors?: number;
 	readonly flow?: CohortFlow;
 	/** Present if `smallLevels: merge` has merged some. Each entry's levels count as one, named as in `III + IV`. */

@@ -8,7 +8,7 @@ export interface Estimate {
 }
 
 export interface HypothesisTest {
-	/** Such as "Welch's t-test" or "log-rank". It is certified; see ../released/testNames.ts. */
+	/** Such as "Welch's t-test" or "log-rank". It is certified; see testNames.ts. */
 	readonly name: string;
 	readonly statistic: number;
 	readonly degreesOfFreedom: readonly number[];

@@ -19,7 +19,7 @@ export interface Facts {
 	readonly [name: string]: unknown;
 }
 
-/** An analysis returns a {@link Finding}. The job's view adds `message`, which is all that revisions 1 to 4 stored. */
+/** An analysis returns a {@link Finding}. The job's view adds `message`, which is all that some stored answers have. */
 export interface Warning {
 	readonly code: string;
 	readonly facts?: Facts;

@@ -27,7 +27,7 @@ export interface Coefficient extends Estimate {
 export interface Imputation {
 	readonly copies: number;
 	readonly sweeps: number;
-	/** Whether the sweeps settled before their limit. Absent before revision 3, which made five and did not check. */
+	/** Whether the sweeps settled before their limit. Some stored answers lack it. */
 	readonly hasSettled?: boolean;
 	/** Whether each organization has its own intercept in the imputation models, as it has in the analysis. */
 	readonly adjustsForSites?: boolean;
@@ -96,7 +96,7 @@ export interface GlmFit extends Fit {
 	/** The one that model errors use: a linear model's residual variance, Pearson's in a quasi or gamma family, or else 1. */
 	readonly dispersion?: number;
 	/**
-	 * Present for the quasi and gamma families. In an exact study from revision 5, it is also present for Poisson counts,
+	 * Present for the quasi and gamma families. In an exact study, it is also present for Poisson counts,
 	 * and for binomial proportions with their numbers of trials.
 	 */
 	readonly pearson?: Pearson;
@@ -110,7 +110,7 @@ export interface GlmFit extends Fit {
 	readonly randomIntercepts?: RandomIntercepts;
 	/** Present instead of `randomIntercepts` with random slopes, with two levels, or with a grouping such as `clinic:arm`. */
 	readonly varianceComponents?: VarianceComponents;
-	/** One for each group whose clusters have public names, from revision 5. */
+	/** One for each group whose clusters have public names. */
 	readonly clusterEffects?: readonly ClusterEffects[];
 	/** With `strata(site())`, the number of organizations that have an intercept of their own. None is among the coefficients. */
 	readonly siteStrata?: number;
@@ -186,7 +186,7 @@ export interface CoxFit extends Fit {
 	readonly concordance?: number;
 	readonly tests?: readonly HypothesisTest[];
 	readonly proportionalHazards?: ProportionalHazards;
-	/** Present from revision 5, unless the model has too many strata or imputed copies. */
+	/** Present unless the model has too many strata or imputed copies. */
 	readonly baselineHazard?: FittedBaseline;
 	/** Those of the key `times` that passed the guards. */
 	readonly times?: readonly number[];

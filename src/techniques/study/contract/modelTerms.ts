@@ -1,4 +1,4 @@
-/** What an answer says about the terms of a formula. Answers of release 0.3 have none of it. */
+/** What an answer says about the terms of a formula. Some stored answers have none of it. */
 import type { Estimate, HypothesisTest } from "./estimates.ts";
 
 export interface ModelTerms {
@@ -7,7 +7,7 @@ export interface ModelTerms {
 	readonly splines?: readonly SplineTerm[];
 	/** The linear predictor of a row is the sum of each coefficient times its column, plus the offset. */
 	readonly predictor?: { readonly columns: readonly Expression[]; readonly offset?: Expression };
-	/** From revision 5, in an exact fit without imputation: the numeric columns whose means follow from those of the terms. */
+	/** In an exact fit without imputation: the numeric columns whose means follow from those of the terms. */
 	readonly means?: readonly ColumnMean[];
 }
 

@@ -5,8 +5,8 @@ import type { CsvValue } from "#src/csv.ts";
 import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import type { JobOutcome, ResultSection } from "#src/jobs/results/presentation.ts";
 import type { PrintedCounts, Rules } from "./printedCounts.ts";
-import type { Behaviors } from "./revisions.ts";
 import type { AnalysisSpec, ClusterUse } from "./spec.ts";
+import type { EarlierStudy } from "./table.ts";
 
 export interface ColumnLabels {
 	readonly label: string | undefined;
@@ -55,7 +55,7 @@ export interface KindPresentation<Spec, Result> {
 	/** Returns warnings that only its section shows. */
 	sectionWarnings?(result: Result, context: Context): AnswerWarning[];
 	/** Returns warnings that follow from the result's numbers. Callers get them with those of the certified answer. */
-	diagnose?(result: Result, spec: Spec, behaviors: Behaviors): AnswerWarning[];
+	diagnose?(result: Result, spec: Spec, earlier?: EarlierStudy): AnswerWarning[];
 	/** Orders the parts that belong to organizations by their names, instead of their peer ids. */
 	sortSites?(result: Result, context: Context): Result;
 }

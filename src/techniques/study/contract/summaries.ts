@@ -47,7 +47,7 @@ export interface KaplanMeier extends CurveAnalysis {
 	readonly logRank?: HypothesisTest;
 	/** Present if the log-rank test is stratified, by these columns. The curves are not. */
 	readonly strata?: readonly string[];
-	/** Compares one minus the survival at each of `times`. Present with several groups, in an exact study from revision 5. */
+	/** Compares one minus the survival at each of `times`. Present with several groups, in an exact study. */
 	readonly riskContrasts?: readonly GroupContrast[];
 	/** Present with `restrictedMean`. A group whose follow-up ends earlier has null. */
 	readonly restrictedMeans?: GroupComparison;

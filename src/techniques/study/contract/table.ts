@@ -1,6 +1,5 @@
 /** The columns of a study: what every participant knows about them, and one participant's values. */
 import type { StudyPredictions } from "./predictions.ts";
-import type { Behaviors } from "./revisions.ts";
 
 /** A feature or the label, as the public schema describes it. */
 export type StudyColumn = { readonly name: string } & (
@@ -48,6 +47,12 @@ export interface StudyTable {
 	readonly organization: number;
 }
 
+/** What readers must know about a stored study. src/jobs/stored/studies.ts describes each field. */
+export interface EarlierStudy {
+	readonly clampedTimes: boolean;
+	readonly showedFewMissing: boolean;
+}
+
 /** The public facts from which every participant derives the same analyses. */
 export interface StudySetting {
 	readonly columns: readonly StudyColumn[];
@@ -65,17 +70,22 @@ export interface StudySetting {
 	readonly predictions?: StudyPredictions | undefined;
 	/** The fewest records or persons that a revealed sum may single out. */
 	readonly smallestCell: number;
-	/** Those of the job's revision and mode. */
-	readonly behaviors: Behaviors;
-	/** True if the job imputes and was signed before revision 3. It keeps its plan and statement, but cannot run. */
-	readonly hasFixedSweeps?: boolean;
+	/**
+	 * Whether numbers and dates are clamped to their bounds. A private study scales its sums by the bounds, so it must
+	 * clamp. An exact one uses the values as recorded.
+	 */
+	readonly clampsValues: boolean;
+	/** Present only while a study that an earlier version computed is shown, applied or compared. */
+	readonly earlier?: EarlierStudy | undefined;
+	/** True for a Cox model from which nothing is predicted. */
+	readonly skipsBaselineHazard?: boolean;
 	/** The number of the study's analyses that impute. They share the room in its state. The default is 1. */
 	readonly imputingAnalyses?: number;
 	/** The groups of levels that the pooled counts have merged, by the name of a formula's factor or of `by`. */
 	readonly merges?: ReadonlyMap<string, readonly (readonly string[])[]>;
 	/**
-	 * Returns the sets of a tabulated column's levels whose totals the study can show, as indices. It is absent if the
-	 * revision's tables ignore those.
+	 * Returns the sets of a tabulated column's levels whose totals the study can show, as indices. Without it, a
+	 * table ignores those.
 	 * @param units the units with each level, which decide the merges of `smallLevels`
 	 */
 	listMergedLevels?(

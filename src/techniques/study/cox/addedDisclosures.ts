@@ -1,7 +1,7 @@
 /** What the keys `times`, `competing`, `splitAt` and the transform `km` add to a Cox model's disclosure statement and to its local trial. */
 import type { Quantity, Summed } from "../contract/summed.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { nameLevel } from "../released/trialNames.ts";
+import { nameLevel } from "../contract/trialNames.ts";
 import { summedModel } from "../summedSets.ts";
 import { type CompetingEvents, findCompetingEvents } from "../survival/competingEvents.ts";
 import { coxDesignOf } from "../survival/coxModel.ts";

@@ -83,9 +83,7 @@ export function listFitSums(spec: CoxSpec, setting: StudySetting): string[] {
 	return [
 		...guardsReveal(spec, setting),
 		`the numbers of events and of persons with one${weighted}`,
-		...(setting.behaviors.readsRecordedTimes
-			? ["the numbers of times that are negative or above their bound"]
-			: []),
+		"the numbers of times that are negative or above their bound",
 		...(hasStart(parseFormula(spec.formula).response)
 			? ["the number of starts that are negative, above their bound or not before their stop"]
 			: []),
@@ -111,12 +109,6 @@ export function listFitSums(spec: CoxSpec, setting: StudySetting): string[] {
 								"the number of pairs of records whose order of events is known, and of those that the model orders correctly",
 								"how many participants stream their records, in which case the numbers of pairs cover only the others, possibly one organization",
 							]),
-					// Since revision 4 it goes on contributing, and ../disclosure.ts states what that shows.
-					...(setting.behaviors.containsStreamingLimits
-						? []
-						: [
-								"whether a participant that streams has too many distinct event times, because it then stops contributing",
-							]),
 					"the totals of one organization, if no other has events",
 					"possibly single records' values, if few records, or few with some level, are at risk at an event of their own organization and stratum (only those enter the fit, while the guards count all records), or if an organization has very few records or events and the others subtract their parts",
 				]),
@@ -125,7 +117,7 @@ export function listFitSums(spec: CoxSpec, setting: StudySetting): string[] {
 
 /** The sums of survival/baselineIntervals.ts and survival/baselineHazard.ts. */
 function listBaselineSums(spec: CoxSpec, setting: StudySetting): string[] {
-	if (!setting.behaviors.estimatesBaselineHazard) return [];
+	if (setting.skipsBaselineHazard) return [];
 	const { smallestCell } = setting;
 	if (spec.step !== undefined) return ["the baseline hazard in each interval, which follows from these sums"];
 	if (planBaseline(coxModelOf(spec, setting), countCopies(spec)) === undefined) return [];

@@ -6,8 +6,8 @@ import { parseFormula } from "../formula/parse.ts";
 import { hasStart } from "../formula/response.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
 
-const OLDER_REVISION =
-	"Studies before revision 5 have no baseline hazard. To get absolute risks, run the study again with `revision: 5`, which needs version 0.5.0 at every member.";
+const NOT_STORED =
+	"An earlier version computed this study, without a baseline hazard. To get absolute risks, run the study again.";
 const NOT_ESTIMATED =
 	"The study could not estimate a baseline hazard. To get absolute risks, use fewer strata or imputed copies, give the time variable a finite upper bound, set a `horizon`, or set `baseline: common` with a `step`.";
 const STRATA =
@@ -26,9 +26,13 @@ export const coxAsModel: KindModel<CoxSpec, CoxFit> = {
 		const baseline = fit.baselineHazard?.strata.some(({ times }) => times.length > 0)
 			? fit.baselineHazard
 			: undefined;
-		const remedy = setting.behaviors.estimatesBaselineHazard ? NOT_ESTIMATED : OLDER_REVISION;
 		return {
-			outcome: { link: "hazard", baseline, horizon: spec.horizon, remedy },
+			outcome: {
+				link: "hazard",
+				baseline,
+				horizon: spec.horizon,
+				remedy: setting.earlier ? NOT_STORED : NOT_ESTIMATED,
+			},
 			notes: baseline
 				? [
 						...describeBaseline(fit, spec, setting),

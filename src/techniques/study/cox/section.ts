@@ -1,6 +1,5 @@
 /** The section and the methods sentence of a Cox model. */
 
-import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import { listText } from "#src/jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { CoxFit } from "../contract/answer.ts";
@@ -14,7 +13,6 @@ import {
 	horizonText,
 } from "../presentation/fitSection.ts";
 import { listModelEvents } from "../presentation/groupCounts.ts";
-import { listLateEventWarnings } from "../presentation/lateEvents.ts";
 import { testText } from "../presentation/numbers.ts";
 import { diagnoseRidge } from "../presentation/ridgeWarning.ts";
 import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
@@ -44,8 +42,7 @@ export const coxPresentation: KindPresentation<CoxSpec, CoxFit> = {
 	},
 	method: (fit, context) => `fitted ${coxText(fit, context)}${describePeriods(fit)}${fitText(fit, context)}`,
 	statesEvents: true,
-	sectionWarnings: (_, context) => listLateEventWarnings(context),
-	diagnose: (fit, spec) => [...diagnoseRidge(fit, spec), ...diagnoseBaseline(fit)],
+	diagnose: diagnoseRidge,
 	sortSites: sortSiteCoefficients,
 };
 
@@ -54,19 +51,9 @@ export const coxCells: SmallCells<CoxFit> = {
 	hideFields: () => ({}),
 };
 
-/** A private fit before revision 5 has this warning. Later ones group the times. */
+/** Only a stored private fit can have this warning. New ones group the times. */
 function assumesPowerOfTime({ warnings }: CoxFit): boolean {
 	return warnings.some(({ code }) => code === "study.piecewise_exponential");
-}
-
-/** An answer does not show the shape of the hazard, so every fit that assumed one gets the warning. */
-function diagnoseBaseline(fit: CoxFit): AnswerWarning[] {
-	if (!assumesPowerOfTime(fit)) return [];
-	const message =
-		"This fit used the private survival model of versions before 0.5.0, which studies use until every member has upgraded. " +
-		"If most events occur early in a long follow-up, its hazard ratios can be far too large, and its intervals can miss the true values. " +
-		"Check the Kaplan-Meier curves for a plateau, and repeat the fit once every member has upgraded, or use exact mode.";
-	return [{ code: "study.baseline_bias", message }];
 }
 
 function baselineText({ method, clusterStrata, intervals }: CoxFit): string {

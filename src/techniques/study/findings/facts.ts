@@ -1,6 +1,6 @@
 /**
- * The facts of each finding that the built-in analyses share. From revision 5 they are part of the certified state, so
- * renaming a released key or fact splits a federation. To add one, see ../README.md.
+ * The facts of each finding that the built-in analyses share. They are part of the certified state, so stored answers
+ * hold their keys and facts. To add one, see ../README.md.
  */
 import { z } from "zod";
 import { findingSchema, type Sentences } from "./table.ts";
@@ -143,7 +143,6 @@ const FIT_FACTS = {
 };
 
 const COHORT_FACTS = {
-	"study.outside_bounds/clamped": { column },
 	"study.outside_bounds/category": { column },
 	"study.outside_bounds/listed": { column },
 	"study.outside_bounds/number": { column, formsGroups: flag },
@@ -220,7 +219,7 @@ const TABLE_ONE_FACTS = {
 	"study.disclosive/table_cohort": { smallestCell },
 	"study.disclosive/table_site": { subject, smallestCell },
 	"study.disclosive/table_group": { subject, groups: names, smallestCell, canMerge },
-	"study.withheld/few_values": { smallestCell, guardsMissing: flag },
+	"study.withheld/few_values": { smallestCell, guardsMissing: z.literal(true) },
 	"study.withheld/rare_value": { smallestCell },
 	"study.withheld/small_level": { smallestCell },
 	"study.fisher_too_large": { column },
@@ -238,12 +237,10 @@ const IMPUTATION_FACTS = {
 	"study.imputed_strong_effect": { columns: names },
 	"study.imputed_outside": {},
 	"study.unsupported/streamed_persons": {},
-	"study.unsupported/fixed_sweeps": {},
 };
 
 const NOISE_FACTS = {
 	"study.too_few_records/noise": {},
-	"study.piecewise_exponential": {},
 	"study.grouped_times": { intervals: number },
 	/** `limit` has two significant digits. Only a model of counts has `countFloor`. */
 	"study.cut_residuals": { limit: number, countFloor: number.optional() },
@@ -263,7 +260,7 @@ const NOISE_FACTS = {
 	"study.noisy_curves": {
 		noise: number,
 		end: number,
-		negativeTimes: z.enum(["impossible", "dropped", "zero"]),
+		negativeTimes: z.enum(["impossible", "dropped"]),
 	},
 	"study.small_groups/curves": { groups: names },
 	"study.noisy_table": { noise: number },

@@ -48,22 +48,21 @@ export const NO_FAULTS: TimeFaults = {
 };
 
 /**
- * Each row's values depend on that row alone, so a private analysis keeps its sensitivity. A study without a revision
- * clamps its times, as its participants that run release 0.3 do.
+ * Each row's values depend on that row alone, so a private analysis keeps its sensitivity.
  * @param hasGrid whether the times are summed on a public grid, which ends at their upper bound
  */
 export function followUpOf(
 	time: Time,
 	event: Values,
-	{ behaviors }: StudySetting,
+	{ clampsValues, earlier }: StudySetting,
 	hasGrid: boolean,
 ): FollowUp {
-	if (!behaviors.readsRecordedTimes)
-		return { time: time.values, event, faults: NO_FAULTS, isCensoredAtBound: true };
+	// The local trial must find the rows that a stored study has summed.
+	if (earlier?.clampedTimes) return { time: time.values, event, faults: NO_FAULTS, isCensoredAtBound: true };
 
 	const [, upper] = time.bounds;
 	const recorded: Values = (table) => time.values({ ...table, values: table.codes });
-	const isCensoredAtBound = hasGrid || !behaviors.keepsOutsideValues;
+	const isCensoredAtBound = hasGrid || clampsValues;
 	const end = isCensoredAtBound ? upper : Number.POSITIVE_INFINITY;
 	return {
 		time: (table) => recorded(table).map((value) => (value < 0 ? Number.NaN : Math.min(value, end))),

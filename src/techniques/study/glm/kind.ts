@@ -93,8 +93,7 @@ export const glmKind = withComparisons(
 
 function describeDispersionSums(spec: StatedGlm, setting: StudySetting): string[] {
 	if (hasScale(spec.family)) return describeScaleSums(withFamily(spec, setting), setting);
-	if (!setting.behaviors.measuresDispersion) return [];
-	const sums = countDispersionSums(withFamily(spec, setting).family, glmDesign(spec, setting), setting);
+	const sums = countDispersionSums(withFamily(spec, setting).family, glmDesign(spec, setting));
 	return sums > 0 ? [describeDispersionSum(setting)] : [];
 }
 

@@ -3,7 +3,6 @@
 import { listText } from "#src/jobs/results/methods.ts";
 import type { Specification } from "#src/jobs/specification.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
-import { findBehaviors } from "../contract/revisions.ts";
 import { kindOf } from "../job/analyses.ts";
 import { withLabeledWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
@@ -28,7 +27,7 @@ export function isHeldWhole(spec: Specification): boolean {
 }
 
 function announcesHolds(spec: Specification): spec is ResolvedStudyJob {
-	return isExactStudy(spec) && findBehaviors(spec).runsInParts && spec.partOf === undefined;
+	return isExactStudy(spec) && spec.partOf === undefined;
 }
 
 /** Returns the ascending indices that are not among `some`. */

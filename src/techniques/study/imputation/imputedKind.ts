@@ -16,7 +16,7 @@ import { averageDispersions } from "../regression/dispersion.ts";
 import { poolBaselines } from "../survival/baselineHazard.ts";
 import { type Completed, completedCopies } from "./chain.ts";
 import { DEFAULT_MAX_SWEEPS, type Imputing, imputeKey, imputingOf } from "./imputeKey.ts";
-import { chainLength, fixedLimits, limitsOf } from "./limits.ts";
+import { chainLength, limitsOf } from "./limits.ts";
 import { pooledTable } from "./rubin.ts";
 import {
 	MAX_SURVEY_SUMS,
@@ -44,7 +44,6 @@ const REVEALED = [
 	"whether an organization streams records that name persons",
 ];
 
-/** Since revision 3. The statement of an earlier study stays as it was approved. */
 function revealedBySweeps(maxSweeps = DEFAULT_MAX_SWEEPS): string[] {
 	return [
 		`those sums of products for each imputed copy in each of up to ${maxSweeps} sweeps, on the scale of the model's logarithms and square roots; they differ only in the records that have one column and lack another, however few, so comparing them can reveal those records' other values, more easily with more sweeps`,
@@ -83,7 +82,7 @@ export function withImputation<Spec extends AnalysisSpec, Result extends AnyFit>
 		},
 		reveals(spec, setting) {
 			const imputing = imputingOf(spec);
-			const bySweeps = setting.hasFixedSweeps ? [] : revealedBySweeps(imputing?.maxSweeps);
+			const bySweeps = revealedBySweeps(imputing?.maxSweeps);
 			return [...kind.reveals(spec, setting), ...(imputing ? REVEALED.toSpliced(2, 0, ...bySweeps) : [])];
 		},
 	};
@@ -148,9 +147,7 @@ function imputedFit<Result extends AnyFit>(
 ): ExactAnalysis<Result> {
 	const { columns, setting } = subject;
 	const maxLength = Math.max(surveyLength(subject), chainLength(columns, copies), copies * fit.maxLength);
-	const limits = setting.hasFixedSweeps
-		? fixedLimits(columns)
-		: limitsOf(columns, maxSweeps, maxLength * (setting.imputingAnalyses ?? 1));
+	const limits = limitsOf(columns, maxSweeps, maxLength * (setting.imputingAnalyses ?? 1));
 	return {
 		// A copy's fit may wait while another one counts.
 		maxSums: MAX_SURVEY_SUMS + limits.maxSums + Math.ceil(1.25 * fit.maxSums),
@@ -164,7 +161,6 @@ function imputedFit<Result extends AnyFit>(
 					warnings: [...complete.warnings, ...surveyed.warnings, createFinding("study.not_imputed/nothing")],
 				};
 			}
-			if (setting.hasFixedSweeps) throw createRefusal("study.unsupported/fixed_sweeps");
 
 			const completed = yield* completedCopies(surveyed, copies, limits);
 			const fits = yield* completed.onEachCopy(() => fit.steps());

@@ -18,12 +18,6 @@ export interface Limits {
 	readonly maxSums: number;
 }
 
-/** Returns the limits in a study that was signed before revision 3. Its plan must stay what its participants agreed on. */
-export function fixedLimits(columns: readonly StudyColumn[]): Limits {
-	const categories = columns.filter(levelCodes).length;
-	return { maxSweeps: MIN_SWEEPS, maxSums: MIN_SWEEPS * columns.length + (FIRST_STEPS - 1) * categories };
-}
-
 /**
  * @param maxSweeps the job's, if it sets any
  * @param roundValues the length of the analysis's longest sum, times the number of the study's analyses that impute
@@ -37,7 +31,9 @@ export function limitsOf(
 	const sumsFor = (sweeps: number) => (FIRST_STEPS + sweeps) * columns.length + 1;
 	if (maxSweeps !== undefined) return { maxSweeps, maxSums: sumsFor(maxSweeps) };
 
-	const affordable = fixedLimits(columns).maxSums + Math.floor(SPARE_VALUES / roundValues);
+	const categories = columns.filter(levelCodes).length;
+	const guaranteed = MIN_SWEEPS * columns.length + (FIRST_STEPS - 1) * categories;
+	const affordable = guaranteed + Math.floor(SPARE_VALUES / roundValues);
 	return { maxSweeps: DEFAULT_MAX_SWEEPS, maxSums: Math.min(sumsFor(DEFAULT_MAX_SWEEPS), affordable) };
 }
 

@@ -14,12 +14,6 @@ import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec, WithWeights } from "../contract/kind.ts";
 import { withModelColumns } from "../contract/predictions.ts";
-import {
-	findBehaviors,
-	findReleasedRevision,
-	type ReleasedRevision,
-	type RevisedJob,
-} from "../contract/revisions.ts";
 import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import {
 	columnOf,
@@ -32,13 +26,7 @@ import { listMergedLevels, listUses } from "../recoding/mergesOfColumns.ts";
 import { analysisLabel } from "./analysisText.ts";
 import { findWeightSource, KINDS } from "./kinds.ts";
 import { readLabels } from "./labels.ts";
-import {
-	boundsOf,
-	hasFixedSweeps,
-	imputingAnalyses,
-	type ResolvedStudyJob,
-	type StudyJob,
-} from "./studyJob.ts";
+import { boundsOf, imputingAnalyses, type ResolvedStudyJob, type StudyJob } from "./studyJob.ts";
 
 export type BuiltAnalysis = {
 	readonly spec: AnalysisSpec;
@@ -55,8 +43,6 @@ export interface Study {
 	readonly analyses: readonly BuiltAnalysis[];
 	/** The columns that any analysis reads. */
 	readonly columns: readonly StudyColumn[];
-	/** Present if the final state holds the sentences of this revision instead of findings. */
-	readonly releasedRevision?: ReleasedRevision | undefined;
 }
 
 /** The most values that all analyses together may add in one round. */
@@ -115,19 +101,18 @@ export function studyOf(job: ResolvedStudyJob, organizations: readonly string[] 
 	});
 	// A bad label must refuse the job now, and not the presentation of its answer.
 	readLabels(job, setting);
-	const values = analyses.reduce((sum, { analysis }) => sum + analysis.maxLength, 0);
-	if (values > MAX_VALUES)
-		throw new AlthingError(
-			"job.invalid",
-			`The analyses need to sum ${values} values in one round, and the limit is ${MAX_VALUES}. Use fewer analyses, terms or time intervals.`,
-			{ key: "analyses" },
-		);
 	return {
 		setting,
 		analyses,
-		releasedRevision: findReleasedRevision(job),
 		columns: [...new Set(analyses.flatMap(({ columns }) => columns))],
 	};
+}
+
+/** Returns why the analyses do not fit in one round, if they do not. */
+export function explainOversize({ analyses }: Study): string | undefined {
+	const values = analyses.reduce((sum, { analysis }) => sum + analysis.maxLength, 0);
+	if (values <= MAX_VALUES) return undefined;
+	return `The analyses need to sum ${values} values in one round, and the limit is ${MAX_VALUES}. Use fewer analyses, terms or time intervals.`;
 }
 
 function built(job: ResolvedStudyJob, index: number, setting: StudySetting): BuiltAnalysis {
@@ -138,9 +123,6 @@ function built(job: ResolvedStudyJob, index: number, setting: StudySetting): Bui
 			"job.invalid",
 			"A column has the same name, so `weights` could mean either. Rename the analysis.",
 		);
-	// The answer of a released revision would lack the warning that names the merged levels.
-	if (spec.smallLevels !== undefined && findReleasedRevision(job) !== undefined)
-		throw new AlthingError("job.invalid", "`smallLevels` needs revision 5. Set `revision: 5`.");
 	const weightsFrom = weightSource(spec, job.analyses.slice(0, index), setting);
 	if (weightsFrom !== undefined) requireWithin(spec, job.analyses[weightsFrom]!, setting);
 	const mode =
@@ -173,12 +155,13 @@ function weightSource(
 
 /** Lists the features in the order of the records' codes, then the unlisted clusters, and the label if there is one. */
 export function settingOf(
-	job: Pick<ResolvedStudyJob, "analyses"> &
-		RevisedJob &
-		Partial<Pick<ResolvedStudyJob, "levels" | "smallestCell" | "predictions" | "partOf">> & {
+	job: Pick<ResolvedStudyJob, "analyses"> & { readonly privacy: { readonly mechanism: string } } & Partial<
+			Pick<ResolvedStudyJob, "levels" | "smallestCell" | "predictions" | "partOf">
+		> & {
 			readonly data: Pick<ResolvedStudyJob["data"], "description">;
 		},
 	organizations: readonly string[] = PLACEHOLDERS,
+	clampsValues = job.privacy.mechanism !== "none",
 ): StudySetting {
 	const schema = job.data.description;
 	if ("heldBy" in schema.features)
@@ -187,10 +170,9 @@ export function settingOf(
 			`The records of "${schema.name}" are loaded by a trainer and not by the node, so a study cannot read them. Register the table with the node.`,
 			{ key: "data.set" },
 		);
-	const behaviors = findBehaviors(job);
 	const all = readableColumns(withClusterColumns(withModelColumns(schema, job.predictions)));
 	const plain = all.flatMap((column) => (isEmbedded(column) ? [] : studyColumn(column)));
-	const columns = withListedLevels(behaviors.keepsOutsideValues ? plain.map(liftClamp) : plain, job.levels);
+	const columns = withListedLevels(clampsValues ? plain : plain.map(liftClamp), job.levels);
 	const setting: StudySetting = {
 		columns,
 		...(columns.length < all.length && { recordColumns: all.map(({ name }) => name) }),
@@ -200,14 +182,8 @@ export function settingOf(
 		organizations,
 		predictions: job.predictions,
 		smallestCell: job.smallestCell ?? DEFAULT_SMALLEST_CELL,
-		behaviors,
-		hasFixedSweeps: hasFixedSweeps(job),
+		clampsValues,
 		imputingAnalyses: imputingAnalyses(job),
-	};
-	if (!behaviors.hidesMergedLevels) return setting;
-
-	return {
-		...setting,
 		listMergedLevels(column, units) {
 			// A part lacks the analyses that wait, and those may merge any levels.
 			if (job.partOf !== undefined) return [[...column.levels.keys()]];
@@ -221,6 +197,16 @@ export function settingOf(
 			return listMergedLevels({ schema, setting, registered, uses }, column, units);
 		},
 	};
+	return setting;
+}
+
+/** Returns the setting of an exact job that clamps its values, and whose tables ignore merged levels. */
+export function buildClampingSetting(
+	job: Parameters<typeof settingOf>[0],
+	organizations?: readonly string[],
+): StudySetting {
+	const { listMergedLevels: _, ...setting } = settingOf(job, organizations, true);
+	return setting;
 }
 
 /** Every number needs bounds, so they may be only the usual range, as those of a REDCap dictionary are. */

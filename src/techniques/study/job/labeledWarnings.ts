@@ -1,8 +1,8 @@
 /** The list of warnings at the top of a study's answer, which repeats those of its analyses. */
 import { warningsField } from "#src/jobs/results/answerWarnings.ts";
+import { readAnalysisIndex } from "#src/jobs/stored/studyAnswers.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer, type StudyWarning } from "../contract/answer.ts";
 import { describeFinding } from "../findings/shared.ts";
-import { readAnalysisIndex } from "../released/readAnswer.ts";
 import { analysisLabel } from "./analysisText.ts";
 
 /** Keeps the first of the warnings with the same message. */

@@ -16,11 +16,13 @@ import { waitingKeys } from "#src/jobs/keys/waitingKeys.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import { predictionsKey } from "../contract/predictions.ts";
-import { findBehaviors, REVISIONS, type RevisedJob } from "../contract/revisions.ts";
 import { MAX_LEVELS } from "../formula/columns.ts";
 import { KINDS } from "./kinds.ts";
 import { labelsKey } from "./labels.ts";
 import { MAX_ANALYSES } from "./limits.ts";
+
+/** Every new study is signed with it, which tells it from the stored studies of earlier versions. */
+export const REVISION = 5;
 
 const exact = z.strictObject({
 	mechanism: z
@@ -87,11 +89,11 @@ export const studyJobSchema = z.strictObject({
 			"The minimum number of records or persons in any group, level or cell of an exact study. The default is the charter's minimum, or 10 if the charter sets none. Members refuse a lower value.",
 		),
 	revision: z
-		.literal(REVISIONS)
+		.literal([1, 2, 3, 4, REVISION])
 		.optional()
-		.describe(
-			"The version of the study's computations. The node fills in the newest one that all members support. Revision 5 needs the capability `edition-5`; in an exact study, it checks counts for overdispersion and does not clamp values to their bounds. Revision 4 needs `true-centres`, is only for exact studies, and hides more small counts than earlier ones. A new study that imputes needs at least revision 3, which needs `settled-imputation`. Revision 2 needs `revised-studies`. Write 4 or 5 to require at least that revision.",
-		),
+		.describe("The version of the study's computations, which the node fills in. There is only one.")
+		// Stored studies have these values, and `requireCurrentRevision` refuses them in a new one.
+		.meta({ refusedValues: [1, 2, 3, 4] }),
 	partOf: z
 		.strictObject({
 			job: z
@@ -131,11 +133,6 @@ export type StudyPrivacy = z.infer<typeof noised>;
 
 export function imputingAnalyses({ analyses }: Pick<StudyJob, "analyses">): number {
 	return analyses.filter((spec) => "impute" in spec && spec.impute).length;
-}
-
-/** Whether an earlier build signed the job, and would impute in five sweeps by copying donors' values. */
-export function hasFixedSweeps(job: Pick<StudyJob, "analyses"> & RevisedJob): boolean {
-	return imputingAnalyses(job) > 0 && !findBehaviors(job).settlesImputation;
 }
 
 /** Returns undefined unless the unit of privacy is the person. */

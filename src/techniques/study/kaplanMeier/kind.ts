@@ -4,7 +4,6 @@ import { levelIn, valueIn, weightIn } from "../cohort/needs.ts";
 import { refuseExactKey } from "../contract/addedKeys.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
 import type { AnalysisKind, Need, SumsItem } from "../contract/kind.ts";
-import type { StudySetting } from "../contract/table.ts";
 import { foreseeKaplanMeier, privateKaplanMeier } from "../privateSurvival/privateKaplanMeier.ts";
 import { listCurveSets } from "../summedSets.ts";
 import { curveFindings } from "../survival/findings.ts";
@@ -40,8 +39,7 @@ export const kaplanMeierKind: AnalysisKind<KaplanMeierSpec, KaplanMeier> = {
 	},
 	findings: curveFindings,
 	foresee: foreseeKaplanMeier,
-	reveals: (spec, setting) =>
-		curvesReveal(spec, setting, `whether it ended in ${spec.event} or was censored`),
+	reveals: (spec) => curvesReveal(spec, `whether it ended in ${spec.event} or was censored`),
 	disclosedAs: CURVE_SUMS,
 	summed: (spec, setting) => listCurveSets(spec, setting, survivalRecordsOf),
 	smallCells: kaplanMeierCells,
@@ -72,7 +70,6 @@ export function curveNeeds({
  */
 export function curvesReveal(
 	{ time, by: column, strata = [], step, horizon, weights }: CurveKeys,
-	{ behaviors }: StudySetting,
 	status: string,
 ): string[] {
 	const by = column && [column, strata].flat().join(" by ");
@@ -91,6 +88,6 @@ export function curvesReveal(
 					"the mean and the variance of each group's weights, even if they are so uneven that the curves are refused",
 					"the sum of the weights, and of their squares, over the records with the same time, status and group. Where these are one or two, as is usual, that is each one's weight, and a propensity weight can give away the values that it was computed from",
 				]),
-		`the numbers of persons, of incomplete records, of times off the grid${behaviors.readsRecordedTimes ? ", of negative times" : ""} and of values outside each column's bounds`,
+		"the numbers of persons, of incomplete records, of times off the grid, of negative times and of values outside each column's bounds",
 	];
 }

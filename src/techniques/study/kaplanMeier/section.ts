@@ -17,7 +17,6 @@ import {
 } from "../presentation/context.ts";
 import { tabulateContrasts, tabulateEstimates } from "../presentation/contrastTables.ts";
 import { listCurveCounts } from "../presentation/groupCounts.ts";
-import { listLateEventWarnings } from "../presentation/lateEvents.ts";
 import {
 	countText,
 	decimalsOf,
@@ -43,7 +42,6 @@ export const kaplanMeierPresentation: KindPresentation<KaplanMeierSpec, KaplanMe
 	plainName: () => "survival curves",
 	section: survivalSection,
 	method: survivalMethod,
-	sectionWarnings: (_, context) => listLateEventWarnings(context),
 	sortSites: (result, context) => ({ ...result, curves: sortGroups(result.curves, result.by, context) }),
 };
 

@@ -91,7 +91,7 @@ function* stepsOf(
 			: {
 					site,
 					...countsOf([values]),
-					...omissionsIn(values, design, setting),
+					...omissionsIn(values, design),
 					...readPearson(values, design),
 				};
 	});
@@ -141,7 +141,7 @@ function* stepsOf(
  * is its first level that any site can use.
  */
 function* surveySites(design: Design, setting: StudySetting, weights: RowWeights | undefined) {
-	const { smallestCell, behaviors } = setting;
+	const { smallestCell } = setting;
 	const { columns, factors } = design;
 	const partitions = factorPartitions(design).slice(0, factors.length);
 	const faults = design.time?.faults ?? NO_FAULTS;
@@ -179,9 +179,7 @@ function* surveySites(design: Design, setting: StudySetting, weights: RowWeights
 	];
 	// A factor that every site omits must not keep the others from finding their references.
 	const all = usable.map((sites) => sites.map(() => 1));
-	const counts = usable.map((sites, f) =>
-		!behaviors.keepsSmallSites || referencesUnder(design, all.with(f, sites)) ? sites : all[f]!,
-	);
+	const counts = usable.map((sites, f) => (referencesUnder(design, all.with(f, sites)) ? sites : all[f]!));
 	return { references: referencesUnder(design, counts) ?? design.references, warnings };
 }
 
@@ -217,11 +215,11 @@ function* ownValues(model: OwnModel): Steps<ExactSum, number[]> {
 	}
 }
 
-function omissionsIn(values: Float64Array, { terms }: Design, { behaviors }: StudySetting) {
+function omissionsIn(values: Float64Array, { terms }: Design) {
 	const labels = terms.flatMap(({ label }, j) =>
 		values[FIRST_ESTIMATE + 2 * j + 1] === OMITTED ? label : [],
 	);
-	return behaviors.keepsSmallSites && labels.length > 0 ? { notAdjustedFor: [...new Set(labels)] } : {};
+	return labels.length > 0 ? { notAdjustedFor: [...new Set(labels)] } : {};
 }
 
 function omissionWarnings(sites: readonly FittedSite[], advice: readonly Finding[]): Finding[] {
@@ -257,10 +255,8 @@ function pooledAdvice(
 	];
 }
 
-function valuesPerSite({ type, design }: SiteModel, setting: StudySetting): number {
-	return (
-		FIRST_ESTIMATE + 2 * design.terms.length + PEARSON_VALUES * countDispersionSums(type, design, setting)
-	);
+function valuesPerSite({ type, design }: SiteModel, _setting: StudySetting): number {
+	return FIRST_ESTIMATE + 2 * design.terms.length + PEARSON_VALUES * countDispersionSums(type, design);
 }
 
 function writePearson({ degreesOfFreedom, statistic, standardError }: Pearson): number[] {

@@ -31,10 +31,9 @@ export interface OwnFit {
 
 /** @throws AlthingError with a `study.` code if the site has no comparable estimate that passes the guards */
 export function* fitOwnRecords(model: OwnModel): Steps<ExactSum, OwnFit> {
-	const { design, setting, type } = model;
+	const { design, type } = model;
 	// Without an intercept, removing a term changes how the other factors are coded.
-	if (!setting.behaviors.keepsSmallSites || !(design.hasIntercept || type === "cox"))
-		return yield* fitAllTerms(model);
+	if (!(design.hasIntercept || type === "cox")) return yield* fitAllTerms(model);
 
 	const units = yield* countLevels(design, model.weights);
 	if (units.some((levels) => levels.every((count) => count === 0))) return yield* fitAllTerms(model);

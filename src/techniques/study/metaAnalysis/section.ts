@@ -38,10 +38,8 @@ export const metaAnalysisPresentation: KindPresentation<MetaAnalysisSpec, MetaAn
 	section: metaAnalysisSection,
 	method: (result, context) =>
 		metaAnalysisText(result, context, horizonText(context) + fitText(result, context)),
-	diagnose: (result, spec, behaviors) =>
-		result.pooled.length === 0
-			? []
-			: diagnoseDispersion({ ...result, family: result.model }, spec, behaviors),
+	diagnose: (result, spec, earlier) =>
+		result.pooled.length === 0 ? [] : diagnoseDispersion({ ...result, family: result.model }, spec, earlier),
 	sortSites: (result, context) => ({
 		...result,
 		sites: sortBySite(result.sites, context),

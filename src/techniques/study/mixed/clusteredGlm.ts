@@ -2,6 +2,7 @@
 
 import { AlthingError } from "#crypto/error.ts";
 import { log } from "#src/statistics/elementary.ts";
+import { packedLength } from "#src/statistics/matrices.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -17,7 +18,6 @@ import { countEffectWords, MAX_EFFECT_SUMS } from "./clusterEffects.ts";
 import { countStrata, strataWarnings } from "./clusterGuards.ts";
 import { type ClusterTerm, groupingName, sharedFormula } from "./clusterTerm.ts";
 import { MAX_SEARCH_SUMS } from "./deviationSearch.ts";
-import { linearLength } from "./linearIntercepts.ts";
 import { findRandomConflict, sumConstant } from "./randomFit.ts";
 import { fitRandomIntercepts } from "./randomIntercepts.ts";
 import { readLevels } from "./randomTerms.ts";
@@ -51,11 +51,11 @@ export function clusteredGlm(
 			2 +
 			clusterGuardSums(design) +
 			(effectWords > 0 ? MAX_EFFECT_SUMS : 0) +
-			countDispersionSums(spec.family, design, setting),
-		// A precise sum may take two words for each value.
+			countDispersionSums(spec.family, design),
+		// A linear model sums several matrices of the products of its terms and residuals.
 		maxLength: Math.max(
 			fitLength(design) + 2 * (terms + 3),
-			isLinear ? 2 * linearLength(terms) : 0,
+			isLinear ? 6 * (1 + packedLength(terms + 1)) : 0,
 			effectWords,
 		),
 		*steps(weights) {

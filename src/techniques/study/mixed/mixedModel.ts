@@ -56,7 +56,6 @@ export function buildMixedModel(stated: StatedGlm, setting: StudySetting): Exact
 		maxLength: Math.max(
 			fitLength(fixed) + sumOf(terms.map((term) => guardLength(term.design))),
 			countGuardValues(effects) + levels.length,
-			// A precise sum may take two words for each value.
 			2 * countCrossProducts(parameters, fixed.terms.length + 1),
 			effectWords,
 		),

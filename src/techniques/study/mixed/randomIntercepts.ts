@@ -10,6 +10,7 @@ import { measureDispersion } from "../regression/dispersion.ts";
 import { guardGlm } from "../regression/glmFit.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import type { GlmSpec } from "../regression/keys.ts";
+import type { Solution } from "../regression/newton.ts";
 import {
 	guardEffects,
 	type ReportedLevel,
@@ -18,14 +19,24 @@ import {
 	sumLinearEffects,
 } from "./clusterEffects.ts";
 import { countRandomClusters, randomWarnings } from "./clusterGuards.ts";
+import type { Cluster } from "./clusterTerm.ts";
 import { INTERCEPT, type Level } from "./componentCoordinates.ts";
 import { fitComponents } from "./componentSearch.ts";
 import { describeModes, findConditionalResiduals } from "./conditionalResiduals.ts";
 import { fitCounts } from "./countIntercepts.ts";
 import type { RandomFit } from "./deviationSearch.ts";
 import { classifyGrouping, type Grouping } from "./groupings.ts";
-import { fitLinear, type LinearProblem } from "./linearIntercepts.ts";
 import { describeRandomFit, solvePooled, sumLikelihood } from "./randomFit.ts";
+
+interface InterceptProblem {
+	readonly model: GlmModel;
+	/** The fit without random intercepts, from which the residuals are taken. */
+	readonly pooled: Solution;
+	readonly cluster: Cluster;
+	readonly clusters: number;
+	readonly isRestricted: boolean;
+	readonly isLaplace: boolean;
+}
 
 export function* fitRandomIntercepts(
 	spec: GlmSpec,
@@ -78,7 +89,7 @@ export function* fitRandomIntercepts(
 }
 
 function* fitVariance(
-	problem: LinearProblem & { readonly isLaplace: boolean },
+	problem: InterceptProblem,
 	level: Level,
 	reported: readonly ReportedLevel[],
 	setting: StudySetting,
@@ -92,7 +103,6 @@ function* fitVariance(
 			...(yield* sumEffects(model, reported, setting, () => describeModes(model, fit))),
 		};
 	}
-	if (!setting.behaviors.searchesComponents) return { fit: yield* fitLinear(problem), warnings: [] };
 
 	const general = { ...problem, levels: [{ ...level, clusters }] };
 	const fit = yield* fitComponents(general);

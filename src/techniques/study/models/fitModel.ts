@@ -12,8 +12,9 @@ import { SITE } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import { listSharedStrata } from "../formula/strata.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
-import { kindOf, settingOf } from "../job/analyses.ts";
+import { kindOf } from "../job/analyses.ts";
 import { analysisTitle } from "../job/analysisText.ts";
+import { recallSetting } from "../job/storedSetting.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { formulaOfTerms } from "../mixed/clusterTerm.ts";
 import { restoreSetting } from "../recoding/computedColumns.ts";
@@ -71,7 +72,7 @@ export function buildFitModel(fit: StudyFit): FitModel {
 		result.splines?.map(({ term, knots, boundaryKnots: [low, high] }) => [term, [low, ...knots, high]]),
 	);
 	const setting = {
-		...restoreSetting(settingOf(job, sites.length > 0 ? sites : undefined), spec, result),
+		...restoreSetting(recallSetting(job, sites.length > 0 ? sites : undefined), spec, result),
 		knots,
 	};
 	const { outcome, notes } = kindOf(spec).model!.describe(result, spec, setting);

@@ -16,9 +16,9 @@ import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { HypothesisTest } from "../contract/answer.ts";
 import type { TermTest } from "../contract/modelTerms.ts";
 import type { StudyTable } from "../contract/table.ts";
+import { TEST_NAMES } from "../contract/testNames.ts";
 import { MAX_PARAMETERS } from "../formula/terms.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
-import { TEST_NAMES } from "../released/testNames.ts";
 import { quadraticTest } from "../terms/jointTests.ts";
 import { computePredictor, measureGaps } from "./likelihood.ts";
 

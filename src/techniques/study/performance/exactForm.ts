@@ -72,9 +72,7 @@ function* overTables<Result>(steps: PooledSteps<Result>, readRows: ReadRows): St
 	let step = steps.next();
 	while (!step.done) {
 		const { name, length, spans, local } = step.value;
-		step = steps.next(
-			yield { name, length, span: spans, precise: true, local: (table) => local(readRows(table)) },
-		);
+		step = steps.next(yield { name, length, span: spans, local: (table) => local(readRows(table)) });
 	}
 	return step.value;
 }

@@ -2,7 +2,7 @@
 import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import type { GlmFit, MetaAnalysis, ModelType, Pearson } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import type { Behaviors } from "../contract/revisions.ts";
+import type { EarlierStudy } from "../contract/table.ts";
 import { quotedName } from "../formula/syntax.ts";
 import { hasScale } from "../regression/dispersedFamilies.ts";
 import type { Context } from "./context.ts";
@@ -29,18 +29,18 @@ const UNCHECKED = "study.dispersion_unchecked";
 export function diagnoseDispersion(
 	result: CountModel,
 	spec: AnalysisSpec & { readonly offset?: string | undefined },
-	behaviors: Behaviors,
+	earlier?: EarlierStudy,
 ): AnswerWarning[] {
 	const assumesOne = result.errors === "model" && !hasScale(result.family);
 	const hasOffset = spec.offset !== undefined || /\boffset\s*\(/.test(result.formula);
 	const keys = { hasWeights: spec.weights !== undefined, hasOffset };
-	const warning = assumesOne && checkDispersion(result, behaviors, keys);
+	const warning = assumesOne && checkDispersion(result, earlier, keys);
 	return warning ? [warning] : [];
 }
 
 function checkDispersion(
 	result: CountModel,
-	behaviors: Behaviors,
+	earlier: EarlierStudy | undefined,
 	{ hasWeights, hasOffset }: Record<"hasWeights" | "hasOffset", boolean>,
 ): AnswerWarning | undefined {
 	const { family } = result;
@@ -50,12 +50,10 @@ function checkDispersion(
 		message: `The dispersion was not checked, because ${reason}. The intervals and p-values assume that the counts vary no more than the ${family === "poisson" ? "Poisson" : "binomial"} distribution allows, and are too small otherwise. ${describeRemedy(result)}`,
 	});
 
-	if (!behaviors.measuresDispersion) {
+	if (earlier !== undefined) {
 		const mayBeGrouped = family === "binomial" && hasWeights && !isBinary;
 		if (family !== "poisson" && !mayBeGrouped) return undefined;
-		return unchecked(
-			"the study used the computations of a version before 0.5.0, as studies do until every member has upgraded",
-		);
+		return unchecked("an earlier version computed the study");
 	}
 
 	const sites = (result.sites ?? []).flatMap((one) => ("pearson" in one ? [one.pearson!] : []));

@@ -1,25 +1,10 @@
 /** How a fit's notes and methods describe its imputation. */
-import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import { listText } from "#src/jobs/results/methods.ts";
-import type { AnalysisResult, Fit } from "../contract/answer.ts";
+import type { Fit } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import { type Imputing, imputingOf } from "../imputation/imputeKey.ts";
 import { countText } from "./numbers.ts";
 import type { Rules } from "./smallCells.ts";
-
-const UNCHECKED: AnswerWarning = {
-	code: "study.imputation_unsettled",
-	message:
-		"An earlier version imputed these values in 5 sweeps, by copying donors' values, and did not check convergence. If the incomplete columns are strongly correlated, the estimates may be biased and the intervals too narrow. Run the study again.",
-};
-
-/** A stored answer cannot change, so one from before revision 3 gets its warning when it is shown. */
-export function storedImputationWarnings(result: AnalysisResult): AnswerWarning[] {
-	const imputation = "imputation" in result ? result.imputation : undefined;
-	return imputation && imputation.hasSettled === undefined && imputation.columns.length > 1
-		? [UNCHECKED]
-		: [];
-}
 
 export function imputationNotes({ imputation, coefficients }: Fit, { hiddenMissing }: Rules): string[] {
 	if (imputation === undefined) return [];

@@ -2,7 +2,6 @@
 
 import { AlthingError } from "#crypto/error.ts";
 import type { PersonBounds } from "#src/jobs/keys/privacyUnit.ts";
-import { exp } from "#src/statistics/elementary.ts";
 import { packedLength } from "#src/statistics/matrices.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { PrivateAnalysis } from "../contract/analysis.ts";
@@ -13,15 +12,7 @@ import type { Bounds, Design, DesignTerm } from "../formula/types.ts";
 import type { BasicGlmSpec } from "../regression/keys.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
 import { checkHorizon } from "../survival/timeGrid.ts";
-import {
-	chooseEdges,
-	type FollowUp,
-	isEvent,
-	MAX_INTERVALS,
-	MAX_TIME_BINS,
-	timeOf,
-	withPowerError,
-} from "./baseline.ts";
+import { type FollowUp, isEvent, MAX_INTERVALS, MAX_TIME_BINS, timeOf } from "./baseline.ts";
 import { startingBasis } from "./basis.ts";
 import { cutsResiduals, cutWarning, RESIDUAL_BINS, startGlm } from "./glmModel.ts";
 import { addSkewError, readBaseline, startGrouped } from "./groupedModel.ts";
@@ -31,7 +22,6 @@ import { Meter, type Needs, type Noised, scheduleOf } from "./meter.ts";
 import type { Start } from "./model.ts";
 import { solve } from "./noisyNewton.ts";
 import { type Findings, fitOf } from "./report.ts";
-import { startSurvival } from "./survivalModel.ts";
 import { type Counts, countUnits, maxWeight, type Sample } from "./units.ts";
 
 const RATIOS = { gaussian: undefined, binomial: "odds", poisson: "rate" } as const;
@@ -89,12 +79,11 @@ export function privateCox(
 		isBinary: false,
 		value: (frame, row) => timeOf(sample, frame, row),
 	});
-	const hasLifeTable = setting.behaviors.groupsPrivateTimes;
-	const needs = { hasBaseline: true, hasLifeTable, cutsResiduals: false };
+	const needs = { hasBaseline: true, cutsResiduals: false };
 	return analysisOf(variables, needs, design.terms.length + MAX_INTERVALS, function* (meter) {
 		const counts = yield* countUnits(meter, sample, (frame, row) => isEvent(sample, frame, row));
 		const found = yield* survey(meter, sample, variables, counts);
-		const fit = yield* (hasLifeTable ? fitGroupedTimes : fitPowerOfTime)(meter, keys, sample, found);
+		const fit = yield* fitGroupedTimes(meter, keys, sample, found);
 		const events = { events: Math.round(counts.events), eventLevel: design.response.levels![1] };
 		return { kind: "cox", method: "piecewise_exponential", ...events, ...fit };
 	});
@@ -119,25 +108,9 @@ function* fitGroupedTimes(
 	]);
 
 	const center = sumOf(found.locations.map((term, j) => term.center * solution.beta[intervals + j]!));
-	const isUsable =
-		sample.behaviors.estimatesBaselineHazard && fit.coefficients.every(({ estimate }) => estimate !== null);
+	const isUsable = fit.coefficients.every(({ estimate }) => estimate !== null);
 	const baselineHazard = isUsable && readBaseline(table, solution.beta, center + found.offset);
 	return { ...fit, ...(baselineHazard && { baselineHazard }) };
-}
-
-/** The model of revisions 1 to 4. It is biased if the hazard is far from a power of time within an interval. */
-function* fitPowerOfTime(meter: Meter, keys: Keys, sample: FollowUp, found: Survey): Noised<Fit> {
-	const { units, events, records } = found.counts;
-	const eventShare = events / records;
-	const edges = yield* chooseEdges(meter, sample, found.main, { units, eventShare });
-	const basis = startingBasis(sample.design.terms, found.locations, edges.length - 1);
-	const exposure = found.main.center * exp(found.offset);
-	const start = startSurvival(sample, edges, { eventShare, exposure }, basis);
-	const { solution, ...findings } = yield* fitted(meter, keys, start, found);
-	const covariance = withPowerError(edges, solution.beta, solution.covariance);
-	return fitOf({ ...findings, solution: { ...solution, covariance } }, "hazard", [
-		createFinding("study.piecewise_exponential"),
-	]);
 }
 
 function refuse(what: string, remedy: string): never {
@@ -147,16 +120,11 @@ function refuse(what: string, remedy: string): never {
 	);
 }
 
-function sampleOf(
-	keys: Keys,
-	design: Design,
-	{ hasPersons, behaviors }: StudySetting,
-	bounds?: PersonBounds,
-): Sample {
+function sampleOf(keys: Keys, design: Design, { hasPersons }: StudySetting, bounds?: PersonBounds): Sample {
 	if (design.usesSite) refuse("`site()`", "Remove it");
 	if (design.strata.length > 0) refuse("`strata()`", "Make the column an ordinary term");
 	if (keys.errors === "model") refuse("`errors: model`, because its errors are always robust", "Remove it");
-	const sample = { design, hasPersons, behaviors, rowsPerUnit: bounds?.rowsPerPerson ?? 1 };
+	const sample = { design, hasPersons, rowsPerUnit: bounds?.rowsPerPerson ?? 1 };
 	if (!(maxWeight(sample) > 0)) refuse("weights that are always 0", "Change their bounds in the schema");
 	return sample;
 }
@@ -207,7 +175,7 @@ function analysisOf<Result>(
 			packedLength(maxParameters) + 1,
 			variables.length * WINDOW_BINS,
 			RESIDUAL_BINS,
-			needs.hasLifeTable ? MAX_TABLE_LENGTH : MAX_TIME_BINS,
+			needs.hasBaseline ? MAX_TABLE_LENGTH : MAX_TIME_BINS,
 		),
 		steps: (mu) => steps(new Meter(schedule, mu)),
 	};

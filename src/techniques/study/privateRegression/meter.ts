@@ -41,17 +41,11 @@ export type Schedule = readonly { readonly name: SumName; readonly share: number
 export interface Needs {
 	readonly hasNumbers: boolean;
 	readonly hasBaseline: boolean;
-	readonly hasLifeTable?: boolean;
 	readonly cutsResiduals: boolean;
 }
 
 /** Returns every sum of a fit in order, with its share of mu². The shares add up to 1. */
-export function scheduleOf({
-	hasNumbers,
-	hasBaseline,
-	hasLifeTable = false,
-	cutsResiduals,
-}: Needs): Schedule {
+export function scheduleOf({ hasNumbers, hasBaseline, cutsResiduals }: Needs): Schedule {
 	const sums = (name: SumName, count: number, weight: number) =>
 		Array.from({ length: count }, () => ({ name, weight }));
 	const fixed = (name: keyof typeof WEIGHTS, count = 1) => sums(name, count, WEIGHTS[name]);
@@ -61,7 +55,7 @@ export function scheduleOf({
 		...fixed("centers"),
 		...fixed("spreads", Number(hasNumbers)),
 		...fixed("event times", Number(hasBaseline)),
-		...fixed("life table", Number(hasLifeTable)),
+		...fixed("life table", Number(hasBaseline)),
 		...[...EARLY_STAGES, LAST_STAGE].flatMap((stage) => [
 			...sums("residuals", Number(cutsResiduals), RESIDUAL_WEIGHTS[stage === LAST_STAGE ? "last" : "early"]),
 			...fixed("sizes"),
@@ -71,7 +65,7 @@ export function scheduleOf({
 		...sums("information", 1, LAST_STAGE.information),
 		...fixed("variance"),
 		...sums("scatter", 1, SCATTER_WEIGHTS[cutsResiduals ? "cut" : "bounded"]),
-		...fixed("tilt", Number(hasLifeTable)),
+		...fixed("tilt", Number(hasBaseline)),
 	];
 	const total = all.reduce((sum, { weight }) => sum + weight, 0);
 	return all.map(({ name, weight }) => ({ name, share: weight / total }));

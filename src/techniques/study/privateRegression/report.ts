@@ -59,8 +59,7 @@ export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonl
 		shown.flatMap((row) => shown.map((column) => widening * solution.covariance[row * size + column]!)),
 		{ hasRatio: isRatio, withheld },
 	);
-	// The answer is part of the state, on which a participant that runs release 0.3 must agree.
-	const skewed = problem.sample.behaviors.marksSkewedTerms ? skewedTerms(findings) : [];
+	const skewed = skewedTerms(findings);
 	return {
 		formula: design.formula,
 		records: Math.round(problem.counts.records),

@@ -1,5 +1,4 @@
 import type { NoisedSum } from "../contract/analysis.ts";
-import type { Behaviors } from "../contract/revisions.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
 import type { Design, Frame } from "../formula/types.ts";
@@ -14,7 +13,6 @@ export type UnitWriter = (from: number, to: number, vector: Float64Array) => voi
 export interface Sample {
 	readonly design: Design;
 	readonly hasPersons: boolean;
-	readonly behaviors: Behaviors;
 	/** 1 if the unit is the record. */
 	readonly rowsPerUnit: number;
 }

@@ -6,8 +6,8 @@ import { isotonic } from "#src/statistics/isotonic.ts";
 import { addOuterProduct, dot, packedLength, unpackUpper } from "#src/statistics/matrices.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Estimate, HypothesisTest, SurvivalCurve, SurvivalPoint } from "../contract/answer.ts";
+import { TEST_NAMES } from "../contract/testNames.ts";
 import { CLEAR, shareInterval, shownCount, waldTest } from "../noisyCounts/estimates.ts";
-import { TEST_NAMES } from "../released/testNames.ts";
 import { type GroupCounts, numbersAtRisk } from "../survival/curves.ts";
 
 /** The curve before it is made monotone, with its variances. */

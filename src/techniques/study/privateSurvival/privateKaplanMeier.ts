@@ -24,7 +24,6 @@ import { noisyCurve, noisyLogRank } from "./noisyCurves.ts";
 interface Plan {
 	readonly spec: KaplanMeierSpec;
 	readonly records: SurvivalRecords;
-	readonly dropsNegativeTimes: boolean;
 	/** Present if the job gives both `step` and `horizon`. */
 	readonly grid: TimeGrid | undefined;
 	/** The share of mu² of each sum. A sum that is not taken has none. */
@@ -54,7 +53,6 @@ function planOf(spec: KaplanMeierSpec, setting: StudySetting, hasPersons: boolea
 	return {
 		spec,
 		records,
-		dropsNegativeTimes: setting.behaviors.readsRecordedTimes,
 		grid,
 		shares: { grid: choice, counts: 1 - choice - persons, persons },
 	};
@@ -105,17 +103,11 @@ function* countsOn(grid: TimeGrid, summing: Summing, { records, shares }: Plan) 
 	return { groups, noise, dropped: shownIfClear(totals[droppedSlot]!, noise) };
 }
 
-function warningsOf(
-	{ records, dropsNegativeTimes }: Plan,
-	grid: TimeGrid,
-	noise: number,
-	hidden: readonly string[],
-): Finding[] {
-	const rule = dropsNegativeTimes ? "dropped" : "zero";
+function warningsOf({ records }: Plan, grid: TimeGrid, noise: number, hidden: readonly string[]): Finding[] {
 	const noisy = createFinding("study.noisy_curves", {
 		noise: Math.ceil(noise),
 		end: grid.timeOf(grid.cells - 1),
-		negativeTimes: records.bounds[0] < 0 ? rule : "impossible",
+		negativeTimes: records.bounds[0] < 0 ? "dropped" : "impossible",
 	});
 	return hidden.length > 0
 		? [noisy, createFinding("study.small_groups/curves", { groups: hidden })]

@@ -86,7 +86,7 @@ function describeNumber(
 	name: string,
 	{ bounds }: { readonly bounds: readonly [number, number] },
 	isTime: boolean,
-	{ behaviors }: StudySetting,
+	{ clampsValues }: StudySetting,
 ): StudyColumn {
 	// A negative time is dropped.
 	const [least, largest] = [isTime ? Math.max(bounds[0], 0) : bounds[0], bounds[1]];
@@ -99,7 +99,7 @@ function describeNumber(
 		name,
 		kind: "number",
 		bounds: [least, largest],
-		...(behaviors.keepsOutsideValues && { isUnclamped: true }),
+		...(!clampsValues && { isUnclamped: true }),
 	};
 }
 

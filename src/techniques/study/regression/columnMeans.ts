@@ -19,9 +19,7 @@ interface Line {
 }
 
 /** Returns the field `means`. A column is left out unless a term is linear in it, or a spline of such a value. */
-export function describeMeans({ design, terms: moments, behaviors }: Guarded): Pick<ModelTerms, "means"> {
-	if (!behaviors.describesMeans) return {};
-
+export function describeMeans({ design, terms: moments }: Guarded): Pick<ModelTerms, "means"> {
 	const ofLines = design.terms.flatMap(({ expression }, j): ColumnMean[] => {
 		const line = readLine(expression);
 		if (line?.column === undefined || line.slope === 0) return [];

@@ -5,7 +5,6 @@
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Pearson } from "../contract/answer.ts";
 import type { LocalValues } from "../contract/scan.ts";
-import type { StudySetting } from "../contract/table.ts";
 import type { Design } from "../formula/types.ts";
 import { hasScale } from "./dispersedFamilies.ts";
 import type { Contribution } from "./families.ts";
@@ -26,10 +25,10 @@ function mayHaveDispersion(family: string, { response, weights }: Design): boole
 }
 
 /** Returns the most sums that measuring a model's dispersion or theta takes. */
-export function countDispersionSums(family: string, design: Design, { behaviors }: StudySetting): number {
+export function countDispersionSums(family: string, design: Design): number {
 	// One more sum may measure the expected information.
 	if (hasScale(family)) return 1 + (family === "negative_binomial" ? MAX_THETA_SUMS : 1);
-	return Number(behaviors.measuresDispersion && mayHaveDispersion(family, design));
+	return Number(mayHaveDispersion(family, design));
 }
 
 /** Returns a record's squared Pearson residual, on the scale of the weights as they are. */
@@ -49,7 +48,7 @@ export function* measureDispersion(
 	{ degreesOfFreedom, deviance, sum }: Residuals,
 ): Steps<ExactSum, { pearson?: Pearson }> {
 	const { data, family } = model;
-	if (!family || family.scale || !data.behaviors.measuresDispersion || !hasCounts(model)) return {};
+	if (!family || family.scale || !hasCounts(model)) return {};
 	// With so few degrees of freedom, the sum would describe a few records.
 	if (degreesOfFreedom < data.smallestCell)
 		return { pearson: { statistic: null, degreesOfFreedom, dispersion: null, standardError: null } };

@@ -32,7 +32,7 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 	const spec = withFamily(stated, setting);
 	const design = glmDesign(spec, setting);
 	// The plan of an imputation reserves its longest sum for each copy and sweep.
-	const sharesRounds = setting.behaviors.sharesRounds && !("impute" in spec && spec.impute);
+	const sharesRounds = !("impute" in spec && spec.impute);
 	return {
 		maxSums:
 			MAX_FIT_SUMS +
@@ -40,7 +40,7 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 			MAX_NEWTON_SUMS +
 			(sharesRounds ? 1 + MAX_NULL_SUMS : 1) +
 			clusterGuardSums(design) +
-			countDispersionSums(spec.family, design, setting),
+			countDispersionSums(spec.family, design),
 		maxLength:
 			fitLength(design) +
 			(sharesRounds ? newtonLength(1) : 0) +

@@ -188,7 +188,7 @@ function buildProblem(model: GlmModel): NewtonProblem {
 		size: lossSize(model),
 		penalty: model.penalty,
 		isQuadratic: !family,
-		mayEndAtOnce: !family && data.behaviors.sharesRounds,
+		mayEndAtOnce: !family,
 		hasDomain: family?.isInverse ?? false,
 		standardError: (logLikelihood) => errorUnit(model, logLikelihood),
 		derivatives: (point) => derivativesAt(model, point),

@@ -8,7 +8,6 @@ import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { ClusterCount } from "../contract/fits.ts";
 import { splitByLengths } from "../contract/lists.ts";
-import type { Behaviors } from "../contract/revisions.ts";
 import { type Scans, scansOf, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createFinding, createRefusal } from "../findings/shared.ts";
@@ -58,7 +57,6 @@ export interface Guarded extends Pool {
 	/** Persons, or records if the schema names no person. */
 	readonly units: number;
 	readonly dropped: number;
-	readonly behaviors: Behaviors;
 	/** Present once the guards of `cluster()` have passed. */
 	readonly errorClusters?: ClusterCount;
 	readonly extra: Float64Array;
@@ -110,12 +108,11 @@ function* applyRules(
 	const of = (variable: Variable | undefined) => variable && measured[all.indexOf(variable)];
 	const weight = of(variables.weight);
 	if (weight) yield* refuseConcentratedWeights(weight, pool);
-	yield* refuseRareValues(measured, pool, options.setting.behaviors);
+	yield* refuseRareValues(measured, pool);
 	return {
 		...counts,
 		units,
 		...pool,
-		behaviors: options.setting.behaviors,
 		design,
 		terms: measured.slice(0, design.terms.length),
 		response: of(variables.response) ?? ZERO,
@@ -252,9 +249,6 @@ export function outsideWarnings(columns: readonly string[], setting: StudySettin
 }
 
 function reportOutside(name: string, setting: StudySetting): Finding {
-	if (!setting.behaviors.keepsOutsideValues)
-		return createFinding("study.outside_bounds/clamped", { column: name });
-
 	const column = findColumn(setting, name);
 	if (column === undefined || !("bounds" in column))
 		return createFinding("study.outside_bounds/category", { column: name });

@@ -7,7 +7,7 @@ export interface PreciseTotal {
 	readonly rounding: number;
 }
 
-/** Requests a sum in high precision, and bounds its rounding error. */
+/** Requests a sum, and bounds its rounding error. */
 export function* preciseSum(
 	sum: Pick<ExactSum, "name" | "length" | "span" | "local" | "scans">,
 	organizations: number,
@@ -16,6 +16,6 @@ export function* preciseSum(
 	const widened = (factor: number) => {
 		widening = factor;
 	};
-	const total = yield { ...sum, precise: true, widened };
+	const total = yield { ...sum, widened };
 	return { total, rounding: preciseRounding(widening, organizations) };
 }

@@ -1,7 +1,6 @@
 /** The disclosure rules that need a variable's mean: numbers with only two values, and concentrated weights. */
 
 import type { ExactSum, Steps } from "../contract/analysis.ts";
-import type { Behaviors } from "../contract/revisions.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
@@ -46,11 +45,7 @@ export function* measure(variables: readonly Variable[], pool: Pool): Steps<Exac
  * is small, a second sum shows whether all of the variance lies between the sides. A few values far outside the
  * bounds have the same effect, and have a finding of their own.
  */
-export function* refuseRareValues(
-	variables: readonly Measured[],
-	pool: Pool,
-	{ keepsOutsideValues }: Behaviors,
-): Steps<ExactSum, void> {
+export function* refuseRareValues(variables: readonly Measured[], pool: Pool): Steps<ExactSum, void> {
 	const numbers = variables.filter(({ isIndicator, spread }) => !isIndicator && spread > 0);
 	if (numbers.length === 0) return;
 	const sidesOf = (frame: Frame, { at, mean }: Measured) => [
@@ -69,7 +64,7 @@ export function* refuseRareValues(
 	if (rare === undefined) return;
 
 	const facts = { subject: rare.name, smallestCell: pool.smallestCell };
-	if (keepsOutsideValues && rare.sideMeans.some((value) => isBeyondBounds(value, rare.bounds, 1)))
+	if (rare.sideMeans.some((value) => isBeyondBounds(value, rare.bounds, 1)))
 		throw createRefusal("study.disclosive/far_values", facts);
 	throw createRefusal("study.disclosive/rare_value", facts);
 }

@@ -5,7 +5,7 @@
 import { PAIR } from "#crypto/aggregation/limits.ts";
 import { AlthingError } from "#crypto/error.ts";
 import type { Cause, Facts, JobKeys, NextStep } from "../contract/finding.ts";
-import { kindOf, settingOf, studyOf } from "../job/analyses.ts";
+import { explainOversize, kindOf, settingOf, studyOf } from "../job/analyses.ts";
 import { findWeightSource } from "../job/kinds.ts";
 import { standsAlone } from "../job/labels.ts";
 import { translateMarked } from "../job/markedExpressions.ts";
@@ -105,13 +105,13 @@ function tryRemedy(
 		if (job.privacy.mechanism !== "none" && kindOf(parsed).private === undefined) return undefined;
 		// It needs only the analyses that give weights, and the job's labels may name expressions that are gone.
 		const sources = job.analyses.slice(0, index).filter((one) => kindOf(one).givesWeights);
-		studyOf(
+		const study = studyOf(
 			translateMarked(
 				{ ...job, labels: undefined, analyses: [...sources, parsed] },
 				undefined,
 			) as ResolvedStudyJob,
 		);
-		return changed;
+		return explainOversize(study) === undefined ? changed : undefined;
 	} catch (error) {
 		if (error instanceof AlthingError) return undefined;
 		throw error;

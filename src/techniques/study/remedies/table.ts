@@ -155,7 +155,6 @@ export const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	// Imputation
 	"study.imputed_outside": [set({ impute: undefined })],
 	"study.unsupported/streamed_persons": [set({ impute: undefined })],
-	"study.unsupported/fixed_sweeps": [set({ impute: undefined })],
 
 	// Values that do not suit their bounds
 	"study.overflow/sum": NO_CHANGE,

@@ -2,9 +2,10 @@
 
 import type { JobOutcome } from "#src/jobs/results/presentation.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
-import { kindOf, settingOf } from "../job/analyses.ts";
+import { kindOf } from "../job/analyses.ts";
 import { findWeightSource } from "../job/kinds.ts";
 import { readLabels } from "../job/labels.ts";
+import { recallSetting } from "../job/storedSetting.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
 import type { Context } from "../presentation/context.ts";
 import { boundTotals } from "../presentation/printedTotals.ts";
@@ -16,7 +17,7 @@ export function contextsOf(
 	{ analyses }: StudyAnswer,
 	{ nameOf, earlier = [] }: Pick<JobOutcome, "nameOf" | "earlier">,
 ): Context[] {
-	const setting = settingOf(job);
+	const setting = recallSetting(job);
 	const rules = { setting, isPrivate: job.privacy.mechanism !== "none" };
 	const labels = readLabels(job, setting);
 	const settings = job.analyses.map((spec, at) => {

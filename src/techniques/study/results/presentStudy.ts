@@ -20,7 +20,6 @@ import { listCaveats } from "../presentation/caveats.ts";
 import { type Context, countsText } from "../presentation/context.ts";
 import { describeDesign } from "../presentation/fitDesign.ts";
 import { flowTables, repeatedFlows, selectionSentences, selectionText } from "../presentation/flowSection.ts";
-import { storedImputationWarnings } from "../presentation/imputationText.ts";
 import { sizeNotes } from "../presentation/sizes.ts";
 import { namedTerm } from "../presentation/termRows.ts";
 import { termNotes, termTables } from "../presentation/termSection.ts";
@@ -117,7 +116,6 @@ function sectionOf(
 		title,
 		warnings: dropRepeatedWarnings([
 			...listShownWarnings(answer, context.setting),
-			...storedImputationWarnings(answer),
 			...(presentation.sectionWarnings?.(answer, context) ?? []),
 		]),
 		summary: [

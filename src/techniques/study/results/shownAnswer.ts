@@ -1,6 +1,7 @@
-/** Turns a certified answer into the one that clients get. Nothing here is certified, so its words may differ between builds. */
+/** Turns a certified answer into the one that clients get. Nothing here is certified. */
+
+import { describeEarlierStudy, warnOfEarlierMethods } from "#src/jobs/stored/studies.ts";
 import type { AnalysisAnswer, StudyAnswer } from "../contract/answer.ts";
-import { findBehaviors } from "../contract/revisions.ts";
 import { writeSentences } from "../findings/writeSentences.ts";
 import { kindOf } from "../job/analyses.ts";
 import { withLabeledWarnings } from "../job/labeledWarnings.ts";
@@ -26,8 +27,11 @@ function addDiagnoses(
 		const ofSource = source && "refused" in source ? source.refused : undefined;
 		return { ...answer, refused: addRemedy(job, index, answer.refused, ofSource) };
 	}
-	const found =
-		kindOf(answer).presentation.diagnose?.(answer, job.analyses[index]!, findBehaviors(job)) ?? [];
+	const stored = describeEarlierStudy(job);
+	const found = [
+		...(kindOf(answer).presentation.diagnose?.(answer, job.analyses[index]!, stored) ?? []),
+		...warnOfEarlierMethods(job, answer),
+	];
 	const added = found.filter(({ code }) => !answer.warnings.some((known) => known.code === code));
 	return { ...answer, warnings: [...answer.warnings, ...added] };
 }

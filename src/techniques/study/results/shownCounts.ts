@@ -1,4 +1,5 @@
 import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { restoreFacts } from "#src/jobs/stored/studyAnswers.ts";
 import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import type { AnalysisAnswer, AnalysisResult } from "../contract/answer.ts";
 import { describeFinding } from "../findings/shared.ts";
@@ -9,8 +10,12 @@ import { hasFewDropped, shownEvents } from "../presentation/smallCells.ts";
 
 /** Returns a result's warnings as sentences, which are written after the small counts are removed. */
 export function listShownWarnings(result: AnalysisResult, setting: Context["setting"]): AnswerWarning[] {
+	const warnings = result.warnings.map(restoreFacts);
 	return dropRepeatedWarnings(
-		withoutSmallCounts(result, setting).map((one) => ({ code: one.code, message: describeFinding(one) })),
+		withoutSmallCounts({ ...result, warnings }, setting).map((one) => ({
+			code: one.code,
+			message: describeFinding(one),
+		})),
 	);
 }
 

@@ -1,13 +1,13 @@
 /** Keeps a failure on streamed records within its analysis. */
 
-import { addToSet, type Scan, type Scans } from "../contract/scan.ts";
-import type { Request } from "./request.ts";
+import type { ExactSum } from "../contract/analysis.ts";
+import { addToSet, type Scan, type Scans, scansOf } from "../contract/scan.ts";
 
 /** Any error or limit gives values that count as an overflow, which refuses one analysis and names no participant. */
-export function* containedScans(request: Pick<Request, "scans" | "valueCount">): Scans<Float64Array> {
-	const overflow = () => new Float64Array(request.valueCount).fill(Number.NaN);
-	const scans = request.scans();
+export function* containedScans(sum: ExactSum): Scans<Float64Array> {
+	const overflow = () => new Float64Array(sum.length).fill(Number.NaN);
 	try {
+		const scans = scansOf(sum);
 		let step = scans.next();
 		while (!step.done) {
 			const { sets, ...findings } = yield withFailureMark(step.value);

@@ -47,8 +47,7 @@ export class Replay {
 		const run = this.at(state);
 		this.#take(bytesOfWords(sum.subarray(0, run.usedWords)));
 		const { answer, pending } = run;
-		if (answer !== undefined)
-			return { state: finalState(answer, this.#study.releasedRevision), metrics: {}, finished: true };
+		if (answer !== undefined) return { state: finalState(answer), metrics: {}, finished: true };
 		return { state: runningState({ totals: this.#taken, pending }), metrics: {} };
 	}
 

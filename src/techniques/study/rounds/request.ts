@@ -7,7 +7,7 @@ import type { StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
 import type { StudyRefusal } from "../findings/table.ts";
 
-/** A value takes one word of the 32-bit ring, and two words of the 64-bit ring. */
+/** An exact study always has 64 bits. A value takes one word of the 32-bit ring, and two words of the 64-bit ring. */
 export type StudyBits = 32 | 64;
 
 /** A sum without noise. */

@@ -123,8 +123,9 @@ function encodingOf(
 	{ analyses }: Study,
 	who: Participation,
 ): Encoding {
+	if (privacy.mechanism === "none") return { modulusBits: WIDE_BITS };
+
 	const modulusBits = aggregation.sumBits ?? 32;
-	if (privacy.mechanism === "none") return { modulusBits };
 	const demands = analyses
 		.filter((built) => built.mode === "private")
 		.map(({ spec, analysis: { shares, maxLength } }) => ({

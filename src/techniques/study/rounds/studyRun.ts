@@ -14,7 +14,6 @@ import { createFinding, createRefusal } from "../findings/shared.ts";
 import { isRefusal, withAdvice } from "../findings/table.ts";
 import type { Study } from "../job/analyses.ts";
 import { isSurvivalModel } from "../siteFits/siteModel.ts";
-import { containedScans } from "./containedScans.ts";
 import { exactRequests } from "./exactSums.ts";
 import { type NoisedRequest, noisedRequests } from "./noisedSums.ts";
 import type { NoisePlan } from "./noisePlan.ts";
@@ -71,13 +70,7 @@ export class StudyRun {
 
 	/** Returns the scans of each exact sum of the next round, by the index of its analysis. */
 	scans(): Map<number, Scans<Float64Array>> {
-		const isContained = this.#study.setting.behaviors.containsStreamingLimits;
-		return new Map(
-			this.#exact().map(({ index, request }) => [
-				index,
-				isContained ? containedScans(request) : request.scans(),
-			]),
-		);
+		return new Map(this.#exact().map(({ index, request }) => [index, request.scans()]));
 	}
 
 	/**
@@ -156,7 +149,7 @@ export class StudyRun {
 		const built = this.#study.analyses[index]!;
 		const { modulusBits, noise } = this.#encoding;
 		return built.mode === "exact"
-			? exactRequests(built.analysis, this.#study.setting.organizations.length, weights, modulusBits)
+			? exactRequests(built.analysis, this.#study.setting.organizations.length, weights)
 			: noisedRequests(built.analysis, noise!.analyses[index]!, modulusBits);
 	}
 
@@ -174,15 +167,14 @@ export class StudyRun {
 	}
 
 	#refuse(index: number, finding: Finding): void {
-		const { spec } = this.#study.analyses[index]!;
-		const { keepsOutsideValues, containsStreamingLimits } = this.#study.setting.behaviors;
+		const { spec, mode } = this.#study.analyses[index]!;
 		const otherCauses = [
-			...(keepsOutsideValues ? [createFinding("study.advice/far_values")] : []),
-			...(containsStreamingLimits && isSurvivalModel(spec)
-				? [createFinding("study.advice/many_event_times")]
-				: []),
+			createFinding("study.advice/far_values"),
+			...(isSurvivalModel(spec) ? [createFinding("study.advice/many_event_times")] : []),
 		];
-		const refused = finding.code === "study.overflow" ? withAdvice(finding, otherCauses) : finding;
+		// A private study clamps its values, and keeps no event times.
+		const hasOtherCauses = mode === "exact" && finding.code === "study.overflow";
+		const refused = hasOtherCauses ? withAdvice(finding, otherCauses) : finding;
 		this.#progress[index] = { stage: "done", result: { kind: spec.kind, refused } };
 	}
 }

@@ -3,8 +3,6 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { AlthingError } from "#crypto/error.ts";
 import type { StudyAnswer } from "../contract/answer.ts";
-import type { ReleasedRevision } from "../contract/revisions.ts";
-import { writeReleasedAnswer } from "../released/writeAnswer.ts";
 
 export const WORD_BYTES = 4;
 
@@ -28,13 +26,9 @@ export function runningState({ totals, pending }: RunningState): Uint8Array {
 /**
  * JSON has only finite numbers, so any other becomes null.
  * @param answer with findings, and without sentences
- * @param releasedRevision if present, the state holds that revision's sentences instead of the findings
- * @throws AlthingError `study.unreleased_finding` for a refusal that this revision lacks
  */
-export function finalState(answer: StudyAnswer, releasedRevision: ReleasedRevision | undefined): Uint8Array {
-	return encodeCanonical({
-		answer: releasedRevision ? writeReleasedAnswer(answer, releasedRevision) : JSON.stringify(answer),
-	});
+export function finalState(answer: StudyAnswer): Uint8Array {
+	return encodeCanonical({ answer: JSON.stringify(answer) });
 }
 
 /** @throws AlthingError `study.bad_state`, also if the study has finished */

@@ -41,7 +41,7 @@ const MAX_ROUNDING = 1e-4;
  * @param copies the number of imputed copies that are fitted side by side, or 1
  */
 export function planBaseline({ spec, setting, design }: CoxModel, copies: number): BaselinePlan | undefined {
-	if (!setting.behaviors.estimatesBaselineHazard || spec.step !== undefined) return undefined;
+	if (setting.skipsBaselineHazard || spec.step !== undefined) return undefined;
 	if (spec.competing !== undefined || spec.splitAt !== undefined) return undefined;
 
 	const { names, findStratum } = listSharedStrata(design);
@@ -52,7 +52,7 @@ export function planBaseline({ spec, setting, design }: CoxModel, copies: number
 	return { maxTime, maxBins, strata, findStratum };
 }
 
-/** Returns the words that a baseline adds to a sum. Beside the fit's precise values, each count takes two. */
+/** Returns a bound on the values that a baseline adds to a sum. */
 export function countBaselineWords({ strata, maxBins }: BaselinePlan): number {
 	const intervals = Math.ceil(maxBins / BINS_PER_INTERVAL) + strata;
 	// The parts of the bins that are cut can be a third more than the bins.

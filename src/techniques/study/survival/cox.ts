@@ -61,7 +61,7 @@ export function exactCox(
 ): ExactAnalysis<CoxFit> {
 	const model = coxModelOf(spec, setting);
 	const plan = predicts ? planBaseline(model, copies) : undefined;
-	const readsGrid = predicts && setting.behaviors.estimatesBaselineHazard;
+	const readsGrid = predicts && !setting.skipsBaselineHazard;
 	const { design, common } = model;
 	const p = design.terms.length;
 	const isAgainstRisk = spec.proportionalHazardsTest === "km";

@@ -3,12 +3,12 @@
 import { log } from "#src/statistics/elementary.ts";
 import { dot, identity, invertPositiveDefinite, multiplyVector, sandwich } from "#src/statistics/matrices.ts";
 import type { CoxFit, HypothesisTest } from "../contract/answer.ts";
+import { TEST_NAMES } from "../contract/testNames.ts";
 import { createFinding } from "../findings/shared.ts";
 import { describeMeans } from "../regression/columnMeans.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Solution } from "../regression/newton.ts";
 import { waldTable } from "../regression/wald.ts";
-import { TEST_NAMES } from "../released/testNames.ts";
 import { contrastTest } from "../terms/jointTests.ts";
 import type { Baselines } from "./baselines.ts";
 import type { CoxModel } from "./coxModel.ts";
@@ -85,7 +85,7 @@ export function coxResult(fitted: Fitted): CoxFit {
 
 /** Tests that all coefficients are 0. The likelihood ratio and score tests hold only for independent records. */
 function testsOf(
-	{ model, solution, summary, pool }: Fitted,
+	{ solution, summary, pool }: Fitted,
 	covariance: Float64Array,
 	hasRatio: boolean,
 ): HypothesisTest[] {
@@ -97,7 +97,7 @@ function testsOf(
 		...(precision
 			? [chiSquaredTest(TEST_NAMES.wald, dot(beta, multiplyVector(precision, beta)), beta.length)]
 			: []),
-		...(hasRatio && model.setting.behaviors.testsScore
+		...(hasRatio
 			? [chiSquaredTest(TEST_NAMES.score, pool.weight.mean * solution.startScore!, beta.length)]
 			: []),
 	];

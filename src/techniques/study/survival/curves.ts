@@ -12,7 +12,7 @@ import type {
 	SurvivalCurve,
 	SurvivalPoint,
 } from "../contract/answer.ts";
-import { TEST_NAMES } from "../released/testNames.ts";
+import { TEST_NAMES } from "../contract/testNames.ts";
 
 /** A product of fractions that equals one half may come out slightly above it. */
 const HALF = 0.5 + 1e-10;

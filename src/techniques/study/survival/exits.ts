@@ -180,11 +180,11 @@ function unitsByGroup({ records, read }: Plan, table: StudyTable): Float64Array 
 }
 
 function guardGroups(
-	{ spec, records, setting: { hasPersons, smallestCell, behaviors } }: Plan,
+	{ spec, records, setting: { hasPersons, smallestCell } }: Plan,
 	sizes: Float64Array,
 ): void {
 	const few = { smallestCell, unit: hasPersons ? "persons" : "records" } as const;
-	if (behaviors.hidesSmallSiteNames && spec.by === SITE && sizes.some((size) => isSmall(size, smallestCell)))
+	if (spec.by === SITE && sizes.some((size) => isSmall(size, smallestCell)))
 		throw createRefusal("study.disclosive/curve_sites", few);
 	if (sizes.every((size) => size < smallestCell))
 		throw createRefusal("study.disclosive/curve_cohort", { by: spec.by, ...few });

@@ -1,7 +1,7 @@
 /** Gray's (1988) test that groups have the same cumulative incidence of one cause, with the weight function 1. */
 import { addOuterProduct, packedLength, unpackUpper } from "#src/statistics/matrices.ts";
 import type { HypothesisTest } from "../contract/answer.ts";
-import { TEST_NAMES } from "../released/testNames.ts";
+import { TEST_NAMES } from "../contract/testNames.ts";
 import { scoreTest } from "./curves.ts";
 import type { GroupExits } from "./exits.ts";
 import { totalsAtRisk } from "./jackknife.ts";

@@ -4,7 +4,7 @@
  */
 import { addOuterProduct, packedLength, unpackUpper } from "#src/statistics/matrices.ts";
 import type { Curve, Estimate, HypothesisTest, SurvivalCurve } from "../contract/answer.ts";
-import { TEST_NAMES } from "../released/testNames.ts";
+import { TEST_NAMES } from "../contract/testNames.ts";
 import { computeInterval, type IntervalScale, medianOf, scoreTest } from "./curves.ts";
 import type { ByExit, GroupExits } from "./exits.ts";
 

@@ -28,13 +28,12 @@ export function exactKaplanMeier(spec: KaplanMeierSpec, setting: StudySetting): 
 		const logRank = isWeighted
 			? weightedLogRank(...strata)
 			: logRankTest(...strata.map((own) => own.map(countsOf)));
-		const comparesRisks = times && groups.length > 1 && setting.behaviors.comparesCurves;
+		const comparesRisks = times && groups.length > 1;
 		const means =
 			restrictedMean === undefined ? undefined : compareRestrictedMeans(groups, grid, restrictedMean);
 		const short = means?.estimates.some(({ estimate }) => estimate === null)
 			? [curveFindings.create("study.short_follow_up/restricted_mean", { time: restrictedMean! })]
 			: [];
-		// Release 0.3 must write the same bytes, so the order of the fields matters.
 		return {
 			kind: "kaplan_meier",
 			time,

@@ -119,15 +119,11 @@ function reveals(spec: TableOneSpec, setting: StudySetting): string[] {
 		`for each numeric column that is not withheld${where}: the mean, the variance, the one or two values that define each quartile, and the numbers of values up to or below at most 550 thresholds that close in on those values`,
 		"from those thresholds, which lie within two standard deviations of the mean, the approximate or exact values near each quartile; no sum asks for a minimum or a maximum, but one that lies in this range can be bounded or found",
 		...(isRanked(spec) ? describeRankSums(spec, setting) : []),
-		...(setting.behaviors.hidesFewMissing && setting.hasPersons
+		...(setting.hasPersons
 			? [`the number of persons who lack a value in each column${where}, however small`]
 			: []),
-		...(setting.behaviors.keepsOutsideValues
-			? [
-					`for each numeric column${where}, the numbers of records and persons whose value is outside the bounds by more than ${FAR_WIDTHS} times their width, however small`,
-				]
-			: []),
-		...(setting.behaviors.keepsSmallSites && by === SITE
+		`for each numeric column${where}, the numbers of records and persons whose value is outside the bounds by more than ${FAR_WIDTHS} times their width, however small`,
+		...(by === SITE
 			? [
 					`of an organization with fewer than ${setting.smallestCell} records or persons, their number and how many have a value in each column; the values themselves are added to those of the next larger organizations, which can find them if those with values all collude`,
 				]

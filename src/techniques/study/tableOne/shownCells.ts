@@ -11,18 +11,18 @@ import type { Rules } from "../presentation/smallCells.ts";
 import { withoutStoredMissing } from "./exact/fewMissing.ts";
 
 export const tableOneCells: SmallCells<TableOne> = {
-	listCounts: (table, rules) => listCounts(revisedTable(table, rules), rules),
+	listCounts: (table, rules) => listCounts(guardStored(table, rules), rules),
 	hideFields: (table, context) => ({ ...shownRows(table, context), ...hideGroupSizes(table, context) }),
 };
 
-/** A stored answer cannot change, so one from before revision 4 loses its small counts when it is shown. */
-function revisedTable(table: TableOne, { isPrivate, setting }: Rules): TableOne {
-	return isPrivate || setting.behaviors.hidesFewMissing ? table : withoutStoredMissing(table, setting);
+/** A stored answer cannot change, so one that has small counts of missing values loses them when it is shown. */
+function guardStored(table: TableOne, { setting }: Rules): TableOne {
+	return setting.earlier?.showedFewMissing ? withoutStoredMissing(table, setting) : table;
 }
 
 /** If a range stands for the table's size, its proportions are whole percents, because more digits would give the counts. */
 export function shownTable(answer: TableOne, context: Context): TableOne {
-	const table = revisedTable(answer, context);
+	const table = guardStored(answer, context);
 	if (!context.size) return table;
 	return JSON.parse(JSON.stringify(table), (key, value) =>
 		key === "proportion" && value !== null ? Math.round(100 * value) / 100 : value,

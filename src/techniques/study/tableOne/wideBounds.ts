@@ -1,14 +1,15 @@
 /**
  * Tells when a column's bounds, rather than its records, make the means of a private Table 1 imprecise. It reads only the
- * released answer, and is not part of it, because members with different builds must compute the same one.
+ * released answer, and is not part of it.
  */
 import { quotedName } from "#src/data/expressions/syntax.ts";
 import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
+import { restoreFacts } from "#src/jobs/stored/studyAnswers.ts";
 import { WIDE_DEVIATIONS } from "../../queries/caveats.ts";
 import type { NumberSummary, TableOne } from "../contract/answer.ts";
+import type { Warning } from "../contract/finding.ts";
 import { Z_95 } from "../noisyCounts/estimates.ts";
 import type { Context } from "../presentation/context.ts";
-import { isNarrowed } from "./private/narrowedBounds.ts";
 
 /** A normal distribution's interquartile range, in standard deviations. */
 const QUARTILE_DEVIATIONS = 1.349;
@@ -52,4 +53,10 @@ function spreadOf({ standardDeviation, lowerQuartile, upperQuartile }: NumberSum
 function isMostlyNoise({ meanInterval, count }: NumberSummary, variance: number): boolean {
 	if (!meanInterval || !count) return false;
 	return ((meanInterval[1] - meanInterval[0]) / (2 * Z_95)) ** 2 > (2 * variance) / count;
+}
+
+function isNarrowed(warnings: readonly Warning[], name: string): boolean {
+	const warning = warnings.find(({ code }) => code === "study.narrowed_bounds");
+	const columns = warning && restoreFacts(warning).facts?.columns;
+	return Array.isArray(columns) && columns.some((one) => one?.column === name);
 }

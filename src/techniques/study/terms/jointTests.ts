@@ -3,8 +3,8 @@ import { chiSquaredTail, fTail } from "#src/statistics/distributions.ts";
 import { dot, identity, invertPositiveDefinite, multiplyVector, sandwich } from "#src/statistics/matrices.ts";
 import type { Fit, HypothesisTest } from "../contract/answer.ts";
 import type { TermTest } from "../contract/modelTerms.ts";
+import { TEST_NAMES } from "../contract/testNames.ts";
 import type { Design } from "../formula/types.ts";
-import { TEST_NAMES } from "../released/testNames.ts";
 
 export type Estimates = Pick<Fit, "coefficients" | "covariance" | "degreesOfFreedom" | "errorClusters">;
 

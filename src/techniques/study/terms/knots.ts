@@ -28,15 +28,11 @@ interface Bin {
  * Returns the ascending knots, with the boundary knots. Like R, it uses every value, even of an incomplete row.
  * @throws AlthingError `study.disclosive`, or `study.collinear` if the values are too few or too alike
  */
-export function* placeKnots(
-	spline: Spline,
-	{ smallestCell, behaviors }: StudySetting,
-): Steps<ExactSum, number[]> {
+export function* placeKnots(spline: Spline, { smallestCell }: StudySetting): Steps<ExactSum, number[]> {
 	const [low, high] = [spline.knots[0]!, spline.knots.at(-1)!];
 	const isUsed = (x: number) => (spline.states.boundary ? x > low && x < high : x >= low && x <= high);
 	// The bins end at the bounds. A value beyond them still counts toward the quantiles.
-	const ranked = (x: number) =>
-		behaviors.keepsOutsideValues && Number.isFinite(x) ? clamp(x, low, high) : x;
+	const ranked = (x: number) => (Number.isFinite(x) ? clamp(x, low, high) : x);
 	const valuesOf = (table: StudyTable) =>
 		spline.x
 			.values(table)

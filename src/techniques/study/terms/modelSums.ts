@@ -50,7 +50,7 @@ function describeModelSums(analyses: readonly SpecWithKind[], setting: StudySett
 		...(models.some(revealsEventTimes)
 			? ["with `revealTimes` or the transform km, the time of every single event"]
 			: []),
-		...(setting.behaviors.estimatesBaselineHazard && models.some(({ clusters }) => clusters === "baselines")
+		...(models.some(({ clusters }) => clusters === "baselines")
 			? ["for a Cox model's baseline hazard, counts of events and summed risks in intervals of time"]
 			: []),
 	].join("; ");

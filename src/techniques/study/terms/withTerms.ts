@@ -93,8 +93,7 @@ export function unplacedSplines(spec: Keys, setting: StudySetting): Spline[] {
 
 function described<Result extends AnalysisResult>(result: Result, spec: Keys, setting: StudySetting): Result {
 	const { formula, reference, offset, ridge } = spec;
-	if (formula === undefined || !(setting.behaviors.describesTerms || splinesOf(spec, setting).length > 0))
-		return result;
+	if (formula === undefined) return result;
 
 	const fit = "covariance" in result ? (result as Fit) : undefined;
 	const survival = isCall(parseFormula(formula).response, "Surv");

@@ -13,8 +13,9 @@ import { conditionsOf, type Selection } from "../cohort/selection.ts";
 import type { Quantity, Summed, SummedScenarios } from "../contract/summed.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
-import { kindOf, settingOf } from "../job/analyses.ts";
+import { buildClampingSetting, kindOf } from "../job/analyses.ts";
 import { findWeightSource } from "../job/kinds.ts";
+import { recallSetting } from "../job/storedSetting.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Coding, hasUnion, isUnionOfLevels } from "../recoding/codings.ts";
 import { placeInRecord, studyTable } from "../rounds/studyTable.ts";
@@ -124,8 +125,9 @@ interface Analysis {
 	readonly weightsFrom?: number | undefined;
 }
 
+/** Returns the setting of a job that is not a study. It clamps its values, and hides no merged levels. */
 export function settingFor(description: DatasetSchema): StudySetting {
-	return settingOf({ data: { description }, analyses: [], privacy: { mechanism: "none" } });
+	return buildClampingSetting({ data: { description }, analyses: [], privacy: { mechanism: "none" } });
 }
 
 /** @throws AlthingError if the study does not fit the schema */
@@ -153,7 +155,7 @@ export function triedOther(other: OtherJob, registered: RegisteredSchema): Tried
 
 /** @param other undefined for the study on trial */
 export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
-	const setting = settingOf(job);
+	const setting = recallSetting(job);
 	const analyses = job.analyses.map((spec, index): Analysis => {
 		const { columns, selection } = kindOf(spec).cohort(spec, setting);
 		const weightsFrom = findWeightSource(spec, job.analyses);
@@ -261,7 +263,7 @@ function partOf(
 		coder.codeInput(input, mergesRare),
 	);
 	const codings = [...own, ...shared.codings];
-	const { hidesMergedLevels } = setting.behaviors;
+	const hidesMergedLevels = setting.listMergedLevels !== undefined;
 	const part = {
 		...shared,
 		isCurve,

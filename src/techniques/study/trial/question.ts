@@ -14,7 +14,7 @@ export function isExactStudy(spec: Specification): spec is ResolvedStudyJob {
 
 /** Another exact job on the same records. */
 export type OtherJob<Study = ResolvedStudyJob> = {
-	/** It enters the keys of stored approvals, so it comes from ../released/trialNames.ts. */
+	/** It enters the keys of stored approvals, so it comes from ../contract/trialNames.ts. */
 	readonly title: string;
 	/** Whether this organization has accepted it. Otherwise it still waits for a decision. */
 	readonly isAccepted: boolean;

@@ -1,6 +1,5 @@
 /** Finds the units that persons have accepted, by repeating the trials that they read. So no record is ever stored. */
 import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
-import { findBehaviors } from "../contract/revisions.ts";
 import { checkStudy, type TriedDataset } from "./checks.ts";
 import { digestOf } from "./digest.ts";
 import type { FindingFacts } from "./facts.ts";
@@ -18,8 +17,8 @@ export function findingKeys(findings: readonly Finding[]): string[] {
 }
 
 /**
- * Returns a digest of the facts, in which neither their order nor undefined ones count. For the codes that release 0.4.0
- * had, it digests that release's text instead, so that its approvals stay valid.
+ * Returns a digest of the facts, in which neither their order nor undefined ones count. For some codes, it
+ * digests a fixed text instead, as the keys of stored approvals do.
  */
 export function deriveFindingKey(facts: FindingFacts): string {
 	const content = writeReleasedText(facts) ?? toHex(encodeCanonical(JSON.parse(JSON.stringify(facts))));
@@ -43,7 +42,7 @@ export async function replayReviews(
 	for (const { key, other, tried } of jobs) {
 		if (!other.isAccepted || tried === undefined) continue;
 		history = digestOf([history, key]);
-		if (other.isReviewed && "study" in other && findBehaviors(other.study).hasLastingAcceptance) {
+		if (other.isReviewed && "study" in other) {
 			if (!unused.delete(history)) {
 				const study = triedStudy(underSchema(other.study, schema));
 				const { findings } = await checkStudy(study, earlier, dataset, async () => accepted);

@@ -2,7 +2,6 @@
 import { hasCode } from "#crypto/error.ts";
 import type { RecordSource } from "#src/data/columns.ts";
 import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
-import { findBehaviors } from "../contract/revisions.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { blocksOf, type Reading } from "../passes/blocks.ts";
 import { findWaiting } from "./attribution.ts";
@@ -72,7 +71,7 @@ async function tryWith(
 	);
 
 	// An approval covers what a replay finds, so a job that still waits must not hide any of that.
-	const isLasting = findings.length > 0 && findBehaviors(question.study).hasLastingAcceptance;
+	const isLasting = findings.length > 0;
 	const settled = compared.flatMap(({ other, tried }) => (other.isAccepted && tried) || []);
 	const hidden =
 		isLasting && settled.length < others.length

@@ -50,7 +50,7 @@ export function* admitSites(
 	const passing = [...results.keys()].filter((site) => failures[site] === undefined);
 	const sites = [...results.keys()].filter((site) => results[site]![VERDICT_VALUES] === 1);
 	if (wantsCrossValidation && passing.length >= 2) {
-		const external = setting.behaviors.keepsSmallSites ? sites.filter((site) => !passing.includes(site)) : [];
+		const external = sites.filter((site) => !passing.includes(site));
 		return { sites: passing, external, canCrossValidate: true, failures };
 	}
 	if (sites.length > 0) return { sites, external: [], canCrossValidate: false, failures };

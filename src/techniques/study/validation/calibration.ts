@@ -127,7 +127,6 @@ function* sumGroups(scored: Scored, groups: readonly Run[]): Steps<ExactSum, Flo
 		name: "calibration",
 		length,
 		span: SPAN * scored.records,
-		precise: true,
 		...valuesFrom(scans),
 	};
 }

@@ -68,7 +68,7 @@ export function* pooledAuc(histogram: Histogram, score: Moments): Steps<ExactSum
 		return placementSums(own, placements);
 	};
 	const [controls = 0, cases = 0] = histogram.map((counts) => sumOf(counts));
-	const sums = yield { name: "placements", length: 4, span: controls + cases, precise: true, local };
+	const sums = yield { name: "placements", length: 4, span: controls + cases, local };
 
 	const ofHistogram = placementSums(histogram, placements)[0]! / controls;
 	const auc = sums[0]! / controls + sums[2]! / cases - ofHistogram;
@@ -131,7 +131,6 @@ export function* concordanceOf(records: number): Steps<ExactSum, Estimate | unde
 		name: "concordance",
 		length: CONCORDANCE_VALUES,
 		span: Float64Array.of(pairs, pairs, squares, squares, squares, 1),
-		precise: true,
 		local: (table) => Float64Array.of(...pairSums(table), 0),
 		*scans() {
 			const { maxima } = yield { maxima: 1, add: (block, tally) => raiseMaximum(tally, 0, block.rows) };

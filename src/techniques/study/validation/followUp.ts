@@ -49,7 +49,6 @@ export function* meanLogHazard(horizon: number, allEvents: number): Steps<ExactS
 		name: "baseline",
 		length: 1,
 		span: LOG_HAZARD_SPAN,
-		precise: true,
 		...valuesFrom(scans),
 	};
 	return mean;

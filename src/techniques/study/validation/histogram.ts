@@ -39,7 +39,7 @@ export function* scoreHistogram(
 			byClass(rows).flatMap((own, one) => [...smoothed(own, units[one]!, smallestCell)]),
 		);
 	}
-	return byClass(yield { name: "scores", length, span: 2 * records, precise: true, ...valuesFrom(scans) });
+	return byClass(yield { name: "scores", length, span: 2 * records, ...valuesFrom(scans) });
 }
 
 /** A person's rows of one class share one unit, so a sum of units never exceeds the number of persons. */

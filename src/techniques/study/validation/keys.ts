@@ -14,7 +14,7 @@ export const validationKeys = z.strictObject({
 	name: analysisName.optional(),
 	formula: formula.describe("The model in R's notation. A `Surv(time, event)` outcome means a Cox model."),
 	family: basicFamilyKey.describe("The outcome's distribution. The default is the same as for `glm`.").meta({
-		// The released schema has this value, and `exactValidation` refuses it with its own error.
+		// `exactValidation` refuses this value with its own error.
 		refusedValues: ["poisson"],
 	}),
 	offset,

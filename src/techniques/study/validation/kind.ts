@@ -67,11 +67,7 @@ function reveals(spec: ValidationSpec, setting: StudySetting): string[] {
 					"for each organization by name, whether it passes the disclosure guards alone, and if not, why and for which term",
 					"the sums of the fit once more without each organization that passes, and so by subtraction its own counts, means, variances and sums of products of the terms and the outcome, and its own baseline hazard in a Cox model",
 					`the sums about predictions also for the models without each organization, and each organization's own measures of performance and calibration groups of at least ${cell} with each outcome. Differences between these tables can cover fewer`,
-					...(setting.behaviors.keepsSmallSites
-						? [
-								"for each organization by name that has enough of each outcome but fails the guards, whether it can test the others' model, which it cannot with a level that they lack, or if its outcome, offset or predictions single out a few; and if it can, its numbers of records, persons and events, and its rounded measures of performance and calibration groups",
-							]
-						: []),
+					"for each organization by name that has enough of each outcome but fails the guards, whether it can test the others' model, which it cannot with a level that they lack, or if its outcome, offset or predictions single out a few; and if it can, its numbers of records, persons and events, and its rounded measures of performance and calibration groups",
 				]),
 	];
 }

@@ -9,7 +9,7 @@ import { jobOf, schemaOf } from "#test/src/techniques/study/trial/trying.ts";
 const MEMBERS = ["author", "other", "us"];
 const table = { kind: "table_one", columns: ["age"] };
 const analyses = [table, { ...table, where: "age > 20" }, table];
-const spec = { ...jobOf(schemaOf({ age: [20, 30] }), { analyses }), revision: 4 as const };
+const spec = jobOf(schemaOf({ age: [20, 30] }), { analyses });
 const whole: Parameters<typeof misfitOf>[0] = {
 	jobId: "whole",
 	self: "us",

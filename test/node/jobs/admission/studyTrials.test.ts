@@ -163,9 +163,9 @@ it.each([
 });
 
 const SIX = Array.from({ length: 6 }, () => spec.analyses[0]);
-const studyWith = (analyses: unknown[] = SIX, revision = 4) => ({
+const studyWith = (analyses: unknown[] = SIX) => ({
 	...jobWith("new"),
-	spec: { ...spec, revision, analyses } as never,
+	spec: { ...spec, analyses } as never,
 });
 
 it.each([
@@ -190,13 +190,11 @@ it.each([
 	}
 });
 
-it("holds the whole study if a member runs an older build, or the trial fails", async () => {
-	const outcomes = [["1"]];
-	const { trials } = trialsWith(() => outcomes.shift()!);
-	for (const job of [studyWith(SIX, 2), studyWith()]) {
-		expect([await trials.holds(job), trials.heldAnalyses(job)]).toEqual([true, undefined]);
-		expect((await trials.report(job)).withheld).toBeUndefined();
-	}
+it("holds the whole study if the trial fails", async () => {
+	const { trials } = trialsWith(() => undefined as never);
+	const job = studyWith();
+	expect([await trials.holds(job), trials.heldAnalyses(job)]).toEqual([true, undefined]);
+	expect((await trials.report(job)).withheld).toBeUndefined();
 });
 
 it("holds every analysis after a small delivery that a held study's part may lack", async () => {

@@ -94,9 +94,7 @@ async function readChecklist(): Promise<Record<string, string>> {
 /** A study of a score has the same result as one of a stored model. */
 function buildValidation(): JobDetail {
 	const analysis = { kind: "model_performance", sites: true, by: "horTh" };
-	const study = detailOfStudy(
-		finishedStudy([{ ...analysis, score: "pnodes", outcome: "cens" }], undefined, { revision: 5 }),
-	);
+	const study = detailOfStudy(finishedStudy([{ ...analysis, score: "pnodes", outcome: "cens" }]));
 	return { ...study, spec: { ...study.spec, analyses: [analysis] } };
 }
 

@@ -18,7 +18,7 @@ import { describeOutputs } from "#src/techniques/study/models/outputs.ts";
 import { readSurvivalForm } from "#src/techniques/training/additive/survival/survivalModel.ts";
 import { modelOf } from "#src/techniques/training/plan/plan.ts";
 import { findRefusal, followRemedies, listNames } from "../../catalog/remedyCases.ts";
-import { fitAll, ROWS } from "../../techniques/study/models/rotterdam.ts";
+import { backdateFit, fitAll, ROWS } from "../../techniques/study/models/rotterdam.ts";
 import { answerStudy, resolveStudy } from "../../techniques/study/recoding/routes.ts";
 import {
 	batchOf,
@@ -43,9 +43,9 @@ describe("remedies for a study's fit", { tags: "slow" }, () => {
 			},
 			{
 				name: "horizons for a Cox model of an earlier revision",
-				mistake: { revision: 4 },
-				says: "run the study again with `revision: 5`",
-				remedies: [{ revision: 5 }],
+				mistake: { isStored: true },
+				says: "run the study again",
+				remedies: [{ isStored: undefined }],
 			},
 			{
 				name: "horizons for a Cox model whose time has no bound",
@@ -57,12 +57,12 @@ describe("remedies for a study's fit", { tags: "slow" }, () => {
 				],
 			},
 		],
-		async ({ analysis, horizons, revision }) => {
-			const [fit] = await fitAll([analysis as object], {
-				rows,
-				...(revision !== undefined && { revision: revision as number }),
-			});
-			describeOutputs(buildFitModel(fit!), horizons as number[] | undefined);
+		async ({ analysis, horizons, isStored }) => {
+			const [fit] = await fitAll([analysis as object], { rows });
+			describeOutputs(
+				buildFitModel(isStored ? backdateFit(fit!, 4) : fit!),
+				horizons as number[] | undefined,
+			);
 		},
 	);
 

@@ -5,7 +5,7 @@ import { containedScans } from "#src/techniques/study/rounds/containedScans.ts";
 
 function valuesFor(rows: number): number[] {
 	const scans = () => sumOverBlocks(1, (block) => [new Uint8Array(block.rows).length]);
-	return [...scanTable(containedScans({ scans, valueCount: 1 }), { rows } as never)];
+	return [...scanTable(containedScans({ scans, length: 1 } as never), { rows } as never)];
 }
 
 it("keeps the values of a scan that succeeds", () => expect(valuesFor(3)).toEqual([3]));

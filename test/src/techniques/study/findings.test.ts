@@ -22,7 +22,7 @@ const OWN = defineFindings(
 
 const answerWith = (...analyses: object[]) => ({ analyses, organizations: 3, rounds: 1 }) as StudyAnswer;
 
-describe("a finding that a later version adds", () => {
+describe("a kind's own finding", () => {
 	const uneven = OWN.create("study.uneven", { ratio: 3 });
 	const ridge = createFinding("study.ridge");
 	const refused = OWN.refuse("study.disclosive/pairs").finding;
@@ -34,21 +34,12 @@ describe("a finding that a later version adds", () => {
 		});
 	});
 
-	it("is certified from revision 5, and changes no state of a released revision", () => {
-		const answer = answerWith({ kind: "glm", warnings: [uneven, withAdvice(ridge, [uneven])] });
-		expect(answerIn(finalState(answer, undefined))).toEqual(answer);
-		expect(finalState(answer, 4)).toEqual(finalState(answerWith({ kind: "glm", warnings: [ridge] }), 4));
-	});
-
-	it("cannot refuse an analysis of a released revision", () => {
-		expect(() => finalState(answerWith({ kind: "glm", refused }), 4)).toThrow(
-			expect.objectContaining({ code: "study.unreleased_finding" }),
+	it("is certified without its sentence", () => {
+		const answer = answerWith(
+			{ kind: "glm", warnings: [withAdvice(ridge, [uneven])] },
+			{ kind: "glm", refused },
 		);
-	});
-
-	it("is kept at every revision if its kind is new too", () => {
-		const answer = answerWith({ kind: "pairs", warnings: [uneven] }, { kind: "pairs", refused });
-		expect(answerIn(finalState(answer, 2))).toEqual(answer);
+		expect(answerIn(finalState(answer))).toEqual(answer);
 	});
 });
 
@@ -135,7 +126,7 @@ describe("the warning about a ridge", () => {
 		);
 	};
 
-	it.each([4, 5])("is shown once for every exact fit with a penalty, at revision %i", (revision) => {
+	it("is shown once for every exact fit with a penalty", () => {
 		const penalized = [
 			cox,
 			{ ...cox, baseline: "common" },
@@ -143,7 +134,7 @@ describe("the warning about a ridge", () => {
 			{ kind: "validation", formula: "age ~ pnodes", crossValidation: false },
 			{ kind: "glm", formula: "age ~ pnodes + strata(site())" },
 		].map((one) => ({ ...one, ridge: 1 }));
-		const study = finishedStudy([...penalized, cox, { ...cox, ridge: 0 }], undefined, { revision });
+		const study = finishedStudy([...penalized, cox, { ...cox, ridge: 0 }]);
 		expect(listRidgeCodes(study)).toEqual(penalized.map((_, index) => [index, "study.ridge"]));
 
 		const { result } = presentStudy(study.job, { answer: study.answer, contributors: 3, nameOf: String });

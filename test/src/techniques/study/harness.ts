@@ -1,6 +1,6 @@
 /**
  * Runs one analysis in one process, through the encoding, clipping and noise that nodes use. Only the masks are left
- * out. Unlike a node, it rethrows every error of the analysis, and gives findings the current sentences at every revision.
+ * out. Unlike a node, it rethrows every error of the analysis.
  * Benchmarks use it too, so it does not import vitest.
  */
 import { addWide, WIDE_BITS } from "#crypto/masking/wideRing.ts";
@@ -15,11 +15,10 @@ import type {
 	Steps,
 } from "#src/techniques/study/contract/analysis.ts";
 import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
-import { type Behaviors, findBehaviors, type Revision } from "#src/techniques/study/contract/revisions.ts";
 import { emptyTally, findingsOf, type Scans } from "#src/techniques/study/contract/scan.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "#src/techniques/study/contract/table.ts";
 import { writeSentences } from "#src/techniques/study/findings/writeSentences.ts";
-import { kindOf, type Study } from "#src/techniques/study/job/analyses.ts";
+import { kindOf } from "#src/techniques/study/job/analyses.ts";
 import { withLabeledWarnings } from "#src/techniques/study/job/labeledWarnings.ts";
 import { exactRequests } from "#src/techniques/study/rounds/exactSums.ts";
 import {
@@ -38,8 +37,6 @@ import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 export type FilledColumn = StudyColumn & { readonly values: ArrayLike<number> };
 
 export interface Split extends Partial<Pick<StudySetting, "smallestCell">> {
-	/** The revision of an exact study. The default is 4, whose clamped tables also suit a private analysis. */
-	readonly revision?: 1 | Revision;
 	/** The number of participants. The default is 3. */
 	readonly sites?: number;
 	/** Returns a row's participant. By default, rows or persons are dealt out in turn. */
@@ -48,30 +45,11 @@ export interface Split extends Partial<Pick<StudySetting, "smallestCell">> {
 	readonly persons?: ArrayLike<number>;
 }
 
-export function exactBehaviors(revision: 1 | Revision): Behaviors {
-	return findBehaviors({ revision: revision === 1 ? undefined : revision, privacy: { mechanism: "none" } });
-}
-
-/** Returns the setting of a private study of this revision. */
-export function makePrivate(setting: StudySetting, revision: Revision): StudySetting {
-	return {
-		...setting,
-		behaviors: findBehaviors({ revision, privacy: { mechanism: "distributed_gaussian" } }),
-	};
-}
-
-/** Splits pooled columns among participants. Values are clamped to their bounds, as at a node. */
+/** Splits pooled columns among participants. Values are clamped to their bounds, so that the tables also suit a private analysis. */
 export function splitStudy(
 	filled: readonly FilledColumn[],
-	{
-		sites = 3,
-		smallestCell = 10,
-		revision = 4,
-		persons,
-		siteOf = (row) => (persons?.[row] ?? row) % sites,
-	}: Split = {},
+	{ sites = 3, smallestCell = 10, persons, siteOf = (row) => (persons?.[row] ?? row) % sites }: Split = {},
 ): { readonly setting: StudySetting; readonly tables: StudyTable[] } {
-	const behaviors = exactBehaviors(revision);
 	const columns = filled.map(({ values: _, ...column }) => column as StudyColumn);
 	const rowsAt = Array.from({ length: sites }, (): number[] => []);
 	for (let row = 0; row < (filled[0]?.values.length ?? 0); row++) rowsAt[siteOf(row)]!.push(row);
@@ -91,7 +69,7 @@ export function splitStudy(
 			hasPersons: persons !== undefined,
 			organizations,
 			smallestCell,
-			behaviors,
+			clampsValues: true,
 		},
 		tables,
 	};
@@ -110,8 +88,6 @@ interface Observed {
 export interface ExactRun extends Observed {
 	/** The `rowWeights` in the result of a propensity analysis. */
 	readonly weights?: RowWeights | undefined;
-	/** The default is 64. */
-	readonly bits?: StudyBits;
 	/** Streams the tables, in blocks of this many units. */
 	readonly blockUnits?: number | undefined;
 }
@@ -128,9 +104,11 @@ export function runExact<Result>(
 	});
 	const steps = (weights?: RowWeights) => mapped(analysis.steps(weights), watched, options);
 	const { maxSums, maxLength } = analysis;
-	const { weights, bits = WIDE_BITS, blockUnits } = options;
-	const requests = exactRequests({ maxSums, maxLength, steps }, tables.length, weights, bits);
-	return writeSentences(run(requests, tables, seededWordsForTests(1), errors, { bits, blockUnits }));
+	const { weights, blockUnits } = options;
+	const requests = exactRequests({ maxSums, maxLength, steps }, tables.length, weights);
+	return writeSentences(
+		run(requests, tables, seededWordsForTests(1), errors, { bits: WIDE_BITS, blockUnits }),
+	);
 }
 
 export interface PrivateRun extends Observed {
@@ -165,9 +143,9 @@ export function describeAnswer(answer: StudyAnswer): StudyAnswer {
 	return withLabeledWarnings({ ...answer, analyses });
 }
 
-/** Returns the answer of a finished run, in the words of its revision. */
-export function certifyAnswer(answer: StudyAnswer, { releasedRevision }: Study): StudyAnswer {
-	return describeAnswer(answerIn(finalState(answer, releasedRevision))!);
+/** Returns the answer of a finished run, as clients get it. */
+export function certifyAnswer(answer: StudyAnswer): StudyAnswer {
+	return describeAnswer(answerIn(finalState(answer))!);
 }
 
 const multipliers = new Map<string, number>();
@@ -199,7 +177,7 @@ function run<Result>(
 	tables: readonly StudyTable[],
 	random: FillWords,
 	errors: readonly unknown[],
-	{ bits = 32, blockUnits }: ExactRun = {},
+	{ bits = 32, blockUnits }: ExactRun & { readonly bits?: StudyBits } = {},
 ): Result {
 	let step = requests.next();
 	while (!step.done) {

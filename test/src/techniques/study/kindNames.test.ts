@@ -9,8 +9,6 @@ const STUDY = "src/techniques/study";
 
 /** The files that may name kinds, with the reason why a new kind need not touch them. */
 const EXCEPTIONS = {
-	[`${STUDY}/job/released.ts`]: "It lists what earlier releases contain.",
-	[`${STUDY}/released/writeAnswer.ts`]: "It lists the kinds whose sentences earlier releases certify.",
 	"src/compliance/reporting/sections/statements.ts":
 		"Signed reports keep their text, and show any other kind by its name.",
 	"web/pages/newJob/analysis.ts":

@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { readSchemaFile } from "#node/cli/data/schemaFile.ts";
 import type { CoxFit, StudyAnswer } from "#src/techniques/study/contract/answer.ts";
 import { studyOf } from "#src/techniques/study/job/analyses.ts";
-import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { studyTable } from "#src/techniques/study/rounds/studyTable.ts";
+import { coxDesignOf } from "#src/techniques/study/survival/coxModel.ts";
 import { scratch } from "#test/node/data/files/tables.ts";
 import { planOf, recordsOfSites } from "./pooledTable.ts";
 import { jobOf, type Study, schemaOf, tryOn } from "./trial/trying.ts";
@@ -32,7 +32,7 @@ type Records = readonly Record<string, string | number>[];
 const SOFT = { creatinine: "0.5,2", days: "0,1000", grade: "0,2", seen: "2020-01-01,2021-12-31" };
 const WIDE = { creatinine: "0,20", days: "0,5000", grade: "0,3", seen: "2000-01-01,2030-12-31" };
 
-async function study(ranges: typeof SOFT, keys: Study, revision = 5, records: Records = RECORDS) {
+async function study(ranges: typeof SOFT, keys: Study, records: Records = RECORDS) {
 	const dictionary = saved(`field_name,form_name,section,type,label,choices,note,check,min,max,identifier
 record_id,form,,text,ID,,,,,,
 creatinine,form,,text,Creatinine,,,number,${ranges.creatinine},
@@ -41,7 +41,7 @@ died,form,,yesno,Died,,,,,,
 grade,form,,text,Grade,,,integer,${ranges.grade},
 seen,form,,text,Seen,,,date_ymd,${ranges.seen},`);
 	const { description } = await readSchemaFile(dictionary);
-	const spec = { ...jobOf(description, keys), revision } as ResolvedStudyJob;
+	const spec = jobOf(description, keys);
 	const lines = records.map((record) => Object.values(record).join());
 	return runStudy(
 		spec,
@@ -54,7 +54,7 @@ const COX = { kind: "cox", formula: "Surv(days, died) ~ creatinine" };
 const hazardRatio = ({ analyses }: StudyAnswer) => (analyses[0] as CoxFit).coefficients[0]!.ratio!.estimate!;
 const messagesOf = ({ warnings = [] }: StudyAnswer) => warnings.map(({ message }) => message).join("\n");
 
-/** Returns every estimate, standard error, mean, median and count of records that revision 4 has too, in order. */
+/** Returns every estimate, standard error, mean, median and count of records, in order. */
 function listNumbers({ analyses }: StudyAnswer): number[] {
 	const numbers: number[] = [];
 	JSON.stringify(analyses, (key, value) => {
@@ -72,16 +72,14 @@ function expectSameNumbers(found: StudyAnswer, wanted: StudyAnswer): void {
 }
 
 describe("values outside the bounds", () => {
-	it("give the hazard ratio of the recorded values, which revision 4 overstates", async () => {
+	it("give the hazard ratio of the recorded values", async () => {
 		const keys = { analyses: [COX] };
-		const [kept, clamped] = [await study(SOFT, keys), await study(SOFT, keys, 4)];
+		const kept = await study(SOFT, keys);
 
-		expect(hazardRatio(kept)).toBeCloseTo(hazardRatio(await study(WIDE, keys, 4)), 6);
+		expect(hazardRatio(kept)).toBeCloseTo(hazardRatio(await study(WIDE, keys)), 6);
 		expect(hazardRatio(kept)).toBeCloseTo(Math.exp(0.3), 1);
-		expect(hazardRatio(clamped)).toBeGreaterThan(1.7);
 		expect(messagesOf(kept)).toMatch(/"creatinine" are outside its bounds, and were used as recorded/);
 		expect(messagesOf(kept)).toMatch(/"days" are above its upper bound, and were used as recorded/);
-		expect(messagesOf(clamped)).toContain("Numbers were clamped");
 	});
 
 	it("change no result of a summary, a model or a derived column", async () => {
@@ -96,7 +94,7 @@ describe("values outside the bounds", () => {
 			analyses,
 			derive: { doubled: { expression: "2 * creatinine", bounds } },
 		});
-		expectSameNumbers(await study(SOFT, keysWith([1, 4])), await study(WIDE, keysWith([0, 40]), 4));
+		expectSameNumbers(await study(SOFT, keysWith([1, 4])), await study(WIDE, keysWith([0, 40])));
 	});
 
 	it("are missing as levels, with a remedy that keeps them", async () => {
@@ -106,10 +104,14 @@ describe("values outside the bounds", () => {
 		expect(messagesOf(dropped)).toContain("unless the job lists them under `levels`");
 
 		const listed = await study(SOFT, { analyses, levels: { grade: [0, 1, 2, 3] } });
-		expectSameNumbers(listed, await study(WIDE, { analyses }, 4));
-		await expect(study(SOFT, { analyses, levels: { grade: [0, 3] } }, 4)).rejects.toThrow(
-			"within the bounds",
-		);
+		expectSameNumbers(listed, await study(WIDE, { analyses }));
+		const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };
+		const clamping = {
+			analyses: [{ kind: "table_one", columns: ["grade"] }],
+			levels: { grade: [0, 3] },
+			privacy,
+		};
+		await expect(study(SOFT, clamping as Study)).rejects.toThrow("within the bounds");
 	});
 
 	it("are censored with a warning where times are summed on a grid", async () => {
@@ -133,7 +135,7 @@ describe("values outside the bounds", () => {
 		const records = withOutliers(value, count);
 		const mean = records.reduce((sum, one) => sum + one.creatinine, 0) / records.length;
 
-		expect((await study(SOFT, { analyses: [TABLE] }, 5, records)).analyses[0]).toMatchObject({
+		expect((await study(SOFT, { analyses: [TABLE] }, records)).analyses[0]).toMatchObject({
 			rows: [{ overall: { mean: expect.closeTo(mean, 4) } }, { kind: "number" }],
 		});
 	});
@@ -145,7 +147,7 @@ describe("values outside the bounds", () => {
 	])("withhold their column of Table 1 if they are %d in %d records, by %s", async (value, count, by) => {
 		const analyses = [{ ...TABLE, ...(by && { by }) }];
 
-		expect((await study(SOFT, { analyses }, 5, withOutliers(value, count))).analyses[0]).toMatchObject({
+		expect((await study(SOFT, { analyses }, withOutliers(value, count))).analyses[0]).toMatchObject({
 			rows: [{ kind: "withheld", reason: FAR }, { kind: "number" }],
 		});
 	});
@@ -155,19 +157,19 @@ describe("values outside the bounds", () => {
 		async (code) => {
 			const analyses = [COX, { kind: "glm", formula: "creatinine ~ grade" }];
 			const refused = { refused: { code: "study.disclosive", reason: FAR } };
-			expect((await study(SOFT, { analyses }, 5, withOutliers(code))).analyses).toMatchObject([
+			expect((await study(SOFT, { analyses }, withOutliers(code))).analyses).toMatchObject([
 				refused,
 				refused,
 			]);
 
 			const where = "creatinine > 0 and creatinine < 100";
-			const kept = await study(SOFT, { analyses, where }, 5, withOutliers(code));
+			const kept = await study(SOFT, { analyses, where }, withOutliers(code));
 			expect(kept.analyses).toMatchObject([{ records: 399 }, { records: 399 }]);
 		},
 	);
 
 	it("refuse an analysis whose sums cannot hold them", async () => {
-		expect((await study(SOFT, { analyses: [COX] }, 5, withOutliers(1e12))).analyses[0]).toMatchObject({
+		expect((await study(SOFT, { analyses: [COX] }, withOutliers(1e12))).analyses[0]).toMatchObject({
 			refused: { code: "study.overflow", reason: expect.stringContaining("far outside") },
 		});
 	});
@@ -207,14 +209,29 @@ describe("the trial", () => {
 	});
 });
 
-it("clamps values in a private study, which scales its sums by the bounds", () => {
+describe("a private study, which scales its sums by the bounds,", () => {
 	const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };
-	const job = jobOf(schemaOf({ x: [0, 5] }), {
-		analyses: [{ kind: "table_one", columns: ["x"] }],
-		privacy,
-	} as Study);
-	const records = { rows: 1, codesOf: () => () => 9 };
+	const schema = schemaOf({ x: [0, 5], died: [0, 1] });
+	const build = (analysis: object, keys: object) =>
+		studyOf(jobOf(schema, { analyses: [analysis], ...keys } as Study));
+	const readTable = ({ columns }: ReturnType<typeof studyOf>) =>
+		studyTable({ rows: 1, codesOf: (name) => () => (name === "x" ? 9 : 1) }, columns, 0);
 
-	expect(job.revision).toBe(5);
-	expect([...studyTable(records, studyOf(job).columns, 0).values("x")]).toEqual([5]);
+	it.each([
+		[{ privacy }, 5],
+		[{}, 9],
+	])("clamps a value, unlike an exact one: %j", (keys, value) => {
+		const study = build({ kind: "table_one", columns: ["x"] }, keys);
+		expect([...readTable(study).values("x")]).toEqual([value]);
+	});
+
+	it.each([
+		[{ privacy }, 5, 0],
+		[{}, 9, 1],
+	])("censors a time at its bound, unlike an exact one: %j", (keys, time, event) => {
+		const cox = { kind: "cox", formula: "Surv(x, died) ~ x" } as const;
+		const study = build(cox, keys);
+		const frame = coxDesignOf(cox, study.setting).frame(readTable(study));
+		expect([frame.time[0], frame.y[0]]).toEqual([time, event]);
+	});
 });

@@ -1,40 +1,45 @@
-/** A study without `revision` may have a participant that runs release 0.3. */
-import { createHash } from "node:crypto";
+/** A new study has revision 5. The earlier ones are only read. */
 import { expect, it } from "vitest";
-import { findBehaviors } from "#src/techniques/study/contract/revisions.ts";
-import { CURVES, GLMS, jobOf, planOf, recordsOfSites, TERMS } from "./pooledTable.ts";
-import { runStudy } from "./wholeStudy.ts";
+import { checkAnyJob, checkSignedJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { studies } from "#src/techniques/study/technique.ts";
+import { GLMS, jobOf } from "./pooledTable.ts";
 
-const ANALYSES = [
-	{ kind: "table_one", by: "smoker", columns: ["age", "stage", "status"] },
-	GLMS[0]!,
-	CURVES,
-	{ kind: "propensity", name: "ipw", formula: "smoker ~ age" },
-	{ kind: "cox", formula: `Surv(days, status) ${TERMS}`, weights: "ipw" },
-	{ kind: "cox", formula: "Surv(days, status) ~ age", baseline: "common", step: 2500 },
-];
+const FILE = {
+	name: "s",
+	technique: "study",
+	data: { set: "trial" },
+	privacy: { mechanism: "none" },
+	analyses: [GLMS[0]!],
+};
+const signed = jobOf(FILE.analyses);
+const own = { description: signed.data.description } as Parameters<typeof studies.unfit>[1];
 
-it("gives an exact study of revision 5 every behavior, and a private one only its own", () => {
-	const [exact, noised] = [{ mechanism: "none" }, { mechanism: "distributed_gaussian" }];
-	expect(Object.values(findBehaviors({ revision: 5, privacy: exact }))).not.toContain(false);
-	expect(Object.values(findBehaviors({ privacy: exact }))).not.toContain(true);
-	expect(findBehaviors({ revision: 5, privacy: noised })).toEqual({
-		...findBehaviors({ revision: 3, privacy: noised }),
-		groupsPrivateTimes: true,
-		estimatesBaselineHazard: true,
-	});
+it.each([{}, { revision: 5 }])("signs a job file that has %j with revision 5", (keys) => {
+	expect(asProposed(checkAnyJob({ ...FILE, ...keys }))).toMatchObject({ revision: 5 });
 });
 
-it("keeps the plan and the sums of a study without a revision", async () => {
-	const { revision: _, ...spec } = jobOf(ANALYSES);
-	const plan = planOf(spec);
-	const sums = createHash("sha256");
-	const { rounds } = await runStudy(spec, plan, await recordsOfSites(spec), (sum) => sums.update(sum));
-	expect([Buffer.from(plan.hash).toString("hex"), rounds, sums.digest("hex")]).toMatchInlineSnapshot(`
-		[
-		  "4c6f9655e61a229d00ecf15a5c2485d58597116ef1739d4aa9d6e9e9da50e993",
-		  20,
-		  "a247623ea23044e28f8bd85bfedb1c508b84b2355ae1b5061bccaead7c3c1423",
-		]
-	`);
+it.each([1, 2, 3, 4])("refuses a job file with revision %i by name", (revision) => {
+	expect(() => checkAnyJob({ ...FILE, revision })).toThrow(
+		`revision ${revision} of studies no longer exists. Remove \`revision\``,
+	);
+});
+
+it.each([{}, { revision: 2 }, { revision: 4 }])(
+	"opens a signed study with %j, and takes no part in it",
+	(keys) => {
+		const { revision: _, ...rest } = signed;
+		const stored = resolveSpecification(checkSignedJob({ ...rest, ...keys })) as ResolvedStudyJob;
+
+		expect(stored).toEqual({ ...rest, ...keys });
+		expect(studies.unfit(stored, own)?.reason).toContain("not signed with revision 5");
+		expect(studies.unfit(signed, own)?.code).not.toBe("job.invalid");
+	},
+);
+
+it("opens a signed study whose sums exceed the limit, and takes no part in it", () => {
+	const analyses = Array(32).fill({ kind: "model_performance", score: "age", outcome: "Surv(days, status)" });
+	const stored = resolveSpecification(checkSignedJob({ ...signed, analyses })) as ResolvedStudyJob;
+	expect(studies.unfit(stored, own)?.reason).toContain("Use fewer analyses");
 });

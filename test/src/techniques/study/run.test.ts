@@ -7,7 +7,7 @@ import type { BuiltAnalysis, Study } from "#src/techniques/study/job/analyses.ts
 import { Replay } from "#src/techniques/study/rounds/replay.ts";
 import { StudyRun } from "#src/techniques/study/rounds/studyRun.ts";
 import { answerIn, runningIn, runningState } from "#src/techniques/study/rounds/studyState.ts";
-import { splitStudy } from "./harness.ts";
+import { addInRing, splitStudy } from "./harness.ts";
 
 const OWN = defineFindings(
 	{ "study.odd": {}, "study.small_count": { smallestCell: z.number() } },
@@ -74,11 +74,12 @@ const studyWith = (...analyses: BuiltAnalysis[]): Study => ({ setting, columns: 
 
 /** Returns every state of a study. */
 function statesOf(study: Study, replayOf: () => Replay): Uint8Array[] {
-	const states = [runningState({ totals: [], pending: new StudyRun(study, { modulusBits: 32 }).pending })];
+	const states = [runningState({ totals: [], pending: new StudyRun(study, { modulusBits: 64 }).pending })];
 	for (;;) {
 		const running = runningIn(states.at(-1)!);
 		const parts = tables.map((table) => replayOf().at(running).contribute(table, LENGTH).words);
-		const sum = new Uint32Array(LENGTH).map((_, i) => parts.reduce((word, part) => word + part[i]!, 0));
+		const sum = new Uint32Array(LENGTH);
+		for (const part of parts) addInRing(sum, part, 64);
 		const { state, finished } = replayOf().after(running, sum);
 		states.push(state);
 		if (finished) return states;
@@ -86,7 +87,7 @@ function statesOf(study: Study, replayOf: () => Replay): Uint8Array[] {
 }
 
 const answerOf = (study: Study) =>
-	answerIn(statesOf(study, () => new Replay(study, { modulusBits: 32 })).at(-1)!);
+	answerIn(statesOf(study, () => new Replay(study, { modulusBits: 64 })).at(-1)!);
 
 test("a table clamps numbers, drops unlisted categories and counts both", () => {
 	const over = (count: (table: (typeof tables)[number]) => number) =>
@@ -124,20 +125,20 @@ describe("a study's run", () => {
 
 describe("a replay", () => {
 	const study = studyWith(propensity, weighted);
-	const states = statesOf(study, () => new Replay(study, { modulusBits: 32 }));
+	const states = statesOf(study, () => new Replay(study, { modulusBits: 64 }));
 
 	test("gives the same states with or without its cache, even after a sum that was not certified", () => {
-		const kept = new Replay(study, { modulusBits: 32 });
+		const kept = new Replay(study, { modulusBits: 64 });
 		kept.after(runningIn(states[0]!), new Uint32Array(LENGTH).fill(5, 0, 1));
 		kept.at(runningIn(states[1]!));
-		expect(kept.after(runningIn(states[1]!), Uint32Array.of(25, 0)).state).toEqual(states[2]);
+		expect(kept.after(runningIn(states[1]!), Uint32Array.of(25, 0, 0, 0)).state).toEqual(states[2]);
 		expect(statesOf(study, () => kept)).toEqual(states);
 	});
 
 	test("refuses a state that names other sums, has other totals or is damaged", () => {
 		const { totals, pending } = runningIn(states[1]!);
 		const disagreement = expect.objectContaining({ code: "study.disagreement" });
-		const replay = new Replay(study, { modulusBits: 32 });
+		const replay = new Replay(study, { modulusBits: 64 });
 		expect(() => replay.at({ totals, pending: ["0: other"] })).toThrow(disagreement);
 		expect(() => replay.at({ totals: [new Uint8Array(4)], pending })).toThrow(disagreement);
 		expect(replay.at({ totals, pending }).pending).toEqual(pending);

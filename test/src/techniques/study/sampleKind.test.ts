@@ -29,7 +29,7 @@ analyses:
   - { kind: prevalence, event: cens, where: age < 30 }
 `);
 
-const study = finishedStudy(FILE.analyses, undefined, { revision: 5 });
+const study = finishedStudy(FILE.analyses);
 const detail = detailOfStudy(study);
 const [section, refused] = detail.presentation!.result!.sections!;
 const outcome = { answer: study.answer, nameOf: String };

@@ -4,7 +4,6 @@ import { fromWide } from "#crypto/masking/wideRing.ts";
 import { gaussianNoiseMultiplier } from "#src/privacy/accounting/gaussian.ts";
 import { type Mechanism, setRecorder } from "#src/privacy/mechanisms/recording.ts";
 import type { ExactSum, NoisedSum } from "#src/techniques/study/contract/analysis.ts";
-import { preciseGrid } from "#src/techniques/study/rounds/exactGrids.ts";
 import { exactRequests } from "#src/techniques/study/rounds/exactSums.ts";
 import { type NoisedRequest, noisedRequests } from "#src/techniques/study/rounds/noisedSums.ts";
 import { planNoise } from "#src/techniques/study/rounds/noisePlan.ts";
@@ -47,13 +46,13 @@ function oneNoisedSum(length: number, bound: number, local: NoisedSum["local"]) 
 
 const refusal = (code: string) => expect.objectContaining({ code });
 
-describe("an exact sum in 64 bits", () => {
+describe("an exact sum", () => {
 	const tables = tablesOf(3);
 
-	test("is one ring element, even if it is precise", () => {
-		const analysis = totalOf([1e9, -1e9, -0.123], 1e9, 1, { precise: true });
+	test("is one ring element", () => {
+		const analysis = totalOf([1e9, -1e9, -0.123], 1e9);
 		expect(Math.abs(runExact(analysis, tables) + 0.123)).toBeLessThan(1e9 / 2 ** 50);
-		const request = exactRequests(analysis, 3, undefined, 64).next().value as Request;
+		const request = exactRequests(analysis, 3).next().value as Request;
 		expect([...request.encode(tables[0]!).words]).toEqual([0, 2 ** 18, 0, 0]);
 	});
 
@@ -68,109 +67,44 @@ describe("an exact sum in 64 bits", () => {
 		for (const bad of [most + 1, -1, 0.5, Number.NaN])
 			expect(() => runExact(totalOf([bad, 0, 0], "counts"), tables)).toThrow(refusal("study.overflow"));
 	});
-});
-
-describe("an exact sum in 32 bits", () => {
-	const runNarrow: typeof runExact = (analysis, own) => runExact(analysis, own, { bits: 32 });
-	const tables = tablesOf(3);
 
 	test("is within its resolution, after repetitions if necessary", async () => {
 		const value = fc.double({ min: -1e6, max: 1e6, noNaN: true });
 		await fc.assert(
 			fc.property(fc.tuple(value, value, value), (values) => {
 				const span = Math.max(1, 16 * Math.max(...values.map(Math.abs)));
-				const error = runNarrow(totalOf(values, 1), tables) - (values[0] + values[1] + values[2]);
-				expect(Math.abs(error)).toBeLessThan((5 * span) / 2 ** 31);
+				const error = runExact(totalOf(values, 1), tables) - (values[0] + values[1] + values[2]);
+				expect(Math.abs(error)).toBeLessThan((5 * span) / 2 ** 50);
 			}),
 			{ seed: 1 },
 		);
 	});
 
-	test("that is precise resolves what is left when the participants' values cancel", async () => {
-		const large = fc.double({ min: -1e9, max: 1e9, noNaN: true });
-		await fc.assert(
-			fc.property(large, fc.double({ min: -1, max: 1, noNaN: true }), (value, rest) => {
-				const precise = { ...totalOf([value, -value, rest], 1e9, 1, { precise: true }), maxLength: 2 };
-				expect(Math.abs(runNarrow(precise, tables) - rest)).toBeLessThan((5 * 1e9) / 2 ** 46);
-			}),
-			{ seed: 5 },
-		);
+	test("reports by how much a repetition has widened its span", () => {
 		const factors: number[] = [];
-		const wide = totalOf([-16, -16, -16], 1, 1, { precise: true, widened: (factor) => factors.push(factor) });
-		expect([runNarrow({ ...wide, maxLength: 2 }, tables), factors]).toEqual([-48, [16]]);
-		expect(() => runNarrow(wide, tables)).toThrow(refusal("study.failed"));
-	});
-
-	test.each([2, 3, 4, 31, 64, 1000])("that is precise survives the extreme blurs of %i participants", (k) => {
-		const grid = preciseGrid(Float64Array.of(1), k);
-		for (const draw of [0, 2 ** 32 - 1])
-			for (const value of [-1, -0.123456789, 1e-13, 1]) {
-				const words = new Uint32Array(2);
-				grid.write(Float64Array.of(value), words, (blurs) => blurs.fill(draw));
-				const total = grid.totalOf(
-					words.map((word) => word * k),
-					0,
-				);
-				expect(Math.abs(total - k * value)).toBeLessThan(k ** 2 / 2 ** 46);
-			}
-	});
-
-	test("that is precise hardly reveals how its total is split", () => {
-		const [k, blur, step] = [64, 512, 64 / 2 ** 30];
-		/** Draws every blur, in quarters of a coarse step. */
-		const coarseWords = (value: number) => {
-			const words = new Uint32Array(8 * blur);
-			const spans = new Float64Array(4 * blur).fill(1);
-			preciseGrid(spans, k).write(
-				spans.map(() => value),
-				words,
-				(blurs) => blurs.set(blurs.map((_, i) => i * 2 ** 14)),
-			);
-			return new Int32Array(words.buffer, 0, spans.length);
-		};
-		const chances = new Float64Array(4 * blur);
-		const add = (value: number, sign: number) => {
-			const others = coarseWords(-value);
-			for (const own of coarseWords(value))
-				for (const other of others) chances[2 * blur + own + other]! += sign / others.length ** 2;
-		};
-		add(0, 1);
-		add(1000.5 * step, -1);
-		// With random rounding alone, these two splits would have the distance 1/2.
-		expect(chances.reduce((sum, gap) => sum + Math.abs(gap) / 2, 0)).toBeLessThanOrEqual(1 / blur ** 2);
-	});
-
-	test("does not wrap around when everyone is at the span", () => {
-		expect(runNarrow(totalOf([7, 7, 7], 7), tables)).toBe(21);
-		expect(runNarrow(totalOf([-7, -7, -7], 7), tables)).toBe(-21);
-	});
-
-	test("of counts is exact up to the ring's size, and refused beyond it", () => {
-		const most = (2 ** 32 - 1) / 3;
-		expect(runNarrow(totalOf([most, most, most], "counts"), tables)).toBe(2 ** 32 - 1);
-		for (const bad of [most + 1, -1, 0.5])
-			expect(() => runNarrow(totalOf([bad, 0, 0], "counts"), tables)).toThrow(refusal("study.overflow"));
+		const wide = totalOf([-16, -16, -16], 1, 1, { widened: (factor) => factors.push(factor) });
+		expect([runExact(wide, tables), factors]).toEqual([-48, [16 / 3]]);
 	});
 
 	test("is repeated a bounded number of times", () => {
-		expect(runNarrow(totalOf([2 ** 32, 0, 0], 1, 4), tables)).toBe(2 ** 32);
-		expect(() => runNarrow(totalOf([2 ** 32, 0, 0], 1, 5), tables)).toThrow(refusal("study.overflow"));
+		expect(runExact(totalOf([2 ** 32, 0, 0], 1, 4), tables)).toBe(2 ** 32);
+		expect(() => runExact(totalOf([2 ** 32, 0, 0], 1, 5), tables)).toThrow(refusal("study.overflow"));
 		for (const bad of [2 ** 32 + 1, Number.NaN, Number.POSITIVE_INFINITY])
-			expect(() => runNarrow(totalOf([bad, 0, 0], 1), tables)).toThrow(refusal("study.overflow"));
+			expect(() => runExact(totalOf([bad, 0, 0], 1), tables)).toThrow(refusal("study.overflow"));
 	});
 
 	test("is replaced by random words, flag included, at a participant that overflows", () => {
 		const request = exactRequests(totalOf([2, 1, 0], 1), 3).next().value as Request;
 		const wordsAt = (site: number) => [...request.encode(tables[site]!, (words) => words.fill(77)).words];
-		expect(wordsAt(0)).toEqual([77, 77]);
-		expect(wordsAt(1)).toEqual([715_827_882, 0]);
+		expect(wordsAt(0)).toEqual([77, 77, 77, 77]);
+		expect(wordsAt(1)).toEqual([0, 2 ** 18, 0, 0]);
 	});
 
 	test("is refused beyond the analysis's own limits", () => {
 		const analysis = totalOf([1, 1, 1], 1, 2);
-		expect(() => runNarrow({ ...analysis, maxSums: 1 }, tables)).toThrow(refusal("study.too_many_sums"));
-		expect(() => runNarrow({ ...analysis, maxLength: 0 }, tables)).toThrow(refusal("study.failed"));
-		expect(() => runNarrow(totalOf([1, 1, 1], Number.NaN), tables)).toThrow(refusal("study.failed"));
+		expect(() => runExact({ ...analysis, maxSums: 1 }, tables)).toThrow(refusal("study.too_many_sums"));
+		expect(() => runExact({ ...analysis, maxLength: 0 }, tables)).toThrow(refusal("study.failed"));
+		expect(() => runExact(totalOf([1, 1, 1], Number.NaN), tables)).toThrow(refusal("study.failed"));
 	});
 });
 

@@ -46,5 +46,5 @@ export function runPaper({ centres, job }: ReturnType<typeof openPaper>) {
 		for (const table of tables) addInRing(total, run.contribute(table, total.length).words, 64);
 		run.advance(total);
 	}
-	return certifyAnswer(run.answer, study);
+	return certifyAnswer(run.answer);
 }

@@ -97,8 +97,8 @@ class Fit(Analysis):
 
         Raises:
             ValueError: a column is missing, or has a level that the fit lacks.
-            AlthingError: `study.unsupported` for a GLM with `strata(site())`, or a study that ran with a build
-                without the capability `revised-studies`.
+            AlthingError: `study.unsupported` for a GLM with `strata(site())`, or a stored study that does
+                not describe its terms.
         """
         if type not in ("response", "link"):
             raise ValueError(f"type must be 'response' or 'link', not {type!r}.")
@@ -115,8 +115,7 @@ class Fit(Analysis):
         """Returns a Wald test of each term, given all others: chi-squared, or F for least squares.
 
         Raises:
-            AlthingError: `study.unsupported` for a study that ran with a build without the capability
-                `revised-studies`.
+            AlthingError: `study.unsupported` for a stored study that does not describe its terms.
         """
         terms = self._field("terms", "tests of terms, because it")
         untested = [one["term"] for one in terms if not one.get("test")]
@@ -211,7 +210,7 @@ class Fit(Analysis):
     def _field(self, key: str, lack: str) -> Any:
         if key in self.answer:
             return self.answer[key]
-        message = f"This fit has no {lack} ran on an Althing version that lacks the capability `revised-studies`."
+        message = f"This fit has no {lack} was computed by an earlier version. Run the study again."
         raise AlthingError(message, code="study.unsupported")
 
     def _quantile(self, probability: float) -> Any:
@@ -361,7 +360,7 @@ class CoxFit(Fit):
         strata = self.answer.get("baselineHazard", {}).get("strata", ())
         if not strata or (len(strata) > 1 and "conditions" not in strata[0]):
             message = (
-                "This fit cannot predict survival, because it has no baseline hazard. A baseline hazard requires version 0.5.0 at every member, a finite bound on "
+                "This fit cannot predict survival, because it has no baseline hazard. A baseline hazard requires a study of version 0.5.0 or later, a finite bound on "
                 "the time, at most 125 strata (none in a private study), and neither `competing` nor `split_at`."
             )
             raise AlthingError(message, code="study.unsupported")

@@ -17,8 +17,6 @@ const KEPT_ADVICE =
 	"If they are real values, nothing needs to change. If they are codes for a missing value, such as -99, list them under `missingValues`. If they are errors, correct them, or exclude their records with `where`.";
 
 export const COHORT_SENTENCES = {
-	"study.outside_bounds/clamped": ({ column }) =>
-		`Some values of "${column}" are outside the schema. Numbers were clamped to their bounds, and unlisted categories count as missing. ${WIDEN_ADVICE}`,
 	"study.outside_bounds/category": ({ column }) =>
 		`Some values of "${column}" are not among those that the schema lists, and count as missing. ${WIDEN_ADVICE}`,
 	"study.outside_bounds/listed": ({ column }) =>

@@ -22,6 +22,4 @@ export const IMPUTATION_SENTENCES = {
 		"A term cannot be computed from some imputed values, for example because their logarithm is undefined. Compute the term in a derived column, which is then imputed itself.",
 	"study.unsupported/streamed_persons": () =>
 		"An organization streams this dataset, whose schema names a person, so its values cannot be imputed. Remove `impute`, or have that organization load the dataset into memory.",
-	"study.unsupported/fixed_sweeps": () =>
-		"The study uses the older imputation method of builds without the capability `settled-imputation`, which can bias its estimates. Upgrade the submitter's node, and submit the study again.",
 } satisfies Partial<SharedSentences>;

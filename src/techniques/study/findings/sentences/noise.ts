@@ -7,8 +7,6 @@ const REMEDY = "Use exact mode, fewer terms or a larger epsilon.";
 export const NOISE_SENTENCES = {
 	"study.too_few_records/noise": () =>
 		"The privacy noise obscures even the number of complete records. Use exact mode, more records or a larger epsilon.",
-	"study.piecewise_exponential": () =>
-		"With differential privacy, this is a piecewise exponential model on a power transformation of time, with an estimated exponent. It does not use Cox's partial likelihood. It has one common baseline hazard, and is not stratified by organization.",
 	"study.grouped_times": ({ intervals }) =>
 		`With differential privacy, this is a proportional hazards model for times grouped into ${intervals === 1 ? "one period" : `${intervals} periods`}, not Cox's partial likelihood. It has one common baseline hazard, and is not stratified by organization.`,
 	"study.cut_residuals": ({ limit, countFloor }) =>
@@ -38,11 +36,7 @@ export const NOISE_SENTENCES = {
 	"study.weighted_persons": ({ rowsPerPerson }) =>
 		`Each person's rows have a total weight of at most ${rowsPerPerson}. If a person has more rows than that, the rows are down-weighted, including in the counts. Intervals allow for dependence among a person's rows.`,
 	"study.noisy_curves": ({ noise, end, negativeTimes }) => {
-		const negative = {
-			impossible: "",
-			dropped: " Records with a negative time are dropped.",
-			zero: " Negative times count as 0.",
-		}[negativeTimes];
+		const negative = negativeTimes === "dropped" ? " Records with a negative time are dropped." : "";
 		return `Each interval's counts have noise with a standard deviation of about ${noise}, which the bands include. A curve ends at ${end}, or earlier where the noise hides the number at risk, and its median is interpolated.${negative}`;
 	},
 	"study.small_groups/curves": ({ groups }) =>

@@ -10,8 +10,8 @@ export const TABLE_ONE_SENTENCES = {
 		`An organization has ${describeFew(smallestCell)}. Widen the cohort, or leave out \`by\`.`,
 	"study.disclosive/table_group": ({ subject, groups, smallestCell }) =>
 		`These groups of "${subject}" have ${describeFew(smallestCell)}: ${groups.join(", ")}. Merge them with others in a derived column, or exclude them with \`where\`.`,
-	"study.withheld/few_values": ({ smallestCell, guardsMissing }) =>
-		`In a group, only ${describeFew(smallestCell)} have a value${guardsMissing ? ", or lack one" : ""}. Use fewer groups, or widen the cohort.`,
+	"study.withheld/few_values": ({ smallestCell }) =>
+		`In a group, only ${describeFew(smallestCell)} have a value, or lack one. Use fewer groups, or widen the cohort.`,
 	"study.withheld/rare_value": ({ smallestCell }) =>
 		`The column has very few distinct values, and ${describeFew(smallestCell)} in a group differ from the rest. Use fewer groups, or widen the cohort.`,
 	"study.withheld/small_level": ({ smallestCell }) =>

@@ -3,7 +3,6 @@ import { addTerms } from "#src/statistics/exactSummation.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import type { Finding } from "../../contract/finding.ts";
-import type { Behaviors } from "../../contract/revisions.ts";
 import { addToSet, type Scans, type Tally, valuesFrom } from "../../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../../contract/table.ts";
 import { createFinding, createRefusal } from "../../findings/shared.ts";
@@ -165,9 +164,9 @@ function countUnlisted(layout: Layout, table: StudyTable, column: string): numbe
 		.length;
 }
 
-/** Withholds a column if no group is left, or, as release 0.3 does, if any has few values. */
-function withFew(counts: ColumnCounts, reason: Finding, { hidesSingleCells }: Behaviors): ColumnCounts {
-	const isWithheld = counts.hasFew.includes(true) && (!hidesSingleCells || openValues(counts) === 0);
+/** Withholds a column if no group is left. */
+function withFew(counts: ColumnCounts, reason: Finding): ColumnCounts {
+	const isWithheld = counts.hasFew.includes(true) && openValues(counts) === 0;
 	return isWithheld ? { ...counts, withheld: reason } : counts;
 }
 
@@ -176,12 +175,11 @@ function openValues({ values, hasFew }: ColumnCounts): number {
 }
 
 /** Counts each group's records and values, and refuses a small group before anything else is known of it. */
-function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
+function* countValues(layout: Layout, { hasPersons }: StudySetting) {
 	const { columns, by, names, smallestCell } = layout;
 	// A person can both have a value and lack one, so subtraction does not count those who lack one.
-	const gaps = behaviors.hidesFewMissing && hasPersons ? columns.map((column) => gapsOf(layout, column)) : [];
-	const unclamped = behaviors.keepsOutsideValues ? layout.numbers : [];
-	const far = unclamped.map((column) => selectFarValues(layout, column));
+	const gaps = hasPersons ? columns.map((column) => gapsOf(layout, column)) : [];
+	const far = layout.numbers.map((column) => selectFarValues(layout, column));
 	const everyone: Division = { parts: 1, partsOf: () => () => 0 };
 	const unitsOf = (table: StudyTable) => {
 		const groups = layout.groupsOf(table);
@@ -216,19 +214,19 @@ function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 		});
 	const reason = createFinding("study.withheld/few_values", {
 		smallestCell,
-		guardsMissing: behaviors.hidesFewMissing,
+		guardsMissing: true,
 	});
 	const sizes = tallies[0]!.rows.flat();
 	const firstGap = 1 + columns.length;
 	const gapTallies = tallies.slice(firstGap, firstGap + gaps.length);
-	const dominated = unclamped.filter((_, n) => tallies[firstGap + gaps.length + n]!.hasSmall.includes(true));
+	const dominated = layout.numbers.filter((_, n) =>
+		tallies[firstGap + gaps.length + n]!.hasSmall.includes(true),
+	);
 	const counted = columns.map(({ name }, c): ColumnCounts => {
 		const { rows, hasSmall } = tallies[1 + c]!;
 		const values = rows.flat();
 		const missing = gapTallies[c]?.units.flat() ?? values.map((count, g) => sizes[g]! - count);
-		const fewMissing = missing.map((count) =>
-			behaviors.hidesFewMissing && isSmall(count, smallestCell) ? count : 0,
-		);
+		const fewMissing = missing.map((count) => (isSmall(count, smallestCell) ? count : 0));
 		const hasFew = hasSmall.map(
 			(isFew, g) => isFew || (fewMissing[g]! > 0 && leavesOneMissing(sizes[g]!, smallestCell)),
 		);
@@ -240,7 +238,7 @@ function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 				fewMissing,
 				withheld: createFinding("study.disclosive/far_values", { subject: name, smallestCell }),
 			};
-		return withFew({ values, hasFew, fewMissing }, reason, behaviors);
+		return withFew({ values, hasFew, fewMissing }, reason);
 	});
 	const varied = layout.numbers.filter((_, n) => flags[names.length + n]! > 0);
 	const outside = names.filter((_, c) => flags[c]! > 0);
@@ -272,7 +270,7 @@ function* meansOf(
 
 /** @throws AlthingError `study.disclosive` if a group is small */
 export function* guardedCounts(layout: Layout, setting: StudySetting): Steps<ExactSum, Counts> {
-	const { organizations, behaviors } = setting;
+	const { organizations } = setting;
 	const { varied, ...counts } = yield* countValues(layout, setting);
 	const countsOf = (column: Column) => counts.columns[layout.columns.indexOf(column)]!;
 	const isOpen = (column: Column) =>
@@ -294,17 +292,9 @@ export function* guardedCounts(layout: Layout, setting: StudySetting): Steps<Exa
 	const columns = layout.columns.map((column): ColumnCounts => {
 		const [before, own] = [countsOf(column), tallies[divided.indexOf(column)]];
 		if (own === undefined) return before;
-		if (column.kind === "category") {
-			const isWithheld = !behaviors.hidesSingleCells && own.hasSmall.includes(true);
-			return {
-				...before,
-				cells: own.rows,
-				cellUnits: own.units,
-				...(isWithheld && { withheld: smallLevelReason(layout) }),
-			};
-		}
+		if (column.kind === "category") return { ...before, cells: own.rows, cellUnits: own.units };
 		const hasFew = before.hasFew.map((isFew, group) => isFew || own.hasSmall[group]!);
-		return withFew({ ...before, hasFew }, rareValueReason(layout), behaviors);
+		return withFew({ ...before, hasFew }, rareValueReason(layout));
 	});
 	return { ...counts, columns };
 }

@@ -158,13 +158,9 @@ function withheldIfBlank(row: TableOneRow, reason: Finding): TableOneRow {
 	return isBlank ? { column: row.column, kind: "withheld", reason } : row;
 }
 
-function joinsSites({ by }: Layout, { behaviors }: StudySetting): boolean {
-	return behaviors.keepsSmallSites && by === SITE;
-}
-
 function* steps(stated: Layout, setting: StudySetting): Steps<ExactSum, TableOne> {
 	const { organizations, hasPersons } = setting;
-	const layout = joinsSites(stated, setting) ? yield* joinSmallSites(stated) : stated;
+	const layout = stated.by === SITE ? yield* joinSmallSites(stated) : stated;
 	const counts = yield* guardedCounts(layout, setting);
 	const measured = yield* measure(layout, counts, organizations.length);
 	const [sizes, records] = [counts.groups, sumOf(counts.groups)];
@@ -205,13 +201,12 @@ function* steps(stated: Layout, setting: StudySetting): Steps<ExactSum, TableOne
 
 export function exactTable(layout: Layout, setting: StudySetting): ExactAnalysis<TableOne> {
 	const { groups, columns, numbers, categories } = layout;
-	const gaps = setting.behaviors.hidesFewMissing && setting.hasPersons ? columns.length : 0;
-	const far = setting.behaviors.keepsOutsideValues ? numbers.length : 0;
-	const parts = 1 + gaps + far + 2 * numbers.length + sumOf(categories.map(({ levels }) => levels.length));
+	const gaps = setting.hasPersons ? columns.length : 0;
+	const parts = 1 + gaps + 3 * numbers.length + sumOf(categories.map(({ levels }) => levels.length));
 	const skewed = groups.length > 1 ? numbers.filter(({ isSkewed }) => isSkewed).length : 0;
 	return {
 		maxSums:
-			(joinsSites(layout, setting) ? MAX_JOINING_SUMS : 0) +
+			(layout.by === SITE ? MAX_JOINING_SUMS : 0) +
 			MAX_COUNT_SUMS +
 			(numbers.length > 0 ? MAX_MOMENT_SUMS + MAX_SEARCH_SUMS : 0) +
 			(skewed > 0 ? MAX_RANK_SUMS : 0),

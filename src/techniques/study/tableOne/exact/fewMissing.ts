@@ -33,7 +33,7 @@ export function leavesOneMissing(records: number, smallestCell: number): boolean
 	return records === smallestCell + 1;
 }
 
-/** An answer before revision 4 has its small counts of missing records, but not of persons. */
+/** An earlier version's answer has its small counts of missing records, but not of persons. */
 export function withoutStoredMissing(table: TableOne, setting: StudySetting): TableOne {
 	const sizes = table.groups.length > 0 ? table.groups : [table];
 	const rows = table.rows.map((row) => {

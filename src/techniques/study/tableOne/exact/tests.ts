@@ -3,7 +3,7 @@ import { fTail, studentTail } from "#src/statistics/distributions.ts";
 import { computeFisherTest } from "#src/statistics/fisher.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { HypothesisTest, TableTest } from "../../contract/answer.ts";
-import { TEST_NAMES } from "../../released/testNames.ts";
+import { TEST_NAMES } from "../../contract/testNames.ts";
 import { chiSquaredTest } from "../../survival/curves.ts";
 import { type Moments, pooledMoments } from "./moments.ts";
 

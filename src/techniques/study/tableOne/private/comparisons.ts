@@ -2,7 +2,7 @@
 import { dot, invertPositiveDefinite, multiplyVector } from "#src/statistics/matrices.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { HypothesisTest } from "../../contract/answer.ts";
-import { TEST_NAMES } from "../../released/testNames.ts";
+import { TEST_NAMES } from "../../contract/testNames.ts";
 import { chiSquaredTest } from "../../survival/curves.ts";
 import { differenceOfMeans, differenceOfProportions } from "../differences.ts";
 import { type NoisyMoments, type NoisyShares, proportionsOf, varianceOfMean } from "./summaries.ts";

@@ -163,7 +163,7 @@ it("takes propensity weights and a cohort, in a whole study", () => {
 		{ kind: "aft", formula, weights: "ipw" },
 		{ kind: "aft", formula, distribution: "lognormal", where: "age > 50" },
 	];
-	const [, weighted, older] = finishedStudy(analyses, undefined, { revision: 5 }).answer.analyses;
+	const [, weighted, older] = finishedStudy(analyses).answer.analyses;
 	expect(weighted).toMatchObject({
 		errors: "robust",
 		events: 299,

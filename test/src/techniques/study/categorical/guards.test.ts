@@ -311,8 +311,7 @@ it("takes the weights of a propensity model, in a whole study of 32 bits", { tag
 		{ kind: "multinomial", ...model },
 		{ kind: "multinomial", formula: "tgrade ~ horTh", where: "age > 68" },
 	];
-	const [, ordinal, multinomial, refused] = finishedStudy(analyses, undefined, { revision: 5 }).answer
-		.analyses;
+	const [, ordinal, multinomial, refused] = finishedStudy(analyses).answer.analyses;
 	for (const fit of [ordinal, multinomial]) {
 		expect(fit).toMatchObject({ errors: "robust", warnings: [{ code: "study.known_weights" }] });
 		expect(fit).not.toHaveProperty("aic");

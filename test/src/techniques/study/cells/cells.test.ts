@@ -74,11 +74,7 @@ describe("rates", () => {
 	])("equal R for the Rotterdam table's %s, also in blocks", { tags: ["analyses"] }, (name, keys) => {
 		const { all, rates, ratios, pValues } = R[name];
 		for (const blockUnits of [undefined, 300]) {
-			const { result } = publish<EventRates>(
-				ROTTERDAM,
-				{ kind: "event_rates", ...keys },
-				{ blockUnits, revision: 5 },
-			);
+			const { result } = publish<EventRates>(ROTTERDAM, { kind: "event_rates", ...keys }, { blockUnits });
 			expect(result.rate).toEqual(interval(all));
 			expect(result.groups.map(({ rate }) => rate)).toEqual(rates.map(interval));
 			expect(result.groups.slice(1).map(({ ratio }) => ratio)).toEqual(ratios.map(interval));
@@ -132,7 +128,7 @@ describe("two-by-two tables", () => {
 			publish<TwoByTwo>(
 				ROTTERDAM,
 				{ kind: "two_by_two", formula, ...(formula.includes("size") && { reference: { size: "<=20" } }) },
-				{ blockUnits, revision: 5 },
+				{ blockUnits },
 			);
 		expectAsInR(run("death ~ hormon + strata(meno, I(nodes > 3))").result.groups[1], R.hormon);
 
@@ -269,7 +265,7 @@ describe("a job", () => {
 
 	it("discloses each organization's own tables, and has no private form", { tags: ["analyses"] }, () => {
 		const analyses = [{ kind: "two_by_two", formula }];
-		const { job, answer } = finishedStudy(analyses, undefined, { revision: 5 });
+		const { job, answer } = finishedStudy(analyses);
 		expect(answer.analyses[0]).toMatchObject({ records: 686, events: 299 });
 		expect(studies.disclosure(job).items.find(({ id }) => id === "model_sums")).toMatchObject({
 			showsOwnTotals: true,
@@ -282,7 +278,7 @@ describe("a job", () => {
 		tags: ["analyses"],
 	}, () => {
 		const analyses = [{ kind: "two_by_two", formula: "cens ~ horTh + strata(tgrade, site(), I(age > 60))" }];
-		const { job, answer } = finishedStudy(analyses, undefined, { revision: 5 });
+		const { job, answer } = finishedStudy(analyses);
 		expect(showStudyAnswer(job, answer).analyses[0]).toMatchObject({
 			refused: {
 				reason: expect.stringContaining("each organization's own tables"),
@@ -298,7 +294,7 @@ describe("a job", () => {
 			personTime: "time",
 			where: "tgrade <> 'I' OR pnodes > 8",
 		};
-		const { answer } = finishedStudy([rates, { ...rates, smallLevels: "merge" }], undefined, { revision: 5 });
+		const { answer } = finishedStudy([rates, { ...rates, smallLevels: "merge" }]);
 		expect(answer.analyses).toMatchObject([
 			{ refused: { facts: { canMerge: true } } },
 			{ groups: [{ group: "I + II" }, { group: "III" }] },

@@ -58,5 +58,5 @@ export function answerTo(job: ResolvedStudyJob): StudyAnswer {
 		for (const table of tables) addInRing(total, run.contribute(table, total.length).words, 64);
 		run.advance(total);
 	}
-	return certifyAnswer(run.answer, study);
+	return certifyAnswer(run.answer);
 }

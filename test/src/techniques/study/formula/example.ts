@@ -1,7 +1,6 @@
 /** The synthetic table of test/vectors/formulas, with its schema and R's design matrices. */
 import { readFileSync } from "node:fs";
 import type { StudyColumn, StudySetting, StudyTable } from "#src/techniques/study/contract/table.ts";
-import { exactBehaviors } from "../harness.ts";
 
 type Cells = Readonly<Record<string, readonly (number | null)[]>>;
 
@@ -32,7 +31,7 @@ export function settingOf(...columns: StudyColumn[]): StudySetting {
 		hasPersons: false,
 		organizations: ["A", "B", "C"],
 		smallestCell: 10,
-		behaviors: exactBehaviors(2),
+		clampsValues: true,
 	};
 }
 

@@ -58,10 +58,9 @@ describe("a streamed file", { tags: "slow" }, () => {
 	});
 
 	it("is imputed alike by a node that forgets its earlier passes", async () => {
-		const spec = jobOf(
-			[{ kind: "cox", formula: "Surv(days, status) ~ age + smoker", impute: { copies: 2, maxSweeps: 5 } }],
-			{ revision: 3 },
-		);
+		const spec = jobOf([
+			{ kind: "cox", formula: "Surv(days, status) ~ age + smoker", impute: { copies: 2, maxSweeps: 5 } },
+		]);
 		const records = await recordsOfSites(spec);
 		const fitWith = async (first: Streamed) =>
 			(await runStudy(spec, planOf(spec), [first, ...records.slice(1)])).analyses[0] as CoxFit;

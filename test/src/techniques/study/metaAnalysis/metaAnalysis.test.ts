@@ -27,7 +27,7 @@ function reasonsOf({ sites }: ReturnType<typeof run>) {
 
 describe.each([
 	["in memory", {}],
-	["streamed in the 32-bit ring", { blockUnits: 300, bits: 32 }],
+	["streamed", { blockUnits: 300 }],
 ] as const)("%s", (_, options) => {
 	test.each(Object.keys(CASES))("the %s model agrees with metafor", (name) => {
 		const result = run(CASES[name]!, periods(name === "persons" ? { persons: PERSONS } : {}), options);
@@ -73,14 +73,13 @@ describe.each([
 
 describe("a site", () => {
 	test.each([
-		["of its only term", { formula: "death ~ size" }, {}],
-		["without an intercept", { formula: "death ~ 0 + size + age" }, {}],
-		["before revision 4", BY_SIZE, { revision: 2 as const }],
-	])("is excluded for a rare level %s, and reveals nothing but why", (_, keys, split) => {
+		["of its only term", { formula: "death ~ size" }],
+		["without an intercept", { formula: "death ~ 0 + size + age" }],
+	])("is excluded for a rare level %s, and reveals nothing but why", (_, keys) => {
 		const withLarge = (count: number) => {
 			let seen = 0;
 			return periods(
-				split,
+				{},
 				sizes((size, site) => (site === 1 && size === ">50" && ++seen > count ? "20-50" : size)),
 			);
 		};

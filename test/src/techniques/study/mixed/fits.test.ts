@@ -40,7 +40,7 @@ describe("random intercepts agree with lme4", () => {
 	});
 
 	it.each(["exam in 3 groups", "epil in 3 groups", "cbpp"])("for streamed sites, in 32 bits: %s", (name) => {
-		expectLme4(fitCase(random[name]!, "(1 | site())", { blockUnits: 3, bits: 32 }), random[name]!);
+		expectLme4(fitCase(random[name]!, "(1 | site())", { blockUnits: 3 }), random[name]!);
 	});
 });
 
@@ -58,7 +58,7 @@ describe("Laplace's approximation agrees with glmer's default", { tags: "slow" }
 	});
 
 	it.each(["cbpp", "epil in 3 groups", "contraception in 3 groups"])("for sites, in 32 bits: %s", (name) => {
-		expectLme4(fitCase(cases[name]!, "(1 | site)", { bits: 32 }), cases[name]!, errorDigits);
+		expectLme4(fitCase(cases[name]!, "(1 | site)"), cases[name]!, errorDigits);
 	});
 
 	it.each([

@@ -3,7 +3,6 @@ import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts
 import { datasetSchemaShape } from "#src/data/schema.ts";
 import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
 import { settingOf, studyOf } from "#src/techniques/study/job/analyses.ts";
-import { isReleased } from "#src/techniques/study/job/released.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { clusterTermOf, sharedFormula } from "#src/techniques/study/mixed/clusterTerm.ts";
 
@@ -44,10 +43,9 @@ describe("a cluster term", () => {
 		expect(clusterTermOf(formula, setting)).toEqual({ cluster, isRandom });
 	});
 
-	it("stays in the signed job, which release 0.3 cannot run", () => {
+	it("stays in the signed job", () => {
 		const job = jobOf({ formula: "treated ~ x + (1 | site)" });
 		expect(job.analyses[0]).toMatchObject({ formula: "treated ~ x + (1 | site)", family: "binomial" });
-		expect(isReleased({ ...job, revision: undefined })).toBe(false);
 	});
 
 	it.each([

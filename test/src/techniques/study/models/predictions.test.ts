@@ -6,7 +6,7 @@ import { studyDisclosure } from "#src/techniques/study/disclosure.ts";
 import { buildFitModel, type StudyFit } from "#src/techniques/study/models/fitModel.ts";
 import { describeOutputs } from "#src/techniques/study/models/outputs.ts";
 import { measureGap } from "../../boostedSplines/exports/runOnnx.ts";
-import { EXPECTED, fitAll, PICKED, predictBoth, ROWS, type Row } from "./rotterdam.ts";
+import { backdateFit, EXPECTED, fitAll, PICKED, predictBoth, ROWS, type Row } from "./rotterdam.ts";
 
 const HORIZONS = [365, 1825, 3650];
 const glm = (family: string, formula: string, keys = {}) => ({ kind: "glm", family, formula, ...keys });
@@ -95,15 +95,13 @@ describe("a regression", { tags: "slow" }, () => {
 		expect(measureGap(onnx, node)).toBeLessThan(1e-12);
 	});
 
-	it.each([
-		[null, true],
-		[4, true],
-		[5, false],
-	])("clamps as revision %s did", async (revision, clamps) => {
-		const [fit] = await fitAll([glm("gaussian", "nodes ~ age")], { revision });
-		const { node, onnx } = await predictBoth(fit!, [{ age: "100" }, { age: "150" }]);
-		expect(node[0] === node[1]).toBe(clamps);
-		expect(measureGap(onnx, node)).toBeLessThan(1e-12);
+	it("clamps only the values for a stored fit of an earlier revision", async () => {
+		const [fit] = await fitAll([glm("gaussian", "nodes ~ age")]);
+		for (const one of [fit!, backdateFit(fit!, 4), backdateFit(fit!, undefined)]) {
+			const { node, onnx } = await predictBoth(one, [{ age: "100" }, { age: "150" }]);
+			expect(node[0] === node[1]).toBe(one !== fit);
+			expect(measureGap(onnx, node)).toBeLessThan(1e-12);
+		}
 	});
 
 	it("refuses a fit without an intercept of its own, or without an estimate", async () => {
@@ -171,12 +169,11 @@ describe("a Cox model", { tags: "slow" }, () => {
 		expect(await findMissing(fit!, changes, [365])).toEqual([false, true, true, true, true]);
 	});
 
-	it("gives relative hazards before revision 5, and says how to get risks", async () => {
-		const [fit] = await fitAll([cox("Surv(dtime, death) ~ age + size")], { revision: 4 });
+	it("gives relative hazards for a stored fit without a baseline, and says how to get risks", async () => {
+		const fit = backdateFit((await fitAll([cox("Surv(dtime, death) ~ age + size")]))[0]!, 4);
 		await expectPredictions(fit!, EXPECTED.relative, 1e-6);
 		expect(describeOutputs(buildFitModel(fit!)).names).toEqual(["relative hazard"]);
-		expect(() => describeOutputs(buildFitModel(fit!), [365])).toThrow(/revision: 5/);
-		expect(JSON.stringify(studyDisclosure(fit!.job))).not.toContain("baseline hazard");
+		expect(() => describeOutputs(buildFitModel(fit!), [365])).toThrow(/run the study again/);
 	});
 
 	it("pools the baselines of imputed copies", async () => {

@@ -58,14 +58,9 @@ const DERIVE = {
 	},
 };
 
-/** @param options.revision replaces the newest */
 export async function fitAll(
 	analyses: readonly object[],
-	{
-		rows = ROWS,
-		revision,
-		...keys
-	}: { rows?: readonly Row[]; revision?: number | null; privacy?: object } = {},
+	{ rows = ROWS, ...keys }: { rows?: readonly Row[]; privacy?: object } = {},
 ): Promise<StudyFit[]> {
 	const data = { set: "rotterdam", derive: DERIVE };
 	const written = checkAnyJob({
@@ -76,17 +71,18 @@ export async function fitAll(
 		analyses,
 		...keys,
 	});
-	const proposed = {
-		...asProposed(written),
-		...(revision !== undefined && { revision: revision ?? undefined }),
-	};
-	const job = resolveSpecification(JSON.parse(JSON.stringify(proposed)), SCHEMA) as ResolvedStudyJob;
+	const job = resolveSpecification(asProposed(written), SCHEMA) as ResolvedStudyJob;
 	const lines: [string, ...string[]] = [HEADER, ...rows.map((row) => NAMES.map((name) => row[name]).join())];
 	const answer = await runStudy(job, planOf(job, 1024), await recordsOfSites(job, lines));
 	return answer.analyses.map((result, index) => {
 		if (!isModelResult(result)) throw new Error(JSON.stringify(result));
 		return { job, index, result, members: ["a", "b", "c", "d"], organization: "b" };
 	});
+}
+
+/** Returns a fit as an earlier version stored it, which had no baseline hazard. Revision 1 is a job without the key. */
+export function backdateFit({ job, result, ...rest }: StudyFit, revision: 4 | undefined): StudyFit {
+	return { ...rest, job: { ...job, revision }, result: { ...result, baselineHazard: undefined } as never };
 }
 
 /** Returns the node's outputs and those of the exported file, with NaN for a row that has none. */

@@ -147,7 +147,7 @@ describe("the result", () => {
 	});
 
 	it("is in the job's report, with its methods", () => {
-		const study = finishedStudy([{ ...NODES, by: "horTh" }], undefined, { revision: 5 });
+		const study = finishedStudy([{ ...NODES, by: "horTh" }]);
 		const outcome = { answer: study.answer, nameOf: String };
 		const report = htmlOf(jobDocument(detailOfStudy(study), studyFigures(study.job, outcome)));
 		// lifelines gives 0.645 for the number of positive nodes.
@@ -207,9 +207,7 @@ describe("small cells", () => {
 	});
 
 	it("withhold the subgroups if they would all be joined, and say so", () => {
-		const study = finishedStudy([{ ...NODES, by: "horTh", where: "age < 40" }], undefined, {
-			revision: 5,
-		});
+		const study = finishedStudy([{ ...NODES, by: "horTh", where: "age < 40" }]);
 		expect(study.answer.analyses[0]).toMatchObject({ groups: [], measures: { concordance: {} } });
 		expect(detailOfStudy(study).presentation!.result!.sections![0]!.warnings).toMatchObject([
 			{ message: expect.stringContaining('The subgroups of "horTh" are withheld') },

@@ -9,7 +9,7 @@ import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import type { PerformanceSpec } from "#src/techniques/study/performance/keys.ts";
 import { performanceKind } from "#src/techniques/study/performance/kind.ts";
 import { measure } from "#test/src/learning/performance/measure.ts";
-import { type FilledColumn, makePrivate, runPrivate, type Split, splitStudy } from "../harness.ts";
+import { type FilledColumn, runPrivate, type Split, splitStudy } from "../harness.ts";
 
 const SPEC = { kind: "model_performance", score: "risk", outcome: "died" } as const;
 const ROWS = 4000;
@@ -41,7 +41,7 @@ function validate(
 	onSum?: (name: string, totals: Float64Array) => void,
 ) {
 	const { setting, tables } = splitStudy(columns, split);
-	const analysis = performanceKind.private!({ ...SPEC, ...keys }, makePrivate(setting, 5), undefined);
+	const analysis = performanceKind.private!({ ...SPEC, ...keys }, setting, undefined);
 	const result = runPrivate(analysis, tables, { epsilon: 2, seed: 1, ...(onSum && { onSum }) });
 	return {
 		...result,
@@ -119,7 +119,7 @@ it("refuses from the noisy sums if no record has a prediction", () => {
 });
 
 it("warns of too few records before any budget is spent", () => {
-	const setting = makePrivate(splitStudy(listColumns()).setting, 5);
+	const setting = splitStudy(listColumns()).setting;
 	const foresee = (units: number, keys = {}) =>
 		performanceKind.foresee!({ ...SPEC, ...keys }, setting, { mu: 0.25, units }).map(
 			({ message }) => message,

@@ -22,7 +22,7 @@ test("markup, formulas and control characters are never passed on", async () => 
 			{ kind: "validation", formula: "cens ~ horTh + pnodes" },
 		],
 		undefined,
-		{ labels, revision: 2 },
+		{ labels },
 	);
 	const plain = detailOfStudy(study);
 	const detail = {

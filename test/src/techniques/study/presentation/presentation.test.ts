@@ -10,7 +10,6 @@ import {
 	pText,
 } from "#src/techniques/study/presentation/numbers.ts";
 import { termRows } from "#src/techniques/study/presentation/termRows.ts";
-import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { revealedParagraph } from "#src/techniques/study/results/revealed.ts";
 import { gbsg2 } from "../survival/tables.ts";
 import { ANALYSES, finishedStudy } from "./studies.ts";
@@ -20,11 +19,7 @@ function presented({ job, answer }: ReturnType<typeof finishedStudy>) {
 }
 
 test("prints names that a formula must quote without their backticks", () => {
-	const { job, answer } = finishedStudy(
-		[{ kind: "glm", formula: "cens ~ age * horTh + tgrade" }],
-		undefined,
-		{ revision: 2 },
-	);
+	const { job, answer } = finishedStudy([{ kind: "glm", formula: "cens ~ age * horTh + tgrade" }]);
 	const renamed = <T>(value: T): T =>
 		JSON.parse(
 			JSON.stringify(value, (key, text) => {
@@ -91,7 +86,7 @@ describe("an exact study", () => {
 		expect(revealed).toContain("no differential privacy");
 		expect(revealed).not.toContain("analyses[");
 		expect(revealed).toMatch(/quartiles.*a single record.*every record's time.*by subtraction/);
-		expect(revealed!.split(" ").length).toBeLessThan(320);
+		expect(revealed!.split(" ").length).toBeLessThan(340);
 	});
 
 	test("quotes a disclosure that it has no summary for", () => {
@@ -176,15 +171,6 @@ test("numbers never read as 0 or as a threshold that they are not", () => {
 	);
 	expect(estimateText({ estimate: 2, lower: 0.0004, upper: 1e7 }, true)).toBe("2.00 (0.00040 to 1.0e+7)");
 	expect(estimateText({ estimate: 2, lower: null, upper: null }, true)).toBe("2.00 (no interval)");
-});
-
-test.each([
-	[{}, true],
-	[{ revision: 2 }, false],
-])("warns of late events in a private curve with the keys %j: %s", (keys, warns) => {
-	const { job, answer } = finishedStudy([{ kind: "kaplan_meier", time: "time", event: "cens" }], 8, keys);
-	const { warnings } = presentStudy(job, { answer, nameOf: String, contributors: 3 }).result!.sections![0]!;
-	expect(warnings.some(({ message }) => message.includes("`revised-studies`"))).toBe(warns);
 });
 
 test("the estimates of a column have the same decimals", () => {

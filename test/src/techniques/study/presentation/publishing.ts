@@ -22,6 +22,7 @@ export function publish<Result extends AnalysisResult>(
 		partOf?: object;
 		labels?: object;
 		blockUnits?: number | undefined;
+		/** Shows the answer as that of a stored study. */
 		revision?: number;
 		smallestCell?: number;
 	} = {},

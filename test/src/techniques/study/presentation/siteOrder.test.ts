@@ -3,9 +3,7 @@ import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { finishedStudy } from "./studies.ts";
 
 it("lists organizations by name, each with its own numbers", () => {
-	const { job, answer } = finishedStudy([{ kind: "table_one", by: "site()", columns: ["age"] }], undefined, {
-		revision: 2,
-	});
+	const { job, answer } = finishedStudy([{ kind: "table_one", by: "site()", columns: ["age"] }]);
 	const tableWith = (names: string[]) => {
 		const nameOf = (peer: string) => names[Number(peer.at(-1))]!;
 		const { columns, rows } = presentStudy(job, { answer, nameOf } as never).result!.sections![0]!.tables[0]!;
@@ -23,7 +21,7 @@ it("lists organizations by name, each with its own numbers", () => {
 
 it("lists the coefficients of site() by name, after the reference", () => {
 	const spec = { kind: "glm", formula: "tsize ~ age * site()" };
-	const { job, answer } = finishedStudy([spec], undefined, { revision: 2 });
+	const { job, answer } = finishedStudy([spec]);
 	const rowsWith = (names: string[]) => {
 		const nameOf = (peer: string) => names[Number(peer.at(-1))]!;
 		return presentStudy(job, { answer, nameOf } as never).result!.sections![0]!.tables[0]!.rows.slice(-5);

@@ -6,9 +6,9 @@ const rowsOf = (length: number, rowAt: (row: number) => Row) =>
 	Array.from({ length }, (_, row) => rowAt(row));
 const ageAt = (row: number) => 30 + ((row * 17) % 53);
 
-describe.each([2, 4])("at revision %i", (revision) => {
+describe("a published result", () => {
 	const shown = (rows: Row[], analysis: object) => {
-		const { text, csv } = publish(rows, analysis, { revision });
+		const { text, csv } = publish(rows, analysis);
 		return `${text}\n${csv}`;
 	};
 	const table = (missing: number, valueAt: (row: number) => string | number, size = 100) =>

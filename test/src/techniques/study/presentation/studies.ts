@@ -1,10 +1,11 @@
 /** Finished studies of the GBSG2 table, for tests of what people see. */
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
 import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
 import { studyOf } from "#src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { StudyRun } from "#src/techniques/study/rounds/studyRun.ts";
-import { certifyAnswer, runPrivate } from "../harness.ts";
+import { addInRing, certifyAnswer, runPrivate } from "../harness.ts";
 import { gbsg2 } from "../survival/tables.ts";
 
 export const ANALYSES = [
@@ -34,7 +35,7 @@ export function finishedStudy(analyses: readonly object[], epsilon?: number, key
 		analyses,
 		...keys,
 	};
-	const job = resolveSpecification(checkAnyJob(submitted)) as ResolvedStudyJob;
+	const job = resolveSpecification(asProposed(checkAnyJob(submitted))) as ResolvedStudyJob;
 	const study = studyOf(job, setting.organizations);
 	if (epsilon !== undefined) {
 		const options = { epsilon, budgetShare: 1 / analyses.length, seed: 1 };
@@ -43,12 +44,11 @@ export function finishedStudy(analyses: readonly object[], epsilon?: number, key
 		);
 		return { job, answer: { analyses: results, organizations: tables.length, rounds: 30 } as StudyAnswer };
 	}
-	const run = new StudyRun(study, { modulusBits: 32 });
+	const run = new StudyRun(study, { modulusBits: 64 });
 	while (run.answer === undefined) {
 		const total = new Uint32Array(run.usedWords);
-		for (const table of tables)
-			for (const [at, word] of run.contribute(table, total.length).words.entries()) total[at]! += word;
+		for (const table of tables) addInRing(total, run.contribute(table, total.length).words, 64);
 		run.advance(total);
 	}
-	return { job, answer: certifyAnswer(run.answer, study) };
+	return { job, answer: certifyAnswer(run.answer) };
 }

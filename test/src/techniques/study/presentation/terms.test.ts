@@ -3,19 +3,15 @@ import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { studyFigures, tidyRows } from "./reporting.ts";
 import { finishedStudy } from "./studies.ts";
 
-const { job, answer } = finishedStudy(
-	[
-		{ kind: "cox", formula: "Surv(time, cens) ~ horTh + tgrade + ns(age, 3)", proportionalHazardsTest: true },
-		{ kind: "glm", formula: "tsize ~ ns(pnodes, 2)" },
-	],
-	undefined,
-	{ revision: 2 },
-);
+const { job, answer } = finishedStudy([
+	{ kind: "cox", formula: "Surv(time, cens) ~ horTh + tgrade + ns(age, 3)", proportionalHazardsTest: true },
+	{ kind: "glm", formula: "tsize ~ ns(pnodes, 2)" },
+]);
 const outcome = { answer, contributors: 3, nameOf: (peer: string) => peer };
 
 test("shows joint tests, knots and the test of proportional hazards", () => {
 	const { sections = [], methods = [] } = presentStudy(job, outcome).result!;
-	const [coefficients, joint, hazards] = sections[0]!.tables;
+	const [coefficients, , joint, hazards] = sections[0]!.tables;
 	expect(joint!.rows.map(([term, , df]) => [term, df])).toEqual([
 		["tgrade", "2"],
 		["age (spline)", "3"],

@@ -11,7 +11,7 @@ const { job, answer } = finishedStudy(
 		{ kind: "meta_analysis", formula: "tsize ~ horTh + ns(age, 2)", where: "age > 40" },
 	],
 	undefined,
-	{ revision: 2, labels: { pnodes: "Positive nodes" } },
+	{ labels: { pnodes: "Positive nodes" } },
 );
 const outcome = { answer, contributors: 3, nameOf: String };
 const { sections = [], methods = [] } = presentStudy(job, outcome).result!;

@@ -7,7 +7,7 @@ import { coxKind } from "#src/techniques/study/cox/kind.ts";
 import { glmKind } from "#src/techniques/study/glm/kind.ts";
 import { sampleSize } from "#test/sampleSize.ts";
 import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
-import { makePrivate, splitStudy } from "../harness.ts";
+import { splitStudy } from "../harness.ts";
 
 const SPECS = [
 	{ kind: "glm", family: "binomial", formula: "event ~ x * group", weights: "w" },
@@ -19,11 +19,6 @@ const SPECS = [
 	{ kind: "cox", formula: "Surv(time, event) ~ x + group", weights: "w" },
 	{ kind: "cox", formula: "Surv(time, event) ~ x", horizon: 2 },
 ] as const;
-/** Revision 5 has another survival model. */
-const CASES = [
-	...SPECS.map((spec) => ({ spec, revision: 3 as const })),
-	...SPECS.filter(({ kind }) => kind === "cox").map((spec) => ({ spec, revision: 5 as const })),
-];
 
 const valueWithin = (low: number, high: number) =>
 	fc.oneof(fc.constantFrom(low, high, 0, 1e-9, Number.NaN), fc.double({ min: low, max: high, noNaN: true }), {
@@ -67,51 +62,46 @@ function vectorsOf(sum: NoisedSum, table: StudyTable): Float64Array[] {
 	});
 }
 
-it.each(CASES)(
-	"keeps units within bounds, and spends fixed shares: $spec.formula, $revision",
-	async (one) => {
-		const { spec, revision } = one;
-		const kind: AnalysisKind = spec.kind === "cox" ? coxKind : glmKind;
-		const rowsArbitrary = fc.array(rowArbitrary, { minLength: 12, maxLength: 24 });
-		const limitArbitrary = fc.constantFrom(undefined, 1, 3);
-		const property = fc.property(rowsArbitrary, limitArbitrary, fc.nat(), (rows, rowsPerPerson, seed) => {
-			const { setting, tables } = studyOf(rows, rowsPerPerson !== undefined);
-			const bounds = rowsPerPerson === undefined ? undefined : { rowsPerPerson, sitesPerPerson: 1 };
-			const analysis = kind.private!(spec as AnalysisSpec, makePrivate(setting, revision), bounds);
-			expect(analysis.shares.reduce((sum, share) => sum + share)).toBeCloseTo(1, 12);
-			const random = seededRandomForTests(seed);
-			const steps = analysis.steps(0.5);
-			let taken = 0;
-			for (let step = steps.next(); !step.done; taken++) {
-				const sum = step.value;
-				const vectors = vectorsOf(sum, tables[0]!);
-				const longest = Math.max(...vectors.map((vector) => Math.hypot(...vector)));
-				if (!(longest <= sum.bound * (1 + 1e-6) && sum.length <= analysis.maxLength))
-					throw new Error(`${sum.name}: ${longest} of ${sum.bound}, ${sum.length} values`);
-				// Each unit stands for 300, and other participants add totals that have nothing to do with these rows.
-				const totals = new Float64Array(sum.length).map(
-					(_, at) =>
-						vectors.reduce((total, vector) => total + 300 * vector[at]!, 0) +
-						99 * sum.bound * (random() - 0.5),
-				);
-				step = steps.next(taken === 0 ? totals.map((total) => total + 500) : totals);
-			}
-			expect(taken).toBe(analysis.shares.length);
-		});
-		await fc.assert(property, { seed: 31, numRuns: sampleSize(15) });
-	},
-);
+it.each(SPECS)("keeps units within bounds, and spends fixed shares: $formula", async (spec) => {
+	const kind: AnalysisKind = spec.kind === "cox" ? coxKind : glmKind;
+	const rowsArbitrary = fc.array(rowArbitrary, { minLength: 12, maxLength: 24 });
+	const limitArbitrary = fc.constantFrom(undefined, 1, 3);
+	const property = fc.property(rowsArbitrary, limitArbitrary, fc.nat(), (rows, rowsPerPerson, seed) => {
+		const { setting, tables } = studyOf(rows, rowsPerPerson !== undefined);
+		const bounds = rowsPerPerson === undefined ? undefined : { rowsPerPerson, sitesPerPerson: 1 };
+		const analysis = kind.private!(spec as AnalysisSpec, setting, bounds);
+		expect(analysis.shares.reduce((sum, share) => sum + share)).toBeCloseTo(1, 12);
+		const random = seededRandomForTests(seed);
+		const steps = analysis.steps(0.5);
+		let taken = 0;
+		for (let step = steps.next(); !step.done; taken++) {
+			const sum = step.value;
+			const vectors = vectorsOf(sum, tables[0]!);
+			const longest = Math.max(...vectors.map((vector) => Math.hypot(...vector)));
+			if (!(longest <= sum.bound * (1 + 1e-6) && sum.length <= analysis.maxLength))
+				throw new Error(`${sum.name}: ${longest} of ${sum.bound}, ${sum.length} values`);
+			// Each unit stands for 300, and other participants add totals that have nothing to do with these rows.
+			const totals = new Float64Array(sum.length).map(
+				(_, at) =>
+					vectors.reduce((total, vector) => total + 300 * vector[at]!, 0) + 99 * sum.bound * (random() - 0.5),
+			);
+			step = steps.next(taken === 0 ? totals.map((total) => total + 500) : totals);
+		}
+		expect(taken).toBe(analysis.shares.length);
+	});
+	await fc.assert(property, { seed: 31, numRuns: sampleSize(15) });
+});
 
 it("writes a unit's vector from its own rows alone", async () => {
 	const rows = await fc.sample(rowArbitrary, { seed: 1, numRuns: 40 });
-	for (const { spec, revision } of CASES) {
+	for (const spec of SPECS) {
 		const kind: AnalysisKind = spec.kind === "cox" ? coxKind : glmKind;
 		const all = studyOf(rows, true);
 		const others = studyOf(
 			rows.filter(({ person }) => person !== 0),
 			true,
 		);
-		const steps = kind.private!(spec as AnalysisSpec, makePrivate(all.setting, revision), {
+		const steps = kind.private!(spec as AnalysisSpec, all.setting, {
 			rowsPerPerson: 2,
 			sitesPerPerson: 1,
 		}).steps(1);

@@ -122,10 +122,10 @@ it("covers the true coefficients at 2,000 records and epsilon 2", { tags: "slow"
 });
 
 it.each(["cox, bathtub hazard, strong effects", "gaussian, log-normal errors"])(
-	"covers with 40 percent of the budget at revision 3: %s",
+	"covers with 40 percent of the budget: %s",
 	{ tags: "slow" },
 	(name) => {
-		const scenario = { units: 2000, epsilon: 2, budgetShare: 0.4, trials: 12, revision: 3 } as const;
+		const scenario = { units: 2000, epsilon: 2, budgetShare: 0.4, trials: 12 } as const;
 		const { given, coverage } = regressionCoverage(modelOf(name), scenario);
 		expect(Math.min(given, coverage)).toBeGreaterThan(0.85);
 	},

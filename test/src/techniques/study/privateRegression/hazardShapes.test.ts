@@ -2,9 +2,6 @@ import { expect, it } from "vitest";
 import { type Outcome, survival } from "#bench/studies/outcomes.ts";
 import { regressionCoverage } from "#bench/studies/regressionCoverage.ts";
 import { model } from "#bench/studies/regressionModels.ts";
-import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
-import { findBehaviors } from "#src/techniques/study/contract/revisions.ts";
-import { coxKind } from "#src/techniques/study/cox/kind.ts";
 
 const TERMS = { terms: "smoker + score", truth: { smoker: 1.6, score: 0.3 } };
 const LONG_FOLLOW_UP = { censoring: (draws: { uniform(): number }) => 110 * draws.uniform() };
@@ -35,24 +32,3 @@ it.each<[string, Outcome, number]>([
 		.map(({ estimate, standardError }) => (estimate! - TERMS.truth.smoker) / standardError!);
 	expect(Math.abs(errors.reduce((sum, error) => sum + error) / errors.length)).toBeLessThan(1);
 });
-
-it.each([
-	[3, "study.piecewise_exponential", ["study.baseline_bias"]],
-	[5, "study.grouped_times", []],
-] as const)(
-	"names the model of revision %i, and warns if it may be biased",
-	{ tags: "slow" },
-	(revision, code, added) => {
-		const { fits } = regressionCoverage(model("early", EARLY, TERMS, 0), {
-			...SCENARIO,
-			trials: 1,
-			revision,
-		});
-		const fit = fits[0] as CoxFit;
-		expect(fit.warnings[0]!.code).toBe(code);
-
-		const behaviors = findBehaviors({ revision, privacy: { mechanism: "distributed_gaussian" } });
-		const shown = coxKind.presentation.diagnose!(fit, { kind: "cox", formula: fit.formula }, behaviors);
-		expect(shown.map((warning) => warning.code)).toEqual(added);
-	},
-);

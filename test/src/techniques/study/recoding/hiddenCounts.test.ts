@@ -63,9 +63,8 @@ describe("a table with a rare level", { tags: "slow" }, () => {
 		expect(listHidden([tableOf("route")], makeRows(10), { partOf })).toEqual([]);
 	});
 
-	it("is as released in revision 4", () => {
+	it("hides a rare level together with the one that a model merges it with", () => {
 		const analyses = [tableOf("route"), model('I(route %in% c("c", "rare"))')];
 		expect(listHidden(analyses)).toEqual(["c", "rare"]);
-		expect(listHidden(analyses, makeRows(7), { revision: 4 })).toEqual(["b", "rare"]);
 	});
 });

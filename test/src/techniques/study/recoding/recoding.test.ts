@@ -155,9 +155,6 @@ describe("smallLevels: merge", { tags: "slow" }, () => {
 		const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };
 		expect(() => resolveStudy(merging, { privacy })).toThrow("Remove `smallLevels`");
 		expect(() => resolveStudy([{ ...merging[2], impute: true }])).toThrow("derived column");
-		expect(() => studies.resolved({ ...resolveStudy(merging), revision: 4 }, undefined)).toThrow(
-			"revision 5",
-		);
 	});
 
 	it("passes the trial, unless other sums separate the rare level from its neighbor", async () => {

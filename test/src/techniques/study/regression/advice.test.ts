@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { createFinding, describeFinding } from "#src/techniques/study/findings/shared.ts";
 import type { StudyRefusal } from "#src/techniques/study/findings/table.ts";
-import { writeReleasedSentence } from "#src/techniques/study/released/writeAnswer.ts";
 import type { FilledColumn } from "../harness.ts";
 import { fitOn, model } from "../mixed/hospitals.ts";
 import { number } from "./cases.ts";
@@ -17,9 +16,9 @@ describe("a refusal's advice", () => {
 		levels: [..."abcdefghi"],
 		values: column((row) => (row < rare ? 2 + row : row % 2)),
 	});
-	const refuse = (rare: number, revision: 1 | 4 = 4) =>
+	const refuse = (rare: number) =>
 		refusalOf(() =>
-			fitted({ family: "gaussian", formula: "y ~ grade" }, [number("y", noise), grades(rare)], { revision }),
+			fitted({ family: "gaussian", formula: "y ~ grade" }, [number("y", noise), grades(rare)]),
 		) as StudyRefusal;
 	const refusal = (rare: number) => refuse(rare).message;
 
@@ -60,10 +59,6 @@ describe("a refusal's advice", () => {
 		expect(describeFinding(advice)).toMatch(/may still refuse it.* merge or exclude .*: \{ kind: glm \}$/);
 	});
 
-	it("keeps the text of release 0.3 in its studies", () => {
-		expect(writeReleasedSentence(refuse(1, 1).finding, 1)).toMatch(/^A level of "grade" has fewer than 10/);
-	});
-
 	it("does not propose leaving out the outcome", () => {
 		const columns = [
 			number("x", noise),
@@ -82,12 +77,11 @@ describe("a refusal's advice", () => {
 	])("offers strata(site()) for a site with %s events", (_, events, code) => {
 		const died = column((row) => Number(row < 200 ? row % 3 === 0 : row < 200 + events));
 		const columns = [number("x", noise), number("died", died)];
-		const split = { siteOf: (row: number) => Math.floor(row / 100), revision: 2 as const };
+		const split = { siteOf: (row: number) => Math.floor(row / 100) };
 		const error = refusalOf(() =>
 			fitted({ family: "binomial", formula: "died ~ x + site()" }, columns, split),
 		);
 		expect(error).toMatchObject({ code });
-		expect(writeReleasedSentence((error as StudyRefusal).finding, 2)).toContain("strata(site())");
 
 		const node = column(split.siteOf);
 		expect(() => fitOn({ x: noise, died, node, h: node }, model("died ~ x + site()"))).toThrow(

@@ -163,11 +163,9 @@ describe("a model that is not overdispersed", () => {
 
 describe("a dispersion that is not measured", () => {
 	it.each([poisson("days ~ arm"), poisson("days ~ arm + (1 | site)"), GROUPED, META])(
-		"is called unchecked at revision 4: %o",
+		"is called unchecked in a stored study of revision 4: %o",
 		(analysis) => {
-			const { result, text } = publish(ROWS, analysis, { revision: 4 });
-			expect(JSON.stringify(result)).not.toMatch(/pearson|unchecked/);
-			expect(text).toContain(UNCHECKED);
+			expect(publish(ROWS, analysis, { revision: 4 }).text).toContain(UNCHECKED);
 		},
 	);
 
@@ -196,15 +194,14 @@ describe("a dispersion that is not measured", () => {
 
 describe("the sum of the squared residuals", () => {
 	const schema = schemaOf(COLUMNS);
-	const isDisclosed = (analysis: object, revision = 5) =>
-		JSON.stringify(disclosureOf({ ...jobOf(schema, { analyses: [analysis] }), revision } as never)).includes(
+	const isDisclosed = (analysis: object) =>
+		JSON.stringify(disclosureOf(jobOf(schema, { analyses: [analysis] }))).includes(
 			"squared Pearson residuals",
 		);
 
 	it("is disclosed wherever it may be taken", () => {
 		const measuring = [poisson("days ~ arm"), poisson("days ~ arm + (1 | site)"), GROUPED, META];
 		expect(measuring.map((analysis) => isDisclosed(analysis))).not.toContain(false);
-		expect(measuring.map((analysis) => isDisclosed(analysis, 4))).not.toContain(true);
 		expect(isDisclosed({ kind: "glm", formula: "arm ~ age" })).toBe(false);
 	});
 

@@ -130,8 +130,11 @@ describe("an exact GLM", () => {
 	});
 
 	it("discloses each organization's totals only with site()", () => {
+		const { setting } = splitStudy(
+			["y", "x", "site"].map((name) => ({ name, kind: "number", bounds: [0, 9], values: [] })),
+		);
 		const revealed = (formula: string) =>
-			glmKind.reveals({ kind: "glm", family: "gaussian", formula }, splitStudy([]).setting).join();
+			glmKind.reveals({ kind: "glm", family: "gaussian", formula }, setting).join();
 		expect(revealed("y ~ x + site ( )")).toContain("each organization's own");
 		expect(revealed("y ~ x + site")).not.toContain("each organization's own");
 	});

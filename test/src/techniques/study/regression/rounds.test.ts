@@ -41,7 +41,7 @@ describe("the rounds of an analysis", () => {
 			event: sequence(300, (row) => Number(row % 4 > 0)),
 			x: sequence(300, Math.sin),
 		};
-		const { setting, tables } = studyOf(table, { revision: 5 });
+		const { setting, tables } = studyOf(table);
 		const names: string[] = [];
 		runExact(coxKind.exact({ kind: "cox", formula: "Surv(time, event) ~ x" }, setting), tables, {
 			onSum: (name) => names.push(name),
@@ -72,7 +72,6 @@ describe("the rounds of an analysis", () => {
 			return (yield { name: "sum", length: 1, span, local: () => Float64Array.of(own) })[0]!;
 		}
 		const steps = () => alongside(pastGuards(add(1, value)), add("counts", 7), 3);
-		for (const bits of [32, 64] as const)
-			expect(runExact({ maxSums: rounds, maxLength: 4, steps }, splitStudy([]).tables, { bits })[1]).toBe(21);
+		expect(runExact({ maxSums: rounds, maxLength: 4, steps }, splitStudy([]).tables)[1]).toBe(21);
 	});
 });

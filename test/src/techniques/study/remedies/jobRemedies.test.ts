@@ -282,10 +282,10 @@ const KEYS: readonly Case[] = [
 		remedies: [removeKey("thresholds")],
 	},
 	{
-		name: "`smallLevels` in an earlier revision",
-		mistake: { ...setKey("smallLevels", "merge"), isSigned: true, revision: 4 },
-		says: "Set `revision: 5`.",
-		remedies: [{ revision: 5 }],
+		name: "an earlier revision",
+		mistake: { revision: 4 },
+		says: "Remove `revision`",
+		remedies: [{ revision: undefined }, { revision: 5 }],
 	},
 	{
 		name: "too many values in one round",

@@ -46,7 +46,7 @@ export function run<Result extends AnalysisResult>(
 	analysis: object,
 	blockUnits?: number,
 ) {
-	return publish<Result>(rows, analysis, { revision: 5, blockUnits });
+	return publish<Result>(rows, analysis, { blockUnits });
 }
 
 export function listCodes({ warnings }: AnalysisResult): string[] {

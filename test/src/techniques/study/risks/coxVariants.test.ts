@@ -78,7 +78,7 @@ describe("a Fine-Gray model", { tags: ["slow"] }, () => {
 
 	it("equals the pooled model if each event has its own interval", () => {
 		const common = { ...ofBmt, baseline: "common", revealTimes: true };
-		const { result, methods } = publish<CoxFit>(bmt, common, { revision: 5, smallestCell: 1 });
+		const { result, methods } = publish<CoxFit>(bmt, common, { smallestCell: 1 });
 		expect(Math.max(...measureGaps(result, "pooledBmt"))).toBeLessThan(1e-3);
 		expect(JSON.stringify(methods)).toMatch(/Fine-Gray model.*common to all.*weights for censoring/);
 	});

@@ -1,6 +1,5 @@
 import { describe, expect, it } from "vitest";
 import type { KaplanMeier } from "#src/techniques/study/contract/answer.ts";
-import { publish } from "../presentation/publishing.ts";
 import { colon, expectComparison, inR, listCodes, lung, run, veteran } from "./cases.ts";
 
 const curves = (by: string | undefined, keys: object) => ({
@@ -54,10 +53,5 @@ describe("the risks of curves", { tags: ["slow"] }, () => {
 	])("are compared as from survfit in %s", (name, rows, analysis) => {
 		const contrasts = run<KaplanMeier>(rows, analysis).result.riskContrasts!;
 		expectComparison({ estimates: [], contrasts }, { ...inR[name]!, estimates: [], errors: [] });
-	});
-
-	it("are not compared before revision 5", () => {
-		const { result } = publish(lung, curves("sex", { times: [365] }), { revision: 4 });
-		expect(result).not.toHaveProperty("riskContrasts");
 	});
 });

@@ -2,8 +2,6 @@
 import { describe, expect, it } from "vitest";
 import { kindOf, settingOf, studyOf } from "#src/techniques/study/job/analyses.ts";
 import { analysisText } from "#src/techniques/study/job/analysisText.ts";
-import { hasNewerKind } from "#src/techniques/study/job/released.ts";
-import { makePrivate } from "../harness.ts";
 import { jobOf, schemaOf, siteOf, TABLES, tryOn } from "../trial/trying.ts";
 
 const schema = schemaOf(TABLES.pbc!);
@@ -56,14 +54,11 @@ describe("a job", () => {
 		[cox({ competing: [1], baseline: "common", revealTimes: true }), "its competing event is the only one"],
 		[cox({ splitAt: [365] }), "who reach each period"],
 		[curves, "for every single record"],
-	])("with %j needs edition 5 and an exact study, and states its sums", (analysis, revealed) => {
+	])("with %j needs an exact study, and states its sums", (analysis, revealed) => {
 		const job = jobWith(analysis);
 		const [spec, setting] = [job.analyses[0]!, settingOf(job)];
-		expect(hasNewerKind(job)).toBe(true);
 		expect(kindOf(spec).reveals(spec, setting).join()).toContain(revealed);
-		expect(() => kindOf(spec).private!(spec, makePrivate(setting, 5), undefined)).toThrow(
-			"no differentially private form",
-		);
+		expect(() => kindOf(spec).private!(spec, setting, undefined)).toThrow("no differentially private form");
 	});
 
 	it("has at most 40 pairs of a scenario and a time", () => {

@@ -21,7 +21,7 @@ it.each([
 		"restrictedMean",
 	],
 ])("reports %j", { tags: ["slow"] }, (analysis, title, quantity) => {
-	const study = finishedStudy([analysis], undefined, { revision: 5 });
+	const study = finishedStudy([analysis]);
 	const outcome = { answer: study.answer, nameOf: String };
 	const report = htmlOf(jobDocument(detailOfStudy(study), studyFigures(study.job, outcome)));
 	expect(report).toContain(title);

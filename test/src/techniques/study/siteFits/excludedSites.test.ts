@@ -40,7 +40,7 @@ it.each(["meta_analysis", "validation"])("counts the records at the excluded sit
 
 it("pools nothing if one site is left, and says so alike everywhere", () => {
 	const spec = { kind: "meta_analysis", formula: "cens ~ tgrade" };
-	const { job, answer } = finishedStudy([spec], undefined, { revision: 2, smallestCell: 28 });
+	const { job, answer } = finishedStudy([spec], undefined, { smallestCell: 28 });
 	const { records, contributors } = answer.analyses[0] as MetaAnalysis;
 	const outcome = { answer, contributors: 3, nameOf: String };
 	const { sections, methods } = presentStudy(job, outcome).result!;

@@ -12,7 +12,7 @@ test("a node's passes give the results of records in memory", { tags: "slow" }, 
 		{ kind: "meta_analysis", formula },
 		{ kind: "validation", formula, horizon: 300 },
 	];
-	const spec = jobOf(analyses, { revision: 2 });
+	const spec = jobOf(analyses);
 	const records = await recordsOfSites(spec);
 	const measuresOf = async (parts: Parameters<typeof runStudy>[2]) => {
 		const [meta, validation] = (await runStudy(spec, planOf(spec), parts)).analyses as [

@@ -10,10 +10,9 @@ const META = {
 	where: "pnodes < 30",
 };
 const VALIDATION = { kind: "validation", formula: "cens ~ tgrade + log(pnodes)" };
-const REVISED = { revision: 2 };
 const NAMES: Record<string, string> = { "site-0": "North", "site-1": "South", "site-2": "West" };
 
-const { job, answer } = finishedStudy([META, VALIDATION], undefined, REVISED);
+const { job, answer } = finishedStudy([META, VALIDATION]);
 const outcome = { answer, contributors: 3, nameOf: (peer: string) => NAMES[peer] ?? peer };
 const result = presentation.parse(presentJob(job, outcome)).result!;
 
@@ -35,7 +34,6 @@ test("the tables and figures name the sites", () => {
 
 test("an excluded site is not counted as a contributor", () => {
 	const [meta] = finishedStudy([{ ...META, formula: "cens ~ tgrade" }], undefined, {
-		...REVISED,
 		smallestCell: 27,
 	}).answer.analyses;
 	expect(meta).toMatchObject({ contributors: 2, warnings: [{ code: "study.sites_excluded" }] });

@@ -57,9 +57,10 @@ describe("a meta-analysis", () => {
 
 	it("pools the site's smaller model, and the other sites alone", () => {
 		const { sites, fullyAdjusted } = run("died ~ arm + sex").result.pooled[1]!;
-		const earlier = run("died ~ arm + sex", 9, {}, { revision: 2 }).result.pooled[1]!;
+		// Without an intercept, the site is excluded instead.
+		const others = run("died ~ 0 + sex + arm").result.pooled.at(-1)!;
 		expect(sites[2]!.estimate).toBe(run("died ~ arm").result.pooled[1]!.sites[2]!.estimate);
-		expect(fullyAdjusted!.random.upper).toBeCloseTo(earlier.random.upper!, 9);
+		expect(fullyAdjusted!.random.upper).toBeCloseTo(others.random.upper!, 6);
 	});
 
 	it("marks the site in tables, plots and tidy rows", () => {
@@ -151,11 +152,5 @@ describe("a site that cannot join a validation's fits", () => {
 				reason: expect.stringContaining("cannot serve as an external test set"),
 			}),
 		});
-	});
-
-	it("reveals no measure before revision 4", () => {
-		expect(run("died ~ age + sex", {}, undefined, { revision: 2 }).result.sites[2]).not.toHaveProperty(
-			"performance",
-		);
 	});
 });

@@ -1,8 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
 import { coxKind } from "#src/techniques/study/cox/kind.ts";
-import { isReleased } from "#src/techniques/study/job/released.ts";
-import type { StudyJob } from "#src/techniques/study/job/studyJob.ts";
 import type { CoxSpec } from "#src/techniques/study/survival/survivalKeys.ts";
 import { type ExactRun, runExact } from "../harness.ts";
 import { rotterdam, sequence } from "./tables.ts";
@@ -127,17 +125,4 @@ describe("its intervals", () => {
 test("site() as a term needs enough records at each organization", () => {
 	const study = studyOf(columns.lung!, { siteOf: (row) => (row < 9 ? 2 : row % 2) });
 	expect(() => cox(study, "Surv(time, event) ~ age + site()")).toThrow(/With site\(\)/);
-});
-
-test("a common baseline without a step needs a revised study", () => {
-	const jobOf = (keys: object, mechanism = "none") =>
-		({
-			privacy: { mechanism },
-			analyses: [{ kind: "cox", formula: "Surv(t, e) ~ x", baseline: "common", ...keys }],
-		}) as unknown as StudyJob;
-	expect([jobOf({}), jobOf({ step: 1 }), jobOf({}, "distributed_gaussian")].map(isReleased)).toEqual([
-		false,
-		true,
-		true,
-	]);
 });

@@ -45,7 +45,7 @@ function expectAsInR(result: CoxFit, name: string, isStreamed = false): void {
 	if (isStreamed) expect(result).not.toHaveProperty("concordance");
 	else if (result.method === "stratified") expect(result.concordance).toBeCloseTo(concordance![0]!, 8);
 	const ratio = 2 * (logLikelihoods![1]! - logLikelihoods![0]!);
-	for (const { name, statistic } of result.tests!)
+	for (const { name, statistic } of result.tests!.filter(({ name }) => name !== "score"))
 		expect(statistic / (name === "Wald" ? wald![0]! : ratio)).toBeCloseTo(1, 5);
 }
 
@@ -64,7 +64,7 @@ describe("a Cox model agrees with R's coxph", () => {
 		const result = cox(gbsg2(), { formula });
 		expectAsInR(result, "gbsg2");
 		expect(result).toMatchObject({ records: 686, events: 299, errors: "model", warnings: [] });
-		expect(result.tests!.map(({ name }) => name)).toEqual(["likelihood ratio", "Wald"]);
+		expect(result.tests!.map(({ name }) => name)).toEqual(["likelihood ratio", "Wald", "score"]);
 		expect(result.coefficients[0]!.term).toBe("horThyes");
 		expect(result.coefficients[0]!.ratio!.estimate).toBeCloseTo(
 			Math.exp(references.cox.gbsg2!.estimates![0]!),
@@ -147,7 +147,9 @@ describe("a Cox model of streamed records", { tags: "slow" }, () => {
 	});
 
 	test("takes risks beyond the range of a double, and refuses a term that is constant at each site", () => {
-		const study = withColumn("x", 1e4, (row) => 1000.1 * organizationOf(row));
+		const { setting, tables } = withColumn("x", 1e4, (row) => 1000.1 * organizationOf(row));
+		// No pooled baseline hazard fits such risks.
+		const study = { setting: { ...setting, skipsBaselineHazard: true }, tables };
 		expectAsInR(cox(study, { formula: `${tied} + offset(x)` }, streamed), "ties", true);
 		expect(() => cox(study, { formula: `${tied} + x` }, streamed)).toThrow(/"x" is constant/);
 	});
@@ -177,7 +179,7 @@ describe("a Cox model of streamed records", { tags: "slow" }, () => {
 			return cox(splitStudy(columns, { sites: 1 }), { formula: "Surv(t, e) ~ x + strata(s)" }, streamed);
 		};
 		expect(fitOf(limit).events).toBe(limit);
-		expect(() => fitOf(limit + 1)).toThrow(expect.objectContaining({ code: "study.too_many_times" }));
+		expect(() => fitOf(limit + 1)).toThrow(expect.objectContaining({ code: "study.overflow" }));
 	});
 });
 

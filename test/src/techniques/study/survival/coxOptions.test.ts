@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import type { CoxFit } from "#src/techniques/study/contract/answer.ts";
-import { findBehaviors } from "#src/techniques/study/contract/revisions.ts";
 import { coxKind } from "#src/techniques/study/cox/kind.ts";
 import { fitOf, tableOf } from "../terms/tables.ts";
 
@@ -50,11 +49,7 @@ describe("the score test, and the test of proportional hazards against the Kapla
 		["breslow", lung, IN_MONTHS, BRESLOW, RUNS[1]],
 		["heart", heart, "Surv(start, stop, event) ~ age + transplant", {}, {}],
 	])("agree with R: %s", (name, table, formula, keys, run) => {
-		const setting = {
-			...table.setting,
-			behaviors: findBehaviors({ revision: 5, privacy: { mechanism: "none" } }),
-		};
-		const fit = fitOf({ ...table, setting }, formula, { ...keys, proportionalHazardsTest: "km" }, run);
+		const fit = fitOf(table, formula, { ...keys, proportionalHazardsTest: "km" }, run);
 		const { terms, global } = fit.proportionalHazards!;
 		const statistics = [...terms.map(({ test }) => test), global].map((test) => test!.statistic);
 		expect(statistics).toEqual(inR[name]!.km.map((value) => expect.closeTo(value, 4)));

@@ -95,11 +95,10 @@ describe("intervals on the log scale", { tags: "slow" }, () => {
 });
 
 test.each([{ strata: "route" }, { intervalScale: "log" }])(
-	"%j needs an exact study of revision 5",
+	"%j needs an exact study",
 	{ tags: "slow" },
 	(keys) => {
 		const analyses = [curveSpec({ time: "days", event: "died", by: "cured", step: 30, ...keys })];
-		expect(resolveStudy(analyses).revision).toBe(5);
 		const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };
 		expect(() => resolveStudy(analyses, { privacy })).toThrow("no differentially private form");
 	},

@@ -192,20 +192,19 @@ describe("exact Table 1", () => {
 		["a rare level", (isRare) => Number(isRare), true],
 		["few values", (isRare, row) => (isRare || row % 2 === 0 ? row : Number.NaN), false],
 		["a rare one of two values", (isRare) => (isRare ? 7.5 : 3), false],
-	])("without a revision, withholds a column with %s in a group", (_, valueFor, isCategory) => {
+	])("hides the cells of a column with %s in a group", (_, valueFor, isCategory) => {
 		const withRare = (count: number) => {
 			const values = sequence(80, (row) => valueFor(row % 2 === 0 ? row < 40 : row < 2 * count, row));
 			return tableOf(
 				isCategory ? yesNo("x", values) : numeric("x", 1e4, values),
 				sequence(80, (row) => row % 2),
-				{ revision: 1 },
 			);
 		};
-		expect(withRare(9).rows).toEqual([
-			{ column: "x", kind: "withheld", reason: expect.stringContaining("1 to 9") },
-		]);
-		expect(withRare(9).sums.join()).not.toMatch(/moments|quartiles/);
-		expect(withRare(10).rows[0]!.kind).not.toBe("withheld");
+		const isHidden = (count: number) => {
+			const [row] = withRare(count).rows;
+			return row!.kind === "withheld" || row!.hasHidden === true;
+		};
+		expect([9, 10].map(isHidden)).toEqual([true, false]);
 	});
 
 	it("guards by persons, and warns that their rows count as independent", () => {

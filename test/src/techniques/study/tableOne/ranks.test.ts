@@ -38,7 +38,7 @@ function split(x: readonly number[], g: readonly number[], options?: Split) {
 		{ name: "x", kind: "number", bounds: [-1e4, 1e4], values: x },
 		{ name: "g", kind: "category", levels: ["a", "b", "c"], values: g },
 	] as const;
-	return splitStudy(columns, { revision: 5, ...options });
+	return splitStudy(columns, { ...options });
 }
 
 function rankTest(x: readonly number[], g: readonly number[], options?: Split, run?: ExactRun) {

@@ -52,10 +52,6 @@ it("hides a small cell with three others, and the comparison", () => {
 	expect(Object.keys(row)).toEqual(["column", "kind", "overall", "groups", "hasHidden"]);
 });
 
-it("withholds the whole column in a study without a revision", () => {
-	expect(rowOf(STAGES, "category", { revision: 1 }).kind).toBe("withheld");
-});
-
 it.each(["category", "number"] as const)(
 	"hides a group with 9 values of a %s, and the overall one",
 	(kind) => {

@@ -4,7 +4,6 @@ import type { Fit } from "#src/techniques/study/contract/answer.ts";
 import { designOf } from "#src/techniques/study/formula/design.ts";
 import { naturalBasis } from "#src/techniques/study/formula/splineBasis.ts";
 import { KINDS } from "#src/techniques/study/job/kinds.ts";
-import { isReleased } from "#src/techniques/study/job/released.ts";
 import { jointTests } from "#src/techniques/study/terms/jointTests.ts";
 import { runPrivate, splitStudy } from "../harness.ts";
 import { gbsg2, numeric, rotterdam, sequence } from "../survival/tables.ts";
@@ -123,17 +122,11 @@ describe("ns(x, df)", () => {
 		expect(allKnots(fitWith(300, (row) => 15 * (row % 3))())).toEqual([[0, 15, 30]]);
 	});
 
-	test("is disclosed, and needs the revision", () => {
+	test("is disclosed", () => {
 		const revealed = (formula: string) =>
 			KINDS.glm.reveals(KINDS.glm.keys.parse({ kind: "glm", formula }), gbsg2().setting).join();
 		expect(revealed("cens ~ ns(age, 3)")).toContain("histogram");
 		expect(revealed(LOGISTIC)).not.toContain("histogram");
-
-		const formulas = ["Surv(time, cens) ~ ns", COX, "Surv(a, b, c) ~ x"];
-		const released = formulas.map((formula) =>
-			isReleased({ privacy: {}, analyses: [{ kind: "cox", formula }] } as never),
-		);
-		expect(released).toEqual([true, false, false]);
 	});
 
 	test("has even knots in a private study", () => {

@@ -82,9 +82,6 @@ describe("findings", () => {
 	it("say what an approval covers, if it covers anything", async () => {
 		expect((await tried(pair("y ~ days"))).acceptanceNote).toContain("including values in other columns");
 		expect((await tried([glm("y ~ c")])).acceptanceNote).toBeUndefined();
-		expect(
-			(await tryOn(TABLE, { ...studyOf(pair("y ~ days")), revision: 2 })).acceptanceNote,
-		).toBeUndefined();
 	});
 });
 
@@ -113,7 +110,6 @@ describe("a person's acceptance", () => {
 	it.each<[string, OtherJob[]]>([
 		["no person read the finding", [{ ...first, isReviewed: false }]],
 		["the job still waits", [{ ...first, isAccepted: false }]],
-		["the job has an earlier revision", [{ ...first, study: { ...first.study, revision: 2 } }]],
 		[
 			"the person read another finding",
 			[{ ...first, isReviewed: false }, reviewed([...pair("y ~ days"), glm("y ~ I(rank == 9)")])],

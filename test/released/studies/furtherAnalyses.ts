@@ -1,4 +1,4 @@
-/** The analyses of the pinned studies that use a kind, a key or an expression that revision 5 added. */
+/** The analyses of the pinned studies that use the less common kinds, keys and expressions. */
 import { cox, curves, glm, incidence, model, POISSON, SURVIVAL, tableOne } from "./analyses.ts";
 
 const [aft, multinomial, ordinal, twoByTwo] = [
@@ -91,7 +91,7 @@ export const REPEATED_PERSONS = [
 	twoByTwo("died ~ treated"),
 ];
 
-/** A sample of the new warnings, refusals and degenerate results. */
+/** A sample of their warnings, refusals and degenerate results. */
 export const FINDINGS = [
 	aft("Surv(daysOrZero, died) ~ age"),
 	aft("Surv(days, never) ~ age"),

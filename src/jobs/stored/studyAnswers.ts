@@ -1,6 +1,12 @@
-/** Recovers facts from the sentences in answers of revisions 1 to 4. No other code may read a message's text. */
-import type { StudyWarning } from "../contract/answer.ts";
-import type { Facts, Warning } from "../contract/finding.ts";
+/** Recovers facts from the sentences in the answers of revisions 1 to 4. No other code may read a message's text. */
+
+type Facts = Readonly<Record<string, unknown>>;
+
+interface Warning {
+	readonly code: string;
+	readonly facts?: Facts;
+	readonly message?: string;
+}
 
 const NEGATIVE_TIMES = /^The time "(.*)" is negative in (?:(\d+)|some) records?, which the analysis dropped/s;
 const LATE_TIMES =
@@ -11,10 +17,13 @@ const BAD_STARTS =
 const NARROWED_COLUMN = /(?<=are of clamped values: |\], )"(.*?)" to \[([^,\]]+), ([^,\]]+)\]/gs;
 const ANALYSIS_LABEL = /^analyses\[(\d+)\]/;
 
-/** Returns a warning's own facts, or those that are needed from its stored sentence. Most sentences have none. */
-export function readFacts({ code, facts, message = "" }: Warning): Facts | undefined {
-	if (facts !== undefined) return facts;
+/** Gives a warning that has only a sentence the facts that its display needs. Most sentences have none. */
+export function restoreFacts<Stored extends Warning>(warning: Stored): Stored {
+	const facts = warning.facts ?? readFacts(warning);
+	return facts ? { ...warning, facts } : warning;
+}
 
+function readFacts({ code, message = "" }: Warning): Facts | undefined {
 	if (code === "study.negative_times") {
 		const found = NEGATIVE_TIMES.exec(message);
 		return found ? { time: found[1], ...readCount(found[2]) } : undefined;
@@ -44,7 +53,13 @@ function readCount(digits: string | undefined): { readonly records?: number } {
 }
 
 /** Returns the index of the analysis that one of a study's warnings repeats, or undefined if it is about the whole job. */
-export function readAnalysisIndex({ analysis, message }: StudyWarning): number | undefined {
+export function readAnalysisIndex({
+	analysis,
+	message,
+}: {
+	analysis?: number;
+	message: string;
+}): number | undefined {
 	if (analysis !== undefined) return analysis;
 	const found = ANALYSIS_LABEL.exec(message);
 	return found ? Number(found[1]) : undefined;

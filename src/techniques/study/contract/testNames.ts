@@ -1,4 +1,4 @@
-/** The names of hypothesis tests. They are identifiers: every revision certifies them, and programs compare them. */
+/** The names of hypothesis tests. They are identifiers: answers hold them, and programs compare them. */
 export const TEST_NAMES = {
 	anova: "one-way ANOVA",
 	chiSquaredCorrected: "chi-squared test with continuity correction",

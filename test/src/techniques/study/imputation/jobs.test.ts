@@ -1,5 +1,4 @@
-/** What a study that imputes asks of members, plans and reveals, and what remains of one that an earlier build signed. */
-import { createHash } from "node:crypto";
+/** What a study that imputes plans and reveals, and how a stored one of an earlier revision is shown. */
 import { describe, expect, it } from "vitest";
 import { presentation } from "#node/api/jobs/presentation.ts";
 import { resultText } from "#node/cli/jobs/resultText.ts";
@@ -45,8 +44,8 @@ describe("a study that imputes", () => {
 
 	it("adds at most 32 MiB to its state by default", () => {
 		const job = imputing(true, 20);
-		const added = planOf(job).messageBytes - planOf({ ...job, revision: 2 }).messageBytes;
-		expect(added / 2 ** 20).toBeGreaterThan(31);
+		const added = planOf(job).messageBytes - planOf(imputing({ maxSweeps: 5 }, 20)).messageBytes;
+		expect(added / 2 ** 20).toBeGreaterThan(16);
 		expect(added / 2 ** 20).toBeLessThan(32.1);
 	});
 
@@ -58,23 +57,8 @@ describe("a study that imputes", () => {
 	});
 });
 
-describe("a study that an earlier build signed", () => {
+describe("a stored study of revision 2", () => {
 	const job = { ...imputing({ copies: 2 }), revision: 2 } as const;
-
-	it("keeps the plan and the statement of that build", () => {
-		const statement = createHash("sha256").update(JSON.stringify(studies.disclosure(job)));
-		expect([Buffer.from(planOf(job).hash).toString("hex"), statement.digest("hex")]).toEqual([
-			"41ae3c59113cbc18b78fd895076ba822222fedf4e5650cb9245fba3fbda3ec26",
-			"6bf3e679f801d854daf1975725cbe822d05c18f044b1e41fc6a1ad34280f1afb",
-		]);
-	});
-
-	it("is declined, and imputes nothing", () => {
-		const own = { description: SCHEMA } as Parameters<typeof studies.unfit>[1];
-		expect(studies.unfit(job, own)?.reason).toMatch(/Upgrade the submitter's node/);
-		expect(studies.unfit(imputing(true), own)).toBeUndefined();
-		expect(() => answerOf(job)).toThrow(/Upgrade the submitter's node/);
-	});
 
 	it("shows its stored answer with its own methods and a warning", () => {
 		const answer = answerOf(imputing({ copies: 2, maxSweeps: 5 }));
