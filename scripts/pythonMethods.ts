@@ -36,25 +36,6 @@ const NAMED_SCHEMAS = [
 	privacySchemas,
 ];
 
-/** Released names of types that now have another name. They remain as aliases; see test/released/pythonTypes.test.ts. */
-const FORMER_NAMES = {
-	AuditVerifyResultFlaw: "SubmittedJobCannotRun",
-	DatasetDetailFormats: "DatasetDetailDeliveriesFormats",
-	FederationJoinResult: "JoinOutcome",
-	JobKeysResultKeysWarnings: "SubmittedJobCannotRun",
-	JobSubmitResult: "SubmittedJob",
-	JobSubmitResultDisclosure: "SubmittedJobDisclosure",
-	JobSubmitResultDisclosureItems: "SubmittedJobDisclosureItems",
-	ModelEvaluateResultComparisonMeasures: "ModelEvaluateResultPerformanceGroupsComparisonMeasures",
-	ModelEvaluateResultComparisonMeasuresAuc:
-		"ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance",
-	OpeningRequestResultAgreed: "DataSchemaResultPublishers",
-	Predictions: "ModelPredictResult",
-	ProcessingStateStatement: "DataAddStatement",
-	ScheduleAddResultYearlyLimit: "JobDetailLimit",
-	TrainProposeResult: "TrainStartResultProposed",
-};
-
 /** The subset of JSON Schema that zod emits for the registry. */
 interface JsonSchema {
 	readonly type?: string;
@@ -214,7 +195,6 @@ export function pythonMethods(): string {
 		area,
 		text: `class ${capitalized(area)}Methods(Group):\n${of.map((method) => buildMethod(method, types).text).join("\n\n")}`,
 	}));
-	const aliases = Object.entries(FORMER_NAMES).map(([former, name]) => `${former} = ${name}`);
 	const attributes = groups.map(({ area }) => `        self.${area} = ${capitalized(area)}Methods(call)`);
 	return `"""The admin RPC's methods. Made by \`npm run docs\` from the node's own registry; not to be edited."""
 
@@ -235,10 +215,6 @@ class Group:
 
 
 ${types.texts.join("\n\n\n")}
-
-
-# Names from earlier releases.
-${aliases.join("\n")}
 
 
 ${groups.map(({ text }) => text).join("\n\n\n")}

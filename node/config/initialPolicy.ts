@@ -1,5 +1,5 @@
 /**
- * The `policy` section that `althing init` writes. Earlier releases wrote none, so provisioning scripts append their
+ * The `policy` section that `althing init` writes. Provisioning scripts may append their
  * own, which YAML would refuse as a repeated key.
  */
 import { INITIAL_TECHNIQUES } from "./techniques.ts";

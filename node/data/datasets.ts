@@ -88,7 +88,7 @@ interface Reading {
 
 /** A registration that takes longer than this continues in the background. */
 const ANSWER_AFTER_MS = 20_000;
-/** The same for a trainer, which may first have to start. Scripts of earlier releases expect no `reading` before this. */
+/** The same for a trainer, which may first have to start. */
 const HELD_ANSWER_AFTER_MS = 118_000;
 
 export class Datasets implements DataService {

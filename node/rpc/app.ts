@@ -141,9 +141,8 @@ export class RpcApp {
 		const { services, tokens, dashboard, calls, limits } = this.#options;
 		const method = methods.get(name);
 		if (method === undefined) {
-			throw new AlthingError("rpc.unknown_method", `There is no method "${name}". See /openapi.json.`, {
-				method: name,
-			});
+			const message = `There is no method "${name}" in Althing ${this.#options.version}, which this node runs. If the client is newer, upgrade the node and restart it. Otherwise see /openapi.json.`;
+			throw new AlthingError("rpc.unknown_method", message, { method: name });
 		}
 		enter(exchange, method);
 		const given = await exchange.request.json(method.bodyBytes ?? limits.bodyBytes);

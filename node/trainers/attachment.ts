@@ -41,8 +41,6 @@ export interface Attached {
 	readonly needsBuffers?: boolean | undefined;
 	/** The hash of the frozen parameters and buffers. */
 	readonly base: string;
-	/** The same hash as jobs from earlier releases state it. New jobs never use it. */
-	readonly formerBase?: string | readonly string[] | undefined;
 	readonly adapter?: PeftAdapter | undefined;
 	readonly records: HeldRecords;
 	/** The same records under the digests of earlier releases, if those differ. New datasets never use them. */

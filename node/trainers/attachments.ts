@@ -23,6 +23,7 @@ import type { TrainerMessage } from "../../src/techniques/training/local/trainer
 import { isEnd } from "../api/jobs/jobEnds.ts";
 import type { JobState } from "../api/jobs/jobs.ts";
 import type { Logger } from "../logging/logger.ts";
+import { VERSION } from "../version.ts";
 import { type ApprovedCode, TRAINERS_FOLDER } from "./approvals.ts";
 import { flareAppSchema, flowerAppSchema } from "./apps.ts";
 import { type Attached, Attachment, canTakeOver, type Question } from "./attachment.ts";
@@ -32,22 +33,21 @@ import { TrainerProcess } from "./trainerProcess.ts";
 import type { TrainerRequests } from "./trainerRoutes.ts";
 
 /** The version of the protocol between node and SDK. */
-const PROTOCOL = 1;
+const PROTOCOL = 2;
 
 const hashSchema = z.string().regex(/^[0-9a-f]{64}$/);
 
 const attachSchema = z.strictObject({
 	protocol: z.literal(
 		PROTOCOL,
-		`this node uses trainer protocol version ${PROTOCOL}; install the Python package of the same release`,
+		`this node runs Althing ${VERSION}; install the package of that version where the trainer runs`,
 	),
 	layout: tensorsSchema,
 	buffers: buffersSchema,
 	adapter: adapterSchema,
 	needsBuffers: z.boolean().optional(),
 	base: hashSchema,
-	formerBase: z.union([hashSchema, z.array(hashSchema).max(8)]).optional(),
-	/** What each digest stands for. Earlier SDKs state no unit. */
+	/** What each digest stands for. */
 	unit: z.enum(["record", "person"]).default("record"),
 	/** The jobs that the process has worked on. */
 	jobs: z.array(z.string()).max(1000).default([]),
@@ -438,7 +438,9 @@ export interface BroughtModel extends Starts {
  * @throws AlthingError `trainer.bad_message`
  */
 export function parseBroughtModel(name: string, message: TrainerMessage): BroughtModel {
-	const { parameters, stated } = parseStatement(message);
+	// The attachment may have been stored under trainer protocol 1, which described a model in the same way.
+	const { formerBase: _, ...facts } = message.facts;
+	const { parameters, stated } = parseStatement({ ...message, facts: { ...facts, protocol: PROTOCOL } });
 	const attached = { ...stated, session: "", records: HeldRecords.unknown(name) };
 	return { attached, parameters, ...hashStarts(attached, parameters) };
 }

@@ -137,7 +137,7 @@ export function requireSame(
 	const mismatch = otherKindError(spec, attached);
 	if (mismatch !== undefined) throw mismatch;
 	const { model, privacy } = spec;
-	const { layout, base, formerBase, clipsLayers } = attached;
+	const { layout, base, clipsLayers } = attached;
 	if (model.kind !== "trainer") return;
 	const place = Math.max(model.layout.length, layout.length);
 	for (let i = 0; i < place; i++) {
@@ -148,7 +148,7 @@ export function requireSame(
 		const why = source.quote(`the job exchanges ${text(wanted)}, but this node's trainer has ${text(here)}`);
 		throw new AlthingError("trainer.other_layout", `the models differ: ${why}`);
 	}
-	if (![base, formerBase].flat().includes(model.base))
+	if (base !== model.base)
 		throw new AlthingError(
 			"trainer.other_base",
 			model.loop === "flare"
@@ -171,7 +171,7 @@ export function requireSame(
  * @throws AlthingError `trainer.other_layout`
  */
 function requireSameAdapter(wanted: PeftAdapter | undefined, own: PeftAdapter | undefined): void {
-	// Earlier releases of the node and of the Python package state none.
+	// A job file may state none, and a model without PEFT has none.
 	if (wanted === undefined || own === undefined) return;
 	if (isDeepStrictEqual({ ...wanted, baseModel: "" }, { ...own, baseModel: "" })) return;
 	throw new AlthingError(

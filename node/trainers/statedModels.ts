@@ -55,7 +55,7 @@ const FRESH_MS = 86_400_000;
 const MAX_RUNS = 64;
 
 const NO_ADAPTER_NOTICE =
-	"The export will have no PEFT adapter, because the job has no model.adapter. The node fills in that setting if the job only names its trainer and all members run version 0.5 or later. Without an adapter, load model.safetensors with `althing_node.torch.load_weights`.";
+	"The export will have no PEFT adapter, because the job has no model.adapter. The node fills in that setting if the job only names its trainer. Without an adapter, load model.safetensors with `althing_node.torch.load_weights`.";
 
 export class StatedModels {
 	readonly #approvals: Approvals;

@@ -26,7 +26,7 @@ export interface TrainerRequests {
 	progress(name: string, session: string, question: number): boolean;
 	/** Cancels a request whose job has ended. @returns the job's state, or undefined if the work should continue */
 	withdrawIfEnded(name: string, question: number, jobId: string): string | undefined;
-	/** Called when the process exits with an error. Earlier SDKs send no traceback. */
+	/** Called when the process exits with an error. */
 	failed(name: string, session: string, question: number, traceback?: string): void;
 	/** Reports that the process disconnected while waiting. */
 	left(name: string, session: string): void;

@@ -22,7 +22,7 @@ export const federationDatasets = z.object({
 	/** Empty if this node is not a member of a federation. */
 	members: z.array(
 		member.extend({
-			/** False until a valid list arrives: the member is offline, runs an older release, or sent an invalid one. */
+			/** False until a valid list arrives: the member is offline, or sent an invalid one. */
 			known: z.boolean(),
 			/** Whether the member is connected. If false, its published schemas may be out of date. */
 			connected: z.boolean(),

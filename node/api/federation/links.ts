@@ -3,7 +3,6 @@
 import { z } from "zod";
 import { count, peerId } from "../common.ts";
 
-// In this order, the generated Python client keeps the released name of its type for `{ peer, organization }`.
 const member = z.object({ organization: z.string(), peer: peerId });
 
 export const brokenLink = z.object({

@@ -25,7 +25,7 @@ export async function withCheckProgress<T>(
 	const over = new AbortController();
 
 	async function showProgress(): Promise<void> {
-		// The call itself reports a node that does not answer, and an earlier release lacks this method.
+		// The call itself reports a node that does not answer.
 		const answer = await node.call("audit.checks", {}, { signal: over.signal }).catch(() => undefined);
 		for (const name of names) {
 			const progress = answer?.checks.find((check) => check.name === name)?.progress;

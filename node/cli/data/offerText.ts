@@ -32,7 +32,7 @@ export function federationDatasetsText({ members, datasets }: FederationDatasets
 	const notes = Object.entries({
 		"Published nothing": others.filter(({ known, peer }) => known && !offering.has(peer)),
 		"Offline, so possibly out of date": others.filter(({ known, connected }) => known && !connected),
-		"No valid list received (offline, or an older release)": others.filter(({ known }) => !known),
+		"No valid list received": others.filter(({ known }) => !known),
 	}).flatMap(([note, who]) => (who.length === 0 ? [] : printable(`${note}: ${who.map(nameOf).join(", ")}`)));
 	if (members.length === 0) notes.push("This node is not a member of a federation.");
 	return [listing, ...differences, ...(notes.length === 0 ? [] : [notes.join("\n")])].join("\n\n");

@@ -25,7 +25,7 @@ export interface Offer {
 	readonly request: MatchRequest;
 	/** The base name of the file to which the suggested mapping is written. */
 	readonly name: string;
-	/** Set for the commands of version 0.4.0, whose scripts must keep working on a file that is only doubtful. */
+	/** Whether a file that is only doubtful is read as it is when nobody can be asked. */
 	readonly toleratesDoubts?: boolean;
 	/** What to do if the file was accepted and then turns out to be misread. */
 	readonly lateRemedy?: string;

@@ -24,7 +24,7 @@ export function passText({ path, runsOn, files, filesDone, bytes, bytesDone, sec
 	return `Reading ${printable(path)}${runsOn === "ray" ? " on Ray" : ""}: ${parts.join(", ")}`;
 }
 
-/** @returns none if the node cannot tell, as an earlier release cannot */
+/** @returns none if the node cannot tell */
 export async function passesOf(node: RpcClient, { job }: Subject): Promise<PassView[]> {
 	return (await allPasses(node)).filter((pass) => pass.job === job && pass.embedding === undefined);
 }

@@ -7,5 +7,5 @@ export function describeAbortedTrainers({ model }: JsonObject): string | undefin
 	if (!isMapping(model) || model.kind !== "trainer") return undefined;
 	if (model.bundle === true)
 		return "Each node where the job has ended stops running the code that was sent with the job.";
-	return "At each node where the job has ended, the trainer interrupts its training within seconds and waits for another job. A trainer that uses the Python or R package of release 0.4.0 or earlier finishes its round first, unless its operator stops it.";
+	return "At each node where the job has ended, the trainer interrupts its training within seconds and waits for another job.";
 }

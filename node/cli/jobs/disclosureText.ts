@@ -13,7 +13,7 @@ import { fields, figure, printable } from "../common/text.ts";
 
 /**
  * Formats the items under one heading per kind of protection, followed by the status.
- * @param stated undefined if the node runs an earlier release, in which case there are no blocks
+ * @param stated undefined if there is no statement, in which case there are no blocks
  */
 export function disclosureBlocks(stated: StatedDisclosure | undefined, out: Output): string[] {
 	if (stated === undefined) return [];

@@ -18,7 +18,7 @@ import { type Cell, fields, printable, shortId, table } from "../common/text.ts"
 
 type Style = { readonly colors: Pick<Output["colors"], "bold"> };
 
-/** Returns a job's result, or an empty text if it has none. Nodes of earlier versions send only the raw answer. */
+/** Returns a job's result, or an empty text if it has none. A restored job may have only its raw answer. */
 export function jobResultText(
 	{
 		id,

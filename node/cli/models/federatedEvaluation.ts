@@ -28,7 +28,7 @@ import {
 } from "./evaluateOptions.ts";
 import { describeFile } from "./validation.ts";
 
-/** The errors with which the evaluation job of version 0.4.0 refuses a model that a study can validate. */
+/** The errors with which the one-round evaluation refuses a model that a study can validate. */
 const NEEDS_STUDY = ["evaluation.not_for_fits", "evaluation.not_released", "job.model_mismatch"];
 
 const USE_EPSILON =
@@ -37,8 +37,8 @@ const USE_EPSILON =
 const FILE_KEYS = [...FORMAT_KEYS, "sheet", "mapping", "acceptMapping", "answer"] as const;
 
 /**
- * A command line of version 0.4.0 keeps the job and the fields that it had. Each of those has `--epsilon` and `--delta`.
- * Any other runs a study, and `--full-validation` makes it another without changing anything else.
+ * Runs the one-round evaluation for `--epsilon` with `--delta`, unless an option such as `--full-validation` needs a
+ * study. Any other command line runs a study.
  */
 export async function acrossFederation(
 	session: Session,
@@ -47,10 +47,10 @@ export async function acrossFederation(
 	isFile: boolean,
 ): Promise<Outcome> {
 	const { exact, delta, analysis, horizons, thresholds, allRecords, against, maximumRecords } = options;
-	const newer = options.fullValidation ?? exact ?? analysis ?? horizons ?? thresholds ?? allRecords;
-	const isReleased = !isFile && newer === undefined;
+	const studyOption = options.fullValidation ?? exact ?? analysis ?? horizons ?? thresholds ?? allRecords;
+	const fitsOneRound = !isFile && studyOption === undefined;
 	const needsTestSets = (against ?? maximumRecords) !== undefined;
-	if (!isReleased || (delta === undefined && !needsTestSets))
+	if (!fitsOneRound || (delta === undefined && !needsTestSets))
 		return await inStudy(session, job, options, isFile);
 
 	requireNone(options, FILE_KEYS, "applies only to a file in --data");

@@ -56,7 +56,7 @@ async function checkNode(session: Session, file: string | undefined): Promise<Ch
 
 	const askNode = async () =>
 		(await session.client()).call("backup.check", {}, { timeoutMs: BACKUP_CHECK_MS });
-	// The node may be stopped or run an earlier release, and a passphrase that was merely found may be outdated.
+	// The node may be stopped, and a passphrase that was merely found may be outdated.
 	const checked = session.isLocal ? await askNode().catch(ignoreErrorsOf("rpc.")) : undefined;
 	if (checked !== undefined) return checked;
 

@@ -12,8 +12,7 @@ const LOOK_MS = 100;
 /** Throws `rpc.not_running`, `node.stop_timeout`. */
 export async function stop({ client, dataDirectory }: Session): Promise<void> {
 	const node = await client();
-	// Nodes running an earlier release do not drain.
-	const { drainSeconds = 0 } = await node.call("node.stop", {});
+	const { drainSeconds } = await node.call("node.stop", {});
 	const lock = join(dataDirectory, LOCK_FILE);
 	// A remote node has no lock file here. Its RPC server is the first component to stop.
 	const isThere = existsSync(lock) ? async () => existsSync(lock) : () => answers(node);

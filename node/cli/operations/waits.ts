@@ -25,7 +25,7 @@ export async function describeWaits(node: RpcClient): Promise<string[]> {
 	return [...absences, ...waits.map(({ detail, remedy = "" }) => `${detail} ${remedy}`.trim())];
 }
 
-/** The node may have no federation, run an earlier release, or deny these calls to the caller's role. */
+/** The node may have no federation, or deny these calls to the caller's role. */
 function omitRefused(error: unknown): never[] {
 	if (error instanceof AlthingError) return [];
 	throw error;

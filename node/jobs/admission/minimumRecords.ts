@@ -139,8 +139,8 @@ export async function requireCohortMinimum(
 }
 
 /**
- * Refuses a job of an app whose operator has not stated its number of records. A job with a label may have been written
- * for release 0.4.0, which took that number from the app's replies, so it gets {@link missingCountNotices} instead.
+ * Refuses a job of an app whose operator has not stated its number of records. For a job with a label, that number
+ * is taken from the app's replies, so it gets {@link missingCountNotices} instead.
  */
 function refusalByMissingCount(spec: ResolvedSpecification, minimumRecords: number): Refusal | undefined {
 	if (minimumRecords === 0 || spec.data.description?.label.kind !== "none") return undefined;

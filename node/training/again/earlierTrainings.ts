@@ -87,7 +87,6 @@ export class EarlierTrainings {
 		const others = [...proposed, ...named].filter((one) => describeDifference(wanted, one) !== undefined);
 
 		const namesake = others.find(({ name }) => name === dataset);
-		// Scripts for version 0.4.0, which had only private trainings, rely on the dataset's name.
 		if (namesake === undefined || !(wanted.exact || namesake.exact)) return dataset;
 		const base = `${dataset.slice(0, 48)}-${describeDifference(wanted, namesake)}`;
 		for (let number = 1; ; number++) {

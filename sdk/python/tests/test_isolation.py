@@ -68,7 +68,7 @@ class TestIsolation(unittest.TestCase):
         for kind in ("clippedSum", "gradientSum", "update"):
             with self.assertLogs("althing_node", "ERROR"):
                 self.assertEqual(ask(answers, kind, private=True)["values"], [0])
-        # Earlier nodes do not say whether an evaluation is private.
+        # An evaluation is private unless its request says otherwise.
         for facts in ({"private": True}, {}):
             with self.assertLogs("althing_node", "ERROR"):
                 self.assertEqual(ask(answers, "evaluate", **facts), {"lossSum": 0, "correct": 0, "failed": 10})

@@ -28,24 +28,8 @@ formula.althing_fit <- function(x, ...) {
     columns <- lapply(fit_design(x)$columns, function(column) as.name(column$name))
     sides$right <- do.call(substitute, list(sides$right, list(. = call("(", sum_of_terms(columns)))))
   }
-  structure(make_formula(sides$left, sides$right), class = c("althing_formula", "formula"))
+  make_formula(sides$left, sides$right)
 }
-
-# In version 0.4.0, formula() returned the text, so paste() and grepl() must still see one string. A subscript selects
-# among the three parts, as it does for any other formula.
-#' @export
-as.character.althing_formula <- function(x, ...) {
-  structure(expression_text(as.call(as.list(unclass(x)))), parts = as.character(unclass(x)), class = c("althing_formula_text", "character"))
-}
-
-#' @export
-`[.althing_formula_text` <- function(x, i) attr(x, "parts")[i]
-
-#' @export
-`[[.althing_formula_text` <- function(x, i) attr(x, "parts")[[i]]
-
-#' @export
-print.althing_formula <- function(x, ...) print(structure(x, class = "formula"), ...)
 
 # The call is written from the signed job, because the caller's own could hold the node, and with it a token.
 #' @exportS3Method stats::getCall
@@ -121,7 +105,7 @@ lacks_records <- function(what, advice) {
 # The node's FitDesign (src/techniques/study/presentation/fitDesign.ts).
 fit_design <- function(fit) {
   fit$section[["design"]] %||% stop(refusal(
-    "This method is not available for this fit. It requires a node of version 0.5.0 or later, and a model with one coefficient for each column of its model matrix.",
+    "This method is not available for this fit. It requires a model with one coefficient for each column of its model matrix.",
     "study.unsupported"
   ))
 }

@@ -31,7 +31,7 @@ def attach(token=None, name="ward"):
     node._token, node._path = token or node._token, f"/trainers/{name}/"
     # With another token, the refusal comes while this is still being sent.
     arrays = {"digests": numpy.zeros(8, "u4"), "parameters": numpy.zeros(2**20 if token else 1, "f4")}
-    return node, node.say("attach", {"protocol": 1, "layout": [["w", [1]]], "base": "0" * 64}, arrays)
+    return node, node.say("attach", {"protocol": 2, "layout": [["w", [1]]], "base": "0" * 64}, arrays)
 def call(number, *given):
     return ctypes.CDLL(None, use_errno=True).syscall(number, *given) >= 0 or errno.errorcode[ctypes.get_errno()]
 node, question = attach()

@@ -42,7 +42,7 @@ export class ScriptedProcess {
 			returns: this.#session !== "",
 			...changes,
 		};
-		const facts = { protocol: 1, layout: [["w", [3]]], base: "00".repeat(32), process };
+		const facts = { protocol: 2, layout: [["w", [3]]], base: "00".repeat(32), process };
 		const digests = Uint32Array.from(
 			{ length: 8 * 400 },
 			(_, word) => Math.imul(word + 1, 2654435761) + seed,

@@ -118,7 +118,7 @@ describe("an organization's trainers", () => {
 		await rm(directory, { recursive: true });
 	});
 
-	const facts = { protocol: 1, layout: [["w", [3]]], base: HASH };
+	const facts = { protocol: 2, layout: [["w", [3]]], base: HASH };
 	const arrays = () => ({
 		parameters: Float32Array.of(1, 2, 3),
 		digests: Uint32Array.from({ length: 800 }, (_, i) => i),
@@ -319,13 +319,9 @@ describe("an organization's trainers", () => {
 		await jobs.untilAttached("ward", round);
 	});
 
-	it("continue a job of an earlier release, whose base leaves out non-persistent buffers", async () => {
-		const upgraded = { ...facts, base: "cd".repeat(32), formerBase: facts.base };
-		await attachments.attach("ward", { facts: upgraded, arrays: arrays() });
-		// The records are checked after the model.
-		await expect(contribute(jobOf(), dataset(new Uint32Array(8)))).rejects.toMatchObject({
-			code: "data.changed",
-		});
+	it("are told which package to install if they speak another protocol", async () => {
+		const message = { facts: { ...facts, protocol: 1, formerBase: facts.base }, arrays: arrays() };
+		await expect(attachments.attach("ward", message)).rejects.toThrow(/install the package of that version/);
 	});
 
 	it("are given no records of a job with a metric that they lack, or that a Flower app cannot protect", async () => {
@@ -508,7 +504,7 @@ describe("an organization's trainers", () => {
 			expect((await register(personJob())).sketch.persons).toEqual(table.finish());
 		});
 
-		it("get no records of a job with another unit, and an earlier SDK counts as having records", async () => {
+		it("get no records of a job with another unit", async () => {
 			await attachments.attach("ward", { facts, arrays: arrays() });
 			const { spec, plan } = personJob();
 			const approved = { spec: { ...spec, model: jobs.models.modelOf("ward")! }, plan };

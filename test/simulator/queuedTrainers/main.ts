@@ -51,7 +51,8 @@ syncBuiltinESMExports();
 /** Every record has the gradient (0.01, 0, 0), and local training adds 0.125 to the first parameter. */
 function answer({ facts, arrays }: TrainerMessage): TrainerMessage {
 	const count = arrays.records?.length ?? 0;
-	if (facts.kind === "evaluate") return { facts: { lossSum: count / 2, correct: count }, arrays: {} };
+	if (facts.kind === "evaluate")
+		return { facts: { evaluated: count, lossSum: count / 2, correct: count }, arrays: {} };
 	const values = Float32Array.of(facts.kind === "update" ? 0.125 : 0.01 * count, 0, 0);
 	return { facts: { within: count, steps: 1 }, arrays: { values } };
 }

@@ -307,7 +307,7 @@ def _added(answers: Iterable[tuple[Facts, Arrays]]) -> tuple[Facts, Arrays]:
 
 
 def _may_raise(facts: Facts) -> bool:
-    """Whether an error may end the process, which other participants would see. Earlier nodes do not say so of an evaluation."""
+    """Whether an error may end the process, which other participants would see."""
     return not facts.get("private", facts["kind"] not in ("gradientSum", "update"))
 
 

@@ -135,7 +135,7 @@ def _is_rare(one: Mapping[str, Any]) -> bool:
 def _metrics_text(one: Mapping[str, Any]) -> str:
     figures = []
     for name, title in SKILLS.items():
-        # Version 0.4.0 capped the errors, which overstates R² for a skewed label.
+        # Capped errors overstate R² for a skewed label.
         low, high = one.get("aucInterval", (0.5, 0.5))
         if _shows(one, name) and "errorCap" not in one and not (low < 0.2 and high > 0.9):
             figures.append(f"{title} {_estimate_text(one[name], one.get(f'{name}Interval'))}")

@@ -34,7 +34,7 @@ from .persons import Persons
 from .scalars import take_scalars, unrecorded
 from .trainable import Model as Model
 
-PROTOCOL = 1
+PROTOCOL = 2
 # In the `shapes` of `serve`: the record may differ from others with its digest in any way.
 INCOMPLETE = 0
 # Between the reports that a request is being worked on. The node's reply says if its job has ended.
@@ -111,11 +111,8 @@ def serve(
         "base": model.base,
         "layers": len(layers) == 1 or hasattr(model, "clipped_sum_by_layer"),
     }
-    # Nodes of earlier releases refuse this key, and accept trainers without it.
     if persons is not None:
         said["unit"] = "person"
-    if former := getattr(model, "former_bases", []):
-        said["formerBase"] = former[0] if len(former) == 1 else former
     if factors := getattr(model, "learning_rate_factors", {}):
         said["learningRateFactors"] = factors
     if adapter := getattr(model, "adapter", None):
@@ -135,7 +132,6 @@ def serve(
         brought["shapes"] = numpy.asarray(shapes, numpy.uint32)
     if former_digests := getattr(digests, "former", None):
         brought["formerDigests"] = words_of(former_digests)
-    # Nodes of earlier releases refuse an unknown fact, but ignore an unknown array.
     if ("flower" in said or "flare" in said) and (count := read_record_count()) is not None:
         brought["recordCount"] = numpy.array([count], numpy.uint32)
     answers = answers or Answers(model, persons)
@@ -151,14 +147,7 @@ def serve(
     def attach() -> tuple[_Node, Question | None]:
         answers.require_ready()
         node = _Node(name, directory) if process is None else _RemoteNode(name, process)
-        try:
-            return node, node.say("attach", {**said, "jobs": sorted(jobs)}, brought)
-        except AlthingError as error:
-            # Nodes of earlier releases refuse this key, and training does not need it.
-            if error.code != "trainer.bad_message" or said.pop("adapter", None) is None:
-                raise
-            _log.warning("Attaching again without the PEFT adapter's description, so exports will lack its files: %s", error)
-            return attach()
+        return node, node.say("attach", {**said, "jobs": sorted(jobs)}, brought)
 
     # The node answers with its first request, and may restart before it has one.
     node, question = attach() if local_node(directory) is None else _until_back(attach)
@@ -233,7 +222,7 @@ def local_node(directory: str | os.PathLike[str] | None) -> str | None:
 
 
 def read_approved_folder(name: str, directory: str | os.PathLike[str] | None) -> Path | None:
-    """Returns the folder that `althing trainer add` has approved. Nodes of release 0.4.0 and earlier do not record it here."""
+    """Returns the folder that `althing trainer add` has approved, or None if the node has not recorded it."""
     if remote.is_remote(directory):
         return remote.find_code_folder()
     try:

@@ -65,10 +65,10 @@ test_that("a dot stands for the fit's columns", {
   expect_identical(labels(terms(fit)), labels(terms(study$odds)))
 })
 
-test_that("what needs the records, or a newer node, says so", {
+test_that("what needs the records, or a design, says so", {
   expect_error(residuals(study$odds), "records stay at their organizations", class = "study.no_records")
   expect_error(fitted(study$hazards), "predict\\(fit, newdata\\)", class = "study.no_records")
-  expect_error(terms(stored_study("exact")$odds), "0.5.0", class = "study.unsupported")
+  expect_error(terms(stored_study("exact")$odds), "one coefficient", class = "study.unsupported")
 })
 
 test_that("anova(test =) and drop1() give the tables of glm() and coxph()", {

@@ -35,7 +35,7 @@ import type { AppReply, AppRequest } from "./appMessages.ts";
 import { type AskedClipping, measureInfluence, TESTED_RECORDS } from "./influence.ts";
 import { indicesOf } from "./recordIndices.ts";
 import type { Ask, TrainerMessage } from "./trainerMessage.ts";
-import { badAnswer, planProbe, readUncappedAnswer } from "./uncappedAnswers.ts";
+import { badAnswer, readUncappedAnswer } from "./uncappedAnswers.ts";
 
 /** The connection to the process for one round, or for the work after the last round. */
 export interface Questioning {
@@ -255,9 +255,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	): Promise<NamedEvaluation> {
 		const asked = { examples, named, isRegression: this.#model.task === "regression" };
 		const answer = (await this.#ask({ facts: { ...facts, uncapped: true }, arrays })).facts;
-		const probeFacts = planProbe(answer, asked);
-		const probe = probeFacts && (await this.#ask({ facts: probeFacts, arrays }));
-		const uncapped = readUncappedAnswer(answer, asked, probe?.facts);
+		const uncapped = readUncappedAnswer(answer, asked);
 		return { lossSum: answer.lossSum as number, correct: answer.correct as number, examples, uncapped };
 	}
 

@@ -53,6 +53,7 @@ START = "FedAvg().start(grid, initial, train_config=ConfigRecord({'lr': 1.0}))"
 def train(model: Any, job: str = "first", number: int = 2) -> Any:
     config = {"config": {"lr": 1, "server-round": number}, "runConfig": {"share": 2, "nested.epochs": 4}}
     facts = {"kind": "train", "job": job, "rounds": 3, "metrics": [{"name": "loss", "low": 0, "high": 9}], **config}
+    facts["configs"] = {"trainConfig": {"lr": 1}}
     return model.answer(facts, {"parameters": numpy.array([1, 2, 3.5], numpy.float32)})
 
 

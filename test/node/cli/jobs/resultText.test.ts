@@ -67,7 +67,7 @@ it("a PSI job says whose records are compared and who learns it, then how many a
 	);
 });
 
-it("lists the raw answer from a node that sends no presentation, and nothing without an answer", () => {
+it("lists the raw answer of a job without a presentation, and nothing without an answer", () => {
 	expect(jobResultText({ answer: { matches: 3 } }, out)).toBe("matches: 3");
 	expect(jobResultText({}, out)).toBe("");
 });

@@ -232,7 +232,6 @@ def _choose_arguments(script: Script, plan: Plan) -> list[str]:
     elif script.model is None:
         return list(script.arguments or plan.arguments)
     elif plan.arguments and not script.arguments:
-        # This is the command of release 0.4.0, whose script ran with its own defaults.
         unused = f"With --model, {name} does not get the job's arguments: {shlex.join(plan.arguments)}"
         _log.warning(printable(f"{unused}. To use them, put them after `--`, or name the project's folder."))
     return list(script.arguments)

@@ -16,7 +16,7 @@ from .arrays import ArrayLayout
 from .configs import Config, checked, typed_like
 from .loops import EVALUATE, TRAIN, Exchange, Reply, Server, Setting
 from .refusals import unsupported
-from .round_configs import ADDED_KEYS, HASH_KEY, require_same_configs
+from .round_configs import HASH_KEY, require_same_configs
 from .sessions import Parts, Session, SteppingSession, WatchingSession
 from .site import Site
 from .strategies import adopt_initial, job_sections, server_step
@@ -185,9 +185,6 @@ def _list_configs(plan: Plan, kind: str, rounds: int) -> list[Config]:
 def _read_job_config(request: Facts, kind: str, own: Config) -> Config:
     """Returns the submitter's `train_config` or `evaluate_config`, in the Message API."""
     stated = request.get("configs", {}).get(f"{kind}Config")
-    if stated is None and request.get("kind") == kind:
-        # Nodes of earlier releases send only the configuration of the request's own kind.
-        stated = {key: one for key, one in request["config"].items() if key not in ADDED_KEYS or key in own}
     return own if stated is None else typed_like({key: one for key, one in stated.items() if key != HASH_KEY}, own)
 
 

@@ -78,7 +78,7 @@ async function runEpochs(evaluate: Evaluate, training: object = {}) {
 	return { views, best: state.best };
 }
 
-function answerAsCurrent(loss: number, more: Facts = {}): Facts {
+function answerWith(loss: number, more: Facts = {}): Facts {
 	return {
 		evaluated: TESTED,
 		lossSum: TESTED * loss,
@@ -86,19 +86,6 @@ function answerAsCurrent(loss: number, more: Facts = {}): Facts {
 		correct: 0,
 		scoreKind: "none",
 		...more,
-	};
-}
-
-/** A process of version 0.4.0, whose records have these losses. Its metric `value` is the loss too. */
-function answerAsEarlier(losses: readonly number[]): Evaluate {
-	const add = (place: (loss: number) => number) => losses.reduce((sum, loss) => sum + place(loss), 0);
-	return ({ bound, metrics }) => {
-		const [{ low, high } = { low: 0, high: 1 }] = (metrics ?? []) as { low: number; high: number }[];
-		return {
-			lossSum: add((loss) => Math.min(bound as number, Math.max(0, loss))),
-			correct: 0,
-			"sum:value": add((loss) => Math.min(1, Math.max(0, (loss - low) / (high - low)))),
-		};
 	};
 }
 
@@ -122,7 +109,7 @@ it("adds real numbers in any ring", async () => {
 describe("a trainer's loop", () => {
 	it.each([1e-6, 64, 1e12, -1000])("stops by a loss of the scale %d, and shows no error", async (scale) => {
 		const lossAfter = (rounds: number) => scale + Math.abs(scale * (rounds - 3)) / 10;
-		const { views, best } = await runEpochs((_, rounds) => answerAsCurrent(lossAfter(rounds)), {
+		const { views, best } = await runEpochs((_, rounds) => answerWith(lossAfter(rounds)), {
 			patience: 2,
 		});
 		expect(best?.rounds).toBe(3);
@@ -132,7 +119,7 @@ describe("a trainer's loop", () => {
 	});
 
 	it("reports a loss that is not finite, and counts it as no improvement", async () => {
-		const evaluate: Evaluate = (_, rounds) => answerAsCurrent(rounds < 2 ? 9 : NO_LOSS_CAP / TESTED);
+		const evaluate: Evaluate = (_, rounds) => answerWith(rounds < 2 ? 9 : NO_LOSS_CAP / TESTED);
 		const { views, best } = await runEpochs(evaluate, { patience: 2 });
 		expect(best?.rounds).toBe(1);
 		expect(views.at(-1)).toEqual({ notFinite: ["loss"], stoppedEarly: true });
@@ -140,7 +127,7 @@ describe("a trainer's loop", () => {
 	});
 
 	it("neither stops nor chooses by a score that is not measured", async () => {
-		const { views, best } = await runEpochs(() => answerAsCurrent(1), {
+		const { views, best } = await runEpochs(() => answerWith(1), {
 			patience: 1,
 			keep: { best: { lowest: "error" } },
 		});
@@ -152,34 +139,24 @@ describe("a trainer's loop", () => {
 		[{ scoreKind: "hits", correct: 3 }, undefined],
 		[{ scoreKind: "graded", correct: 3, correctSquares: 3 }, undefined],
 	])("converts the score %j to the mean error %s", async (score, error) => {
-		const { views } = await runEpochs(() => answerAsCurrent(1, score), { rounds: 1 });
+		const { views } = await runEpochs(() => answerWith(1, score), { rounds: 1 });
 		expect(views[0]!.meanError).toBe(error);
 	});
 
 	it("leaves out failing records, and does not clamp a named metric", async () => {
-		const answer = { ...answerAsCurrent(3), evaluated: 2, "count:value": 3, "total:value": -90 };
+		const answer = { ...answerWith(3), evaluated: 2, "count:value": 3, "total:value": -90 };
 		const { views } = await runEpochs(() => answer, { rounds: 1, metrics: { value: [0, 1] } });
 		expect(views).toEqual([{ evaluationLoss: 6, namedMetrics: [{ name: "value", value: -30 }] }]);
 	});
 
-	it.each([{ evaluated: TESTED + 1 }, { evaluated: 0.5 }, { lossSum: "1" }])(
+	it.each([{ evaluated: undefined }, { evaluated: TESTED + 1 }, { evaluated: 0.5 }, { lossSum: "1" }])(
 		"refuses the answer %j",
 		async (bad) => {
-			await expect(runEpochs(() => answerAsCurrent(1, bad))).rejects.toMatchObject({
+			await expect(runEpochs(() => answerWith(1, bad))).rejects.toMatchObject({
 				code: "trainer.no_answer",
 			});
 		},
 	);
-
-	it.each([
-		[[1, 2, 3, 6], { evaluationLoss: 3, namedMetrics: [{ name: "value", value: expect.closeTo(3, 9) }] }],
-		[[1, 2, 3, 1e6 - 6], { evaluationLoss: 250_000, notMeasured: ["value"] }],
-		[[1, 2, 3, -6], { notMeasured: ["loss", "value"] }],
-		[[-1, -2, -3, -6], { notMeasured: ["loss", "value"] }],
-	])("shows only what an earlier package has not clamped of %j", async (losses, view) => {
-		const { views } = await runEpochs(answerAsEarlier(losses), { rounds: 1, metrics: { value: [0, 10] } });
-		expect(views).toEqual([view]);
-	});
 });
 
 it("averages an app's metrics at any scale, and marks one that is not finite", async () => {
