@@ -1,7 +1,7 @@
 /**
  * The interface that programs may rely on in this version: commands, file keys, RPC methods, and the error codes and
  * names that the manual documents. `node scripts/surface.ts test/released/<commit>` records it for a release, together
- * with the example files. test/released/surface.test.ts checks every later version against that record.
+ * with the example files. test/released/surface.test.ts checks the code against the last release's record.
  */
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -103,10 +103,10 @@ export interface Surface {
 	readonly errors: Readonly<Record<string, number>>;
 	/** The names of environment variables, metrics, event types and files in the data directory. */
 	readonly names: readonly string[];
-	/** What the JavaScript, Python and R packages export. The first two releases did not record it. */
-	readonly sdkNames?: readonly string[];
-	/** Their members and parameters. Releases before 0.4.0 have them only for R, or not at all. */
-	readonly sdkSignatures?: readonly string[];
+	/** What the JavaScript, Python and R packages export. */
+	readonly sdkNames: readonly string[];
+	/** Their members and parameters. */
+	readonly sdkSignatures: readonly string[];
 }
 
 /** Returns the public surface of the current code. */
@@ -202,9 +202,13 @@ function documented(whole: Surface): Surface {
 		.map((file) => readFileSync(file, "utf8"))
 		.join("\n");
 	const words = new Set(text.match(/[A-Za-z_]+(\.[a-z_]+)?/g));
+	// A key of a job file looks like an error code, so only the page of the codes counts.
+	const codes = readFileSync(join(ROOT, "docs/reference/error-codes.md"), "utf8");
 	return {
 		...whole,
-		errors: Object.fromEntries(Object.entries(whole.errors).filter(([code]) => words.has(code))),
+		errors: Object.fromEntries(
+			Object.entries(whole.errors).filter(([code]) => codes.includes(`\`${code}\``)),
+		),
 		names: whole.names.filter((name) => words.has(name) || Object.values<unknown>(eventTypes).includes(name)),
 	};
 }

@@ -2,12 +2,6 @@
 import type { Surface } from "../../scripts/surface.ts";
 import { type Schema, schemaLosses } from "./schemaLosses.ts";
 
-/**
- * Variables that a program may still set, although nothing reads them any longer. ALTHING_PYTHON chose the interpreter
- * of a reader that is now built in. statisticsFiles.test.ts checks that any value of it is harmless.
- */
-const NEEDLESS_VARIABLES = ["ALTHING_PYTHON"];
-
 /** One line for each thing of `before` that is gone, or narrower, in `now`. */
 export function losses(before: Surface, now: Surface): string[] {
 	return [
@@ -29,7 +23,7 @@ export function losses(before: Surface, now: Surface): string[] {
 			each(old, current, sameCode, `${name} exit `),
 		),
 		...each(before.errors, now.errors, sameCode, "error "),
-		...findGone(before.names, [...now.names, ...NEEDLESS_VARIABLES]),
+		...findGone(before.names, now.names),
 		...new Set([
 			...findGone(before.sdkNames, now.sdkNames),
 			...findGone(before.sdkSignatures, now.sdkSignatures),
@@ -37,7 +31,7 @@ export function losses(before: Surface, now: Surface): string[] {
 	];
 }
 
-function findGone(before: readonly string[] = [], now: readonly string[] = []): string[] {
+function findGone(before: readonly string[], now: readonly string[]): string[] {
 	const current = new Set(now);
 	return before.filter((name) => !current.has(name)).map((name) => `${name} is gone`);
 }

@@ -1,4 +1,4 @@
-/** Programs written for a released commit find all that they use in the current version. */
+/** Programs written for the last release find all that they use in the current version. */
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
@@ -11,24 +11,22 @@ import {
 	specificationHash,
 } from "../../src/catalog/specification.ts";
 import { planJob } from "../src/catalog/jobPlan.ts";
-import { RELEASED_COMMITS } from "./commits.ts";
 import { losses } from "./losses.ts";
+import { REMOVALS } from "./removals.ts";
 
 const TWO_PARTIES = { participants: 2, corruption: 0, minimumSurvivors: 2 };
 const TEN_PARTIES = { participants: 10, corruption: 1, minimumSurvivors: 6 };
 
-const readRecord = (commit: string, file: string) =>
-	readFileSync(new URL(`./${commit}/${file}`, import.meta.url), "utf8");
-const readSurface = (commit: string): Surface => JSON.parse(readRecord(commit, "surface.json"));
+const readRecord = (file: string) => readFileSync(new URL(`./e17b3432/${file}`, import.meta.url), "utf8");
+const RELEASED: Surface = JSON.parse(readRecord("surface.json"));
 
-it("the surface of every release is all there, new things aside", { tags: ["core"] }, () => {
-	const now = surface();
-	for (const commit of RELEASED_COMMITS) expect.soft(losses(readSurface(commit), now), commit).toEqual([]);
+it("the surface of 0.5.0 lacks only what was deliberately removed", { tags: ["core"] }, () => {
+	const lost = losses(RELEASED, surface());
+	expect(lost.filter((loss) => !REMOVALS.some((removal) => removal.test(loss)))).toEqual([]);
+	expect(REMOVALS.filter((removal) => !lost.some((loss) => removal.test(loss)))).toEqual([]);
 });
 
-describe("the surface of 03bc768", () => {
-	const before = readSurface("03bc768");
-
+describe("the comparison of surfaces", () => {
 	// biome-ignore lint/suspicious/noExplicitAny: changes reach into JSON of any shape
 	it.each<[string, (now: any) => void]>([
 		[
@@ -72,19 +70,15 @@ describe("the surface of 03bc768", () => {
 				errors["budget.exceeded"] = 1;
 			},
 		],
-	])("is not when %s", (loss, change) => {
-		const now = structuredClone(before);
+	])("finds that %s", (loss, change) => {
+		const now = structuredClone(RELEASED);
 		change(now);
-		expect(losses(before, now)).toContain(loss);
+		expect(losses(RELEASED, now)).toContain(loss);
 	});
-});
 
-describe("the surface of d6ae07fd", () => {
-	const recorded = readSurface("d6ae07fd");
-
-	it("is not without the method train.plan", () => {
-		const { "train.plan": _, ...methods } = recorded.methods;
-		expect(losses(recorded, { ...recorded, methods })).toEqual(["train.plan is gone"]);
+	it("finds that the method train.plan is gone", () => {
+		const { "train.plan": _, ...methods } = RELEASED.methods;
+		expect(losses(RELEASED, { ...RELEASED, methods })).toEqual(["train.plan is gone"]);
 	});
 
 	it.each([
@@ -96,49 +90,26 @@ describe("the surface of d6ae07fd", () => {
 		"Python torch.train(epoch)",
 		"R export(study_coxph)",
 		"R study_glm(weights at 5)",
-	])("is not without %s", (name) => {
-		const without = (names: readonly string[] = []) => names.filter((other) => other !== name);
-		const now = { sdkNames: without(recorded.sdkNames), sdkSignatures: without(recorded.sdkSignatures) };
-		expect(losses(recorded, { ...recorded, ...now })).toEqual([`${name} is gone`]);
+	])("finds that %s is gone", (name) => {
+		const without = (names: readonly string[]) => names.filter((other) => other !== name);
+		const now = { sdkNames: without(RELEASED.sdkNames), sdkSignatures: without(RELEASED.sdkSignatures) };
+		expect(losses(RELEASED, { ...RELEASED, ...now })).toEqual([`${name} is gone`]);
 	});
 });
 
-describe.each(RELEASED_COMMITS)("the example files of %s", (commit) => {
-	const examples: Example[] = parse(readRecord(commit, "examples.yaml"));
+describe("the example files of 0.5.0", () => {
+	const examples: Example[] = parse(readRecord("examples.yaml"));
 	const jobs = examples.filter(({ specificationHash }) => specificationHash !== undefined);
-
-	/** Adds the defaults that the first two releases wrote into the jobs they signed, and that have since been corrected. */
-	const asSigned = (job: { query?: object; keys?: { fields: object[] } }) => {
-		if (!["03bc768", "39eec549"].includes(commit)) return job;
-		if (job.query !== undefined) job.query = { maximumRecordsPerSite: 1_000_000, ...job.query };
-		if (job.keys !== undefined)
-			job.keys.fields = job.keys.fields.map((field) => ({
-				ignore: ["case", "accents", "spaces", "punctuation"],
-				...field,
-			}));
-		return job;
-	};
 
 	it.each(examples)("$from is a valid $kind", ({ kind, text }) => {
 		expect(writtenFiles[kind].safeParse(parse(text)).error).toBeUndefined();
 	});
 
-	it.each(jobs)(
-		"$from keeps its hash, and is planned unless its mode was removed",
-		({ from, kind, text, specificationHash: hash }) => {
-			expect(toHex(specificationHash(resolveSpecification(checkSignedJob(asSigned(parse(text))))))).toBe(
-				hash,
-			);
-			if (/mode: (bucketed|strict)/.test(text)) {
-				expect(() => parseAnyJob(text, from)).toThrow("is no longer supported");
-				return;
-			}
-
-			const spec = resolveSpecification(parseAnyJob(text, from));
-			const isForTwo =
-				["psi job", "encrypted regression job"].includes(kind) || /protocol: garbled/.test(text);
-			const plan = planJob(spec, isForTwo ? TWO_PARTIES : TEN_PARTIES);
-			expect(plan.rounds).toBeGreaterThan(0);
-		},
-	);
+	it.each(jobs)("$from is planned, and keeps its hash", ({ from, kind, text, specificationHash: hash }) => {
+		expect(toHex(specificationHash(resolveSpecification(checkSignedJob(parse(text)))))).toBe(hash);
+		const spec = resolveSpecification(parseAnyJob(text, from));
+		const isForTwo = ["psi job", "encrypted regression job"].includes(kind) || /protocol: garbled/.test(text);
+		const plan = planJob(spec, isForTwo ? TWO_PARTIES : TEN_PARTIES);
+		expect(plan.rounds).toBeGreaterThan(0);
+	});
 });

@@ -115,7 +115,7 @@ export const federationView = z.object({
 	/** The number of members that can be offline while the rest still form a quorum: n - q. */
 	mayBeDown: count,
 	/** The number of members with records that a round needs in a job with default settings. It can exceed the quorum. */
-	neededForRounds: count.optional(),
+	neededForRounds: count,
 	/** One sentence on the faults that the federation tolerates, and how to tolerate more. */
 	protection: z.string(),
 	/** A warning, until the operator of a new member has confirmed the charter. `protection` depends on that. */
@@ -149,7 +149,7 @@ export interface JoinParams {
 	readonly declaration: JsonObject;
 	/** How long to wait for a member to receive the request. By default the call does not wait. */
 	readonly waitSeconds?: number | undefined;
-	/** Whether every job waits for a person until the charter is confirmed. Off by default, so that earlier programs work. */
+	/** Whether every job waits for a person until the charter is confirmed. Off by default. */
 	readonly holdJobs?: boolean | undefined;
 }
 

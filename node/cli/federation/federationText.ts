@@ -86,9 +86,6 @@ export function noteMissingQuorum({ members, quorum }: FederationView, out: Outp
 
 function describeRoundNeeds(view: FederationView): string {
 	const { neededForRounds, members, standing } = view;
-	// A node of an earlier release does not report the number.
-	if (neededForRounds === undefined) return "at least a quorum";
-
 	const { length } = members.filter(({ withoutRecords }) => !withoutRecords);
 	const among = length === members.length ? length : `the ${length} members that have records,`;
 	const needs = `${neededForRounds} of ${among} with default settings`;

@@ -66,8 +66,7 @@ async function testConnections(session: Session): Promise<{ checks: Check[]; rea
 			return {
 				checks: [{ name, state: "ok", detail: "not tested, because only an administrator may do so" }],
 			};
-		const remedy = "If the node still runs an earlier version, restart it.";
-		return { checks: [{ name, state: "warning", detail: `not tested: ${error.message}`, remedy }] };
+		return { checks: [{ name, state: "warning", detail: `not tested: ${error.message}` }] };
 	}
 }
 

@@ -19,7 +19,7 @@ const APP = flowerJob({
 });
 const STEPPED = { ...APP, model: { ...APP.model, flower: undefined } } as ResolvedJobSpec;
 const EVALUATE = { kind: "evaluate" };
-const SUMS = { lossSum: 5, correct: 8 };
+const SUMS = { evaluated: 10, lossSum: 5, correct: 8 };
 const FIGURES = { evaluationLoss: 0.5, accuracy: 0.8, testRecords: 10 };
 
 let directory: string;
@@ -61,7 +61,7 @@ const series = (tag: string, mean: unknown = 1, count = 1, points = 0) => ({
 
 describe("figures", () => {
 	it("are means over the test set, from a round's last attempt", async () => {
-		answer(EVALUATE, { lossSum: 9, correct: 1 });
+		answer(EVALUATE, { evaluated: 10, lossSum: 9, correct: 1 });
 		answer(EVALUATE, SUMS);
 		answer({ kind: "gradientSum" }, { lossSum: 1, correct: 1 });
 		expect(await figures()).toEqual([FIGURES]);
@@ -74,26 +74,34 @@ describe("figures", () => {
 		expect(await figures()).toEqual([{ evaluationLoss: 0.5, meanError: expect.closeTo(8), testRecords: 10 }]);
 	});
 
-	it.for([{ correct: 10.1 }, { correct: -1 }, { lossSum: "5" }, { lossSum: 1e9 }])("omit %o", async (bad) => {
-		answer(EVALUATE, { ...SUMS, ...bad });
-		expect(await figures()).toEqual([undefined]);
-	});
+	it.for([{ correct: 10.1 }, { correct: -1 }, { lossSum: "5" }, { lossSum: 1e9 }])(
+		"of a job with noise omit %o",
+		async (bad) => {
+			const spec = {
+				...STEPPED,
+				privacy: { ...STEPPED.privacy, mechanism: "distributed_gaussian" },
+			} as ResolvedJobSpec;
+			answer(EVALUATE, SUMS, { spec });
+			answer(EVALUATE, { ...SUMS, ...bad }, { spec, round: 1 });
+			expect(await figures()).toEqual([FIGURES, undefined]);
+		},
+	);
 
 	it("omit checks and the evaluations of personal models", async () => {
 		const spec = { ...STEPPED, personalization: { method: "ditto" } } as ResolvedJobSpec;
 		answer({ ...EVALUATE, steady: true }, SUMS);
 		answer({ ...EVALUATE, curve: true }, SUMS, { spec, round: 1 });
-		answer(EVALUATE, { lossSum: 1, correct: 10 }, { spec, round: 1 });
+		answer(EVALUATE, { evaluated: 10, lossSum: 1, correct: 10 }, { spec, round: 1 });
 		expect(await figures()).toEqual([undefined, FIGURES]);
 	});
 
-	it("of an app prefer its evaluation, within the job's bounds", async () => {
+	it("of an app prefer its evaluation", async () => {
 		answer(EVALUATE, { weight: 7, "metric:loss": 12, "metric:other": 1 }, { spec: APP });
 		answer({ kind: "train" }, { weight: 70, "metric:loss": 2, "metric:f1": 0.5 }, { spec: APP });
 		answer(EVALUATE, { weight: 0, "metric:loss": 1 }, { spec: APP, round: 1 });
 		const namedMetrics = [
 			{ name: "f1", value: 0.5 },
-			{ name: "loss", value: 9 },
+			{ name: "loss", value: 12 },
 		];
 		expect(await figures()).toEqual([{ namedMetrics, testRecords: 7 }, undefined]);
 	});

@@ -65,7 +65,7 @@ function Reach(view: Federation) {
 			</Notice>
 		);
 	const reachable = members.filter(({ connected, self }) => connected || self).length;
-	const needed = view.neededForRounds ?? quorum;
+	const needed = view.neededForRounds;
 	const shortfall = describeShortfall(view);
 	const marked = members
 		.filter(({ withoutRecords }) => withoutRecords)

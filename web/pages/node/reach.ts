@@ -6,11 +6,7 @@ import type { ResultOf } from "../../rpc/types.ts";
 type Federation = Pick<ResultOf<"federation.show">, "members" | "quorum" | "neededForRounds">;
 
 /** Returns what stops because members are unreachable, or undefined if enough are reachable. */
-export function describeShortfall({
-	members,
-	quorum,
-	neededForRounds = quorum,
-}: Federation): string | undefined {
+export function describeShortfall({ members, quorum, neededForRounds }: Federation): string | undefined {
 	const reachable = members.filter(({ connected, self }) => connected || self).length;
 	const contributors = countReachableWithRecords({ members });
 	const needs = `With default settings, a round needs ${counted(neededForRounds, "member")}`;

@@ -87,7 +87,7 @@ async function federation(rpc: Rpc): Promise<Condition[]> {
 		found.push({ rule: "member.away", key: peer, subject, labels: { peer }, forMs: AWAY_MS });
 	if (away.length > view.mayBeDown) found.push({ rule: "quorum.lost", key: "", forMs: AWAY_MS });
 	// If a quorum is enough for a round, `quorum.lost` already reports the same event.
-	const { quorum, neededForRounds = quorum } = view;
+	const { quorum, neededForRounds } = view;
 	const isLikeQuorum =
 		neededForRounds <= quorum && !view.members.some(({ withoutRecords }) => withoutRecords);
 	const isBlocked =

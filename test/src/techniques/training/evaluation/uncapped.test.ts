@@ -238,8 +238,6 @@ it("stores a negative loss and the marks with a model", () => {
 	});
 });
 
-it("discloses the further sums, and leaves the statement of an earlier job as it was", () => {
-	const { edition: _edition, ...earlier } = regressionJob();
+it("discloses the further sums", () => {
 	expect(JSON.stringify(trainingDisclosure(regressionJob()))).toContain("squares");
-	expect(JSON.stringify(trainingDisclosure(earlier))).not.toContain("squares");
 });

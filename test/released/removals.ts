@@ -1,0 +1,18 @@
+/**
+ * What was deliberately removed since the recorded release, as losses.ts words it. The changelog has an upgrade step for
+ * each removal that a program could notice.
+ */
+export const REMOVALS: readonly RegExp[] = [
+	// PSI by oblivious transfer.
+	/^althing psi --protocol: no more oblivious_transfer$/,
+	/^error psi\.(unplaced|wrong_claim|wrong_transfer) is gone$/,
+	// One notice has replaced the advisories.
+	/^advisory\.list answers advisories\[\] (kind|severity|unchecked|results\[\] (kind|verdict|cause|unknown)) /,
+	// All members speak one protocol version.
+	/^peer\.test answers members\[\] untested is no longer older_release$/,
+	// A fit's formula is an ordinary one.
+	/^R S3method\(.*,althing_formula(_text)?\) is gone$/,
+	// These are keys of job files, which the recording took for error codes. The keys remain.
+	/^error (aggregation\.pipelined|privacy\.correlation|program\.name|results\.kind) is gone$/,
+	/^error (model\.(arguments|bundle|cells|kind|loop)|training\.(calibration|keep|optimizer)) is gone$/,
+];
