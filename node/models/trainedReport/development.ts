@@ -23,7 +23,8 @@ const TREES: Readonly<Record<string, string>> = {
 	boosted_trees: "The model is a sum of gradient-boosted trees, which were grown from histograms.",
 };
 
-export function describeDevelopment(spec: ModelSpec, participants: number): Development {
+/** @param earlierVersion the release that trained the model, if it is an earlier one */
+export function describeDevelopment(spec: ModelSpec, participants: number, earlierVersion?: string): Development {
 	const outcome = nameOutcome(spec.data.description);
 	return {
 		...(outcome !== undefined && { outcome }),
@@ -37,7 +38,7 @@ export function describeDevelopment(spec: ModelSpec, participants: number): Deve
 		partition: describePartition(spec),
 		hasPersons: spec.data.description.person !== undefined,
 		settings: listSettings(spec),
-		preparation: describePreparation(spec),
+		preparation: describePreparation(spec, earlierVersion),
 	};
 }
 
@@ -103,12 +104,12 @@ function listSettings({ model, training, privacy }: ModelSpec): string | undefin
 	return `The job's main settings were: ${settings.join(", ")}. Some of these are defaults that the training method does not use. Run \`althing job show --json\` to see the full job definition.`;
 }
 
-function describePreparation(spec: ModelSpec): string[] {
+function describePreparation(spec: ModelSpec, earlierVersion: string | undefined): string[] {
 	const { model } = spec;
 	if (model.kind === "trainer") return [];
 	return [
 		"Every organization read its records with the same schema, which fixes the type of each column.",
-		`Where the schema allows a missing value, ${describeGaps(spec)}.`,
+		`Where the schema allows a missing value, ${describeGaps(spec, earlierVersion)}.`,
 		model.kind === "boosted_splines" || model.kind in TREES
 			? "Missing values were not imputed, and the model does not use the schema's replacement values."
 			: "The schema defines one fixed replacement value for each such column, and no imputation model was used.",
@@ -116,12 +117,12 @@ function describePreparation(spec: ModelSpec): string[] {
 	];
 }
 
-function describeGaps(spec: ModelSpec): string {
+function describeGaps(spec: ModelSpec, earlierVersion: string | undefined): string {
 	const { model } = spec;
 	if (model.kind === "boosted_splines")
 		return "missing values have their own effect if they occurred in enough training records";
 	if (model.kind in TREES) return "missing values have a separate bin";
-	if (hasNeutralGaps(spec))
+	if (hasNeutralGaps(spec, earlierVersion))
 		return "missing values have their own effect if they were frequent enough to stand out from the noise, and otherwise get the column's mean effect";
 	return "the model receives a fixed placeholder and a missing-value indicator in its place";
 }

@@ -24,7 +24,7 @@ import { describeDevelopment } from "./development.ts";
 
 export interface Evidence {
 	/** The training job, if the node still knows it. */
-	readonly job?: Partial<Pick<JobDetail, "participants">> | undefined;
+	readonly job?: Partial<Pick<JobDetail, "participants" | "earlierVersion">> | undefined;
 	readonly validations: readonly JobDetail[];
 }
 
@@ -49,7 +49,7 @@ export async function buildReporting(
 		presentTestMetrics(facts, metrics, label);
 	const { evaluations, omitted } = presentValidations(validations, facts.cost!, audience);
 	return {
-		...describeDevelopment(spec, stored.participants),
+		...describeDevelopment(spec, stored.participants, job?.earlierVersion),
 		size: describeSize(metrics, hasNoise, answer, positiveClass, reports),
 		evaluations: [...own, ...evaluations],
 		omitted,

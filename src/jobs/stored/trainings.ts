@@ -16,7 +16,12 @@ export function hasPlannedRing(spec: object): boolean {
 	return "edition" in spec;
 }
 
-/** Whether an additive model gives missing values that were rare in training their column's mean effect. */
-export function hasNeutralGaps({ edition, model }: StoredTraining): boolean {
-	return model.kind === "additive" && (edition !== undefined || model.neutralGaps === true);
+/**
+ * Whether an additive model gives missing values that were rare in training their column's mean effect. Up to version 0.5.0,
+ * it did so only with the key.
+ * @param earlierVersion the release that computed the job, if it is known to be an earlier one
+ */
+export function hasNeutralGaps({ edition, model }: StoredTraining, earlierVersion: string | undefined): boolean {
+	const needsKey = edition === undefined || earlierVersion?.startsWith("0.5.0");
+	return model.kind === "additive" && (!needsKey || model.neutralGaps === true);
 }
