@@ -24,7 +24,11 @@ const TREES: Readonly<Record<string, string>> = {
 };
 
 /** @param earlierVersion the release that trained the model, if it is an earlier one */
-export function describeDevelopment(spec: ModelSpec, participants: number, earlierVersion?: string): Development {
+export function describeDevelopment(
+	spec: ModelSpec,
+	participants: number,
+	earlierVersion?: string,
+): Development {
 	const outcome = nameOutcome(spec.data.description);
 	return {
 		...(outcome !== undefined && { outcome }),

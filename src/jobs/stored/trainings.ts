@@ -21,7 +21,10 @@ export function hasPlannedRing(spec: object): boolean {
  * it did so only with the key.
  * @param earlierVersion the release that computed the job, if it is known to be an earlier one
  */
-export function hasNeutralGaps({ edition, model }: StoredTraining, earlierVersion: string | undefined): boolean {
+export function hasNeutralGaps(
+	{ edition, model }: StoredTraining,
+	earlierVersion: string | undefined,
+): boolean {
 	const needsKey = edition === undefined || earlierVersion?.startsWith("0.5.0");
 	return model.kind === "additive" && (!needsKey || model.neutralGaps === true);
 }

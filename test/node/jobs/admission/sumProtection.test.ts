@@ -119,11 +119,15 @@ describe("two members", () => {
 	});
 
 	test("assume nothing about each other for epsilon", () => {
-		const { items } = disclosureOf(proposed(2, PAIR).stated);
+		const adaptive = spec({
+			privacy: { noiseSchedule: "adaptive", noiseRatio: 0.5 },
+			training: { rounds: 8, evaluateEveryRounds: 1 },
+		});
+		const { items } = disclosureOf(proposed(2, PAIR, adaptive).stated);
 		expect(new Set(items.flatMap(({ assumes }) => assumes))).toEqual(new Set([ASSUMPTIONS.oneDraw]));
 	});
 
-	test("assume nothing about restarts if the epsilon is a hard limit at every member", () => {
+	test("assume nothing about restarts if the epsilon is a hard limit", () => {
 		const job = proposed(2, PAIR).stated;
 		expect(disclosureOf(job).items.flatMap(({ assumes }) => assumes)).toEqual([]);
 	});

@@ -5,9 +5,12 @@ it.each([
 	{ edition: undefined, mechanism: "none", isCapped: true },
 	{ edition: 5, mechanism: "none", isCapped: false },
 	{ edition: 5, mechanism: "distributed_gaussian", isCapped: true },
-])("finds capped metrics in edition $edition with $mechanism: $isCapped", ({ edition, mechanism, isCapped }) => {
-	expect(hasCappedMetrics({ edition, privacy: { mechanism } })).toBe(isCapped);
-});
+])(
+	"finds capped metrics in edition $edition with $mechanism: $isCapped",
+	({ edition, mechanism, isCapped }) => {
+		expect(hasCappedMetrics({ edition, privacy: { mechanism } })).toBe(isCapped);
+	},
+);
 
 it.each([
 	{ version: "0.4.0", edition: undefined, neutralGaps: undefined, isNeutral: false },
@@ -18,6 +21,10 @@ it.each([
 	{ version: undefined, edition: 5, neutralGaps: undefined, isNeutral: true },
 ])("finds neutral gaps in version $version with the key $neutralGaps: $isNeutral", (stored) => {
 	const { version, edition, neutralGaps, isNeutral } = stored;
-	const spec = { edition, model: { kind: "additive", neutralGaps }, privacy: { mechanism: "distributed_gaussian" } };
+	const spec = {
+		edition,
+		model: { kind: "additive", neutralGaps },
+		privacy: { mechanism: "distributed_gaussian" },
+	};
 	expect(hasNeutralGaps(spec, version)).toBe(isNeutral);
 });
