@@ -34,12 +34,10 @@ RUN if [ -z "$BASE_IMAGE" ]; then \
 		apt-get update && apt-get install -y --no-install-recommends libatomic1 && rm -rf /var/lib/apt/lists/*; \
 	fi
 COPY --from=build /althing /usr/lib/althing
-# Images that were built on version 0.4 or earlier expect the package in /app, and a `node` command.
 RUN groupadd --gid 10001 althing \
 	&& useradd --uid 10001 --gid althing --home-dir /data --shell /usr/sbin/nologin althing \
 	&& install -d -m 0700 -o althing -g althing /data \
 	&& ln -s /usr/lib/althing/bin/althing /usr/local/bin/althing \
-	&& mkdir -p /app/node_modules && ln -s /usr/lib/althing /app/node_modules/althing \
 	&& { command -v node || ln -s /usr/lib/althing/runtime/node /usr/local/bin/node; } \
 	&& /usr/local/bin/althing --version
 # Use a numeric ID, because Kubernetes cannot check runAsNonRoot against a name.

@@ -34,7 +34,7 @@ export function seatReport(
 		return {
 			state: "refused",
 			detail: `a member is refusing ${subject}`,
-			remedy: `If that member runs an earlier release, it must upgrade. If a node was restored from this backup before, restore a later backup. ${JOIN}`,
+			remedy: `If a node was restored from this backup before, restore a later backup. ${JOIN}`,
 		};
 
 	if (!isDelivered)

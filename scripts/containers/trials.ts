@@ -44,8 +44,7 @@ export async function tryContainer(podman: Podman, folder: string): Promise<void
 	await untilPasses(podman, name, () => podman.call("healthcheck", "run", name));
 	await assertConfined(podman, name);
 	await podman.call("exec", name, "ls", ...[SBOM_FILE, NOTICES_FILE].map((path) => `${PACKAGE}/${path}`));
-	const earlierCommand = ["node", "/app/node_modules/althing/bin/althing.mjs"];
-	assert.equal(await podman.call("exec", name, ...earlierCommand, "--version"), VERSION);
+	assert.equal(await podman.call("exec", name, "althing", "--version"), VERSION);
 	await podman.call("stop", name);
 	assert.equal(await podman.call("wait", name), "0");
 }

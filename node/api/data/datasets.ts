@@ -61,7 +61,7 @@ export const datasetDetail = dataset.extend({
 	records: jsonObject.optional(),
 	sources: schemaSourcesSchema
 		.optional()
-		.describe("Where the fields of the schema come from. Absent if a release up to 0.4.0 registered it."),
+		.describe("Where the fields of the schema come from. Absent if the node has no record of that."),
 	jobs: z.array(z.string()),
 	/**
 	 * For a dataset that the members measured together, how this organization's file differs from the others.

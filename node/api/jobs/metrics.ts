@@ -96,7 +96,7 @@ export const heldOutMetrics = z.object({
 	r2Interval: interval,
 	/** The mean error of predicting a typical label for every record. */
 	baselineError: z.number().nonnegative().optional(),
-	/** With noise, the regression metrics of version 0.4.0 cap each record's error at this value. */
+	/** If present, each record's error was capped at this value. Only stored jobs with noise have it. */
 	errorCap: z.number().nonnegative().optional(),
 	/**
 	 * In R², each record's reduction in squared error, compared with predicting a typical label, is capped at

@@ -16,7 +16,7 @@ import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import { UNNAMED_CLASS, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
 import { WIDE } from "../../data/measuring/ranges.ts";
 
-/** Version 0.4.0 lists these in every open category, whatever its records hold. */
+/** A stored schema may list these in an open category, whatever its records hold. */
 const WORD_BUCKETS = VALUE_WORDS.map((word) => bucketName(bucketOfText(word))).sort();
 
 interface Opening {
