@@ -60,7 +60,7 @@ function libraryCurve(event: PrivacyEvent, at: readonly number[]): Float64Array 
 }
 
 const exactCurve = (event: PrivacyEvent, at: readonly number[]): Float64Array =>
-	curveOf(event, "addRemove", at.map(aboveOne));
+	curveOf(event, at.map(aboveOne));
 
 /** Epsilon by RDP at the library's orders. */
 export function rdpEpsilon(event: PrivacyEvent, delta: number): number {
@@ -114,9 +114,7 @@ export const renyiFamilies: Readonly<Record<string, Family>> = {
 	rdp_sample_without_replacement_orders: family({ q: number, sigma: number, orders }, (params) => ({
 		rdp: params.orders.map(
 			(order) =>
-				withoutReplacementRdp({ samplingFraction: params.q, noiseMultiplier: params.sigma }, "replaceOne", [
-					order,
-				])[0]!,
+				withoutReplacementRdp({ samplingFraction: params.q, noiseMultiplier: params.sigma }, [order])[0]!,
 		),
 	})),
 	fixed_batch_without_replacement: family(
@@ -124,7 +122,6 @@ export const renyiFamilies: Readonly<Record<string, Family>> = {
 		({ n, batch, sigma, steps, delta }) => {
 			const one = withoutReplacementRdp(
 				{ samplingFraction: batch / n, noiseMultiplier: sigma },
-				"replaceOne",
 				LIBRARY_ORDERS,
 			);
 			return {
@@ -147,7 +144,6 @@ export const renyiFamilies: Readonly<Record<string, Family>> = {
 			const depth = treeLevels(steps_per_restart);
 			const curve = curveOf(
 				{ kind: "zeroConcentrated", rho: (restarts * depth) / (2 * sigma * sigma) },
-				"addRemove",
 				LIBRARY_ORDERS,
 			);
 			return { epsilon_rdp: epsilonFromRdp(curve, delta, LIBRARY_ORDERS).epsilon, depth };

@@ -4,7 +4,8 @@
  */
 import { AlthingError } from "#crypto/error.ts";
 import type { PrivacyEvent } from "#src/privacy/accounting/events.ts";
-import { type PldOptions, pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
+import type { Precision } from "#src/privacy/accounting/pld/composition.ts";
+import { pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
 
 /** Each of these deltas gives one line that bounds the trade-off curve. More lines give a tighter bound. */
 const DELTAS = Array.from({ length: 150 }, (_, i) => 10 ** (-9 + (9 * i) / 149)).filter((delta) => delta < 1);
@@ -19,7 +20,7 @@ const DELTAS = Array.from({ length: 150 }, (_, i) => 10 ** (-9 + (9 * i) / 149))
 export function tradeoffFromPld(
 	event: PrivacyEvent,
 	falsePositiveRates: readonly number[],
-	options: PldOptions = {},
+	options: Precision = {},
 ): number[] {
 	if (!falsePositiveRates.every((rate) => rate >= 0 && rate <= 1)) {
 		throw new AlthingError("privacy.bad_rate", "A false positive rate is a number from 0 to 1.");

@@ -6,7 +6,6 @@
  * sampling (Lebeda, Regehr, Kamath, Steinke 2024), which must not be used to charge for this mechanism.
  */
 import { AlthingError } from "#crypto/error.ts";
-import type { Adjacency } from "#src/privacy/accounting/adjacency.ts";
 import { log1pExp, logAdd, logExpm1 } from "#src/privacy/accounting/rdp/mechanisms.ts";
 import { interpolated, logFactorialsTo } from "#src/privacy/accounting/rdp/poissonSampling.ts";
 
@@ -29,22 +28,10 @@ export interface FixedBatch {
  *
  *     1 + C(a,2) g^2 min(4 (e^(r(2)) - 1), 2 e^(r(2))) + sum_(l >= 3) C(a,l) g^l min(4 sqrt(B(2 floor(l/2)) B(2 ceil(l/2))), 2 e^((l-1) r(l))).
  *
- * @param adjacency must be "replaceOne"
- * @throws AlthingError `privacy.unsupported_event` for adding or removing a record, `privacy.bad_event` for parameters out of range
+ * @throws AlthingError `privacy.bad_event` for parameters out of range
  */
-export function withoutReplacementRdp(
-	batch: FixedBatch,
-	adjacency: Adjacency,
-	orders: readonly number[],
-): Float64Array {
+export function withoutReplacementRdp(batch: FixedBatch, orders: readonly number[]): Float64Array {
 	const { samplingFraction, noiseMultiplier } = batch;
-	if (adjacency !== "replaceOne") {
-		throw new AlthingError(
-			"privacy.unsupported_event",
-			"A batch of fixed size is bounded only against replacing one record. Sample by Poisson, or ask for replaceOne.",
-			{ adjacency },
-		);
-	}
 	if (!(samplingFraction > 0 && samplingFraction <= 1 && noiseMultiplier > 0)) {
 		throw new AlthingError(
 			"privacy.bad_event",

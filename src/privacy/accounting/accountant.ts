@@ -6,7 +6,6 @@
  * `filter.ts`.
  */
 import { AlthingError } from "#crypto/error.ts";
-import type { Adjacency } from "./adjacency.ts";
 import { composed, type Leaf, leavesOf, type PrivacyEvent } from "./events.ts";
 import {
 	optimalCompositionDelta,
@@ -16,7 +15,6 @@ import {
 import { pldDelta, pldEpsilon } from "./pld/index.ts";
 import { countedPairs } from "./pld/mechanisms.ts";
 import { deltaFromRdp, epsilonFromRdp, rdpOf, requireDelta, requireEpsilon } from "./rdp.ts";
-import { replacingOne } from "./replaceOne.ts";
 import { zcdpDelta, zcdpEpsilon } from "./zcdp.ts";
 
 /** Proven bounds on an epsilon or a delta. `upper` is the guarantee. */
@@ -47,22 +45,16 @@ const EPSILON_SHARES = [0.25, 0.5, 0.75];
  * @param delta in (0, 1)
  * @throws AlthingError `privacy.bad_delta`, or `privacy.unsupported_event` if no accountant supports a part
  */
-export function epsilonBounds(
-	event: PrivacyEvent,
-	delta: number,
-	adjacency: Adjacency = "addRemove",
-): Bounds {
+export function epsilonBounds(event: PrivacyEvent, delta: number): Bounds {
 	requireDelta(delta);
-	return bestOf(event, adjacency, {
+	return bestOf(event, {
 		most: Number.POSITIVE_INFINITY,
 		optimal: (repeated) => optimalCompositionEpsilon(repeated, delta),
-		tight: (part) => pldEpsilon(part, delta, { adjacency }),
-		renyi: (part) => renyiEpsilon(part, delta, adjacency),
+		tight: (part) => pldEpsilon(part, delta),
+		renyi: (part) => renyiEpsilon(part, delta),
 		split: (tight, renyi) =>
 			DELTA_SHARES.map(
-				(share) =>
-					pldEpsilon(tight, delta * (1 - share), { adjacency }).upper +
-					renyiEpsilon(renyi, delta * share, adjacency).upper,
+				(share) => pldEpsilon(tight, delta * (1 - share)).upper + renyiEpsilon(renyi, delta * share).upper,
 			),
 	});
 }
@@ -72,35 +64,25 @@ export function epsilonBounds(
  * @param epsilon >= 0 and finite
  * @throws AlthingError `privacy.bad_epsilon`, or `privacy.unsupported_event` if no accountant supports a part
  */
-export function deltaBounds(
-	event: PrivacyEvent,
-	epsilon: number,
-	adjacency: Adjacency = "addRemove",
-): Bounds {
+export function deltaBounds(event: PrivacyEvent, epsilon: number): Bounds {
 	requireEpsilon(epsilon);
-	return bestOf(event, adjacency, {
+	return bestOf(event, {
 		most: 1,
 		optimal: (repeated) => optimalCompositionDelta(repeated, epsilon),
-		tight: (part) => tightDelta(part, epsilon, adjacency),
-		renyi: (part) => renyiDelta(part, epsilon, adjacency),
+		tight: (part) => tightDelta(part, epsilon),
+		renyi: (part) => renyiDelta(part, epsilon),
 		split: (tight, renyi) =>
 			EPSILON_SHARES.map(
-				(share) =>
-					tightDelta(tight, epsilon * (1 - share), adjacency).upper +
-					renyiDelta(renyi, epsilon * share, adjacency).upper,
+				(share) => tightDelta(tight, epsilon * (1 - share)).upper + renyiDelta(renyi, epsilon * share).upper,
 			),
 	});
 }
 
 /** Bounds delta with the PLD accountant, unless RDP already shows that it is negligible. */
-function tightDelta(
-	event: PrivacyEvent,
-	epsilon: number,
-	adjacency: Adjacency,
-): { lower: number; upper: number } {
-	const renyi = ifSupported(() => renyiDelta(event, epsilon, adjacency));
+function tightDelta(event: PrivacyEvent, epsilon: number): { lower: number; upper: number } {
+	const renyi = ifSupported(() => renyiDelta(event, epsilon));
 	if (renyi !== undefined && renyi.upper < NEGLIGIBLE_DELTA) return { lower: 0, upper: renyi.upper };
-	return pldDelta(event, epsilon, { adjacency });
+	return pldDelta(event, epsilon);
 }
 
 /** One query, for epsilon or for delta, in the form that each accountant needs. */
@@ -119,9 +101,9 @@ interface Upper {
 	readonly method: string;
 }
 
-function bestOf(event: PrivacyEvent, adjacency: Adjacency, query: Query): Bounds {
+function bestOf(event: PrivacyEvent, query: Query): Bounds {
 	const parts = leavesOf(event, 1);
-	const repeated = asRepeatedPure(parts, adjacency);
+	const repeated = asRepeatedPure(parts);
 	if (repeated !== undefined) {
 		const exact = query.optimal(repeated);
 		return {
@@ -133,7 +115,7 @@ function bestOf(event: PrivacyEvent, adjacency: Adjacency, query: Query): Bounds
 	const tightParts: PrivacyEvent[] = [];
 	const otherParts: PrivacyEvent[] = [];
 	for (const part of parts) {
-		const isTight = !isOnlyDominated(part) && hasDominatingPair(part, adjacency);
+		const isTight = !isOnlyDominated(part) && hasDominatingPair(part);
 		(isTight ? tightParts : otherParts).push(part);
 	}
 	const tight = composed(...tightParts);
@@ -145,7 +127,7 @@ function bestOf(event: PrivacyEvent, adjacency: Adjacency, query: Query): Bounds
 	const whole = ifSupported(() => query.renyi(event));
 	if (whole !== undefined) candidates.push(whole);
 	if (otherParts.length === 0) candidates.push({ upper, method: "pld" });
-	else if (hasDominatingPair(event, adjacency)) {
+	else if (hasDominatingPair(event)) {
 		candidates.push({ upper: query.tight(event).upper, method: "pld" });
 	}
 	if (tightParts.length > 0 && otherParts.length > 0) {
@@ -178,7 +160,7 @@ function isOnlyDominated(event: PrivacyEvent): boolean {
  * Returns the common guarantee if all parts are pure DP with the same epsilon, so that optimal composition
  * applies.
  */
-function asRepeatedPure(parts: readonly Leaf[], adjacency: Adjacency): RepeatedGuarantee | undefined {
+function asRepeatedPure(parts: readonly Leaf[]): RepeatedGuarantee | undefined {
 	let epsilon: number | undefined;
 	let count = 0;
 	for (const { event, count: times } of parts) {
@@ -187,49 +169,46 @@ function asRepeatedPure(parts: readonly Leaf[], adjacency: Adjacency): RepeatedG
 		count += times;
 	}
 	if (epsilon === undefined || count > MAX_OPTIMAL) return undefined;
-	return { epsilon: adjacency === "replaceOne" ? 2 * epsilon : epsilon, delta: 0, count };
+	return { epsilon, delta: 0, count };
 }
 
-function hasDominatingPair(event: PrivacyEvent, adjacency: Adjacency): boolean {
-	return ifSupported(() => countedPairs(event, adjacency)) !== undefined;
+function hasDominatingPair(event: PrivacyEvent): boolean {
+	return ifSupported(() => countedPairs(event)) !== undefined;
 }
 
 /**
  * Converts the RDP curve to epsilon. A zCDP event is converted at the best real order instead of a listed
  * one.
  */
-function renyiEpsilon(event: PrivacyEvent, delta: number, adjacency: Adjacency): Upper {
-	const rho = rhoOf(event, adjacency);
+function renyiEpsilon(event: PrivacyEvent, delta: number): Upper {
+	const rho = rhoOf(event);
 	if (rho !== undefined) return { upper: zcdpEpsilon(rho, delta), method: "zcdp" };
-	return { upper: epsilonFromRdp(rdpOf(event, adjacency), delta).epsilon, method: "rdp" };
+	return { upper: epsilonFromRdp(rdpOf(event), delta).epsilon, method: "rdp" };
 }
 
-function renyiDelta(event: PrivacyEvent, epsilon: number, adjacency: Adjacency): Upper {
-	const rho = rhoOf(event, adjacency);
+function renyiDelta(event: PrivacyEvent, epsilon: number): Upper {
+	const rho = rhoOf(event);
 	if (rho !== undefined) return { upper: zcdpDelta(rho, epsilon), method: "zcdp" };
-	return { upper: deltaFromRdp(rdpOf(event, adjacency), epsilon).delta, method: "rdp" };
+	return { upper: deltaFromRdp(rdpOf(event), epsilon).delta, method: "rdp" };
 }
 
 /** Returns the total rho if the event's RDP at every order a is rho a, and undefined otherwise. */
-function rhoOf(event: PrivacyEvent, adjacency: Adjacency): number | undefined {
+function rhoOf(event: PrivacyEvent): number | undefined {
 	switch (event.kind) {
 		case "gaussian":
+			return 0.5 / event.noiseMultiplier ** 2;
 		case "discreteGaussian":
-		case "zeroConcentrated": {
-			const mechanism = adjacency === "replaceOne" ? replacingOne(event) : event;
-			if (mechanism.kind === "gaussian") return 0.5 / mechanism.noiseMultiplier ** 2;
-			if (mechanism.kind === "zeroConcentrated") return mechanism.rho;
-			if (mechanism.kind === "discreteGaussian") return 0.5 * (mechanism.sensitivity / mechanism.sigma) ** 2;
-			return undefined;
-		}
+			return 0.5 * (event.sensitivity / event.sigma) ** 2;
+		case "zeroConcentrated":
+			return event.rho;
 		case "selfComposed": {
-			const one = rhoOf(event.event, adjacency);
+			const one = rhoOf(event.event);
 			return one === undefined ? undefined : one * event.count;
 		}
 		case "composed": {
 			let total = 0;
 			for (const part of event.events) {
-				const rho = rhoOf(part, adjacency);
+				const rho = rhoOf(part);
 				if (rho === undefined) return undefined;
 				total += rho;
 			}

@@ -6,9 +6,8 @@
  * mixes both sides alike and so cannot increase a divergence. If k coins select the person, the sum moves by
  * a vector of norm at most k / z. By the Neyman-Pearson lemma, a set with mass Phi(-t) under the unmoved noise
  * then has a mass between Phi(-k / z - t) and Phi(k / z - t). Parallel vectors of full length and a half-space
- * attain these bounds for every k at once. So (P, Q) dominates a removal, and (Q, P) an addition. P against
- * its mirror image dominates a replacement. See also Choquette-Choo et al. 2024, Ganesh 2024 and Charles et
- * al. 2024.
+ * attain these bounds for every k at once. So (P, Q) dominates a removal, and (Q, P) an addition. See also
+ * Choquette-Choo et al. 2024, Ganesh 2024 and Charles et al. 2024.
  */
 
 /** A mixture of unit Gaussians with the ascending, nonnegative means `means`. */

@@ -2,8 +2,7 @@
  * Privacy events: descriptions of the mechanisms that ran, and the only input that accountants accept. The
  * vocabulary follows the DpEvent tree of dp_accounting (google/differential-privacy, dp_event.py).
  *
- * Parameters are relative to the sensitivity under add/remove adjacency. Accountants derive the replace-one
- * case from them.
+ * Parameters are relative to the sensitivity under add/remove adjacency.
  */
 import { AlthingError } from "#crypto/error.ts";
 

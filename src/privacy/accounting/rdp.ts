@@ -6,14 +6,12 @@
  * (`pld/`) where both apply, and `accountant.ts` picks the better bound.
  */
 import { AlthingError } from "#crypto/error.ts";
-import type { Adjacency } from "./adjacency.ts";
 import type { BinomialGaussianEvent, PoissonSampledEvent, PrivacyEvent } from "./events.ts";
 import { binomialGaussianRdp } from "./rdp/binomialGaussian.ts";
 import { epsilonAtOrders, logDeltaAtOrders } from "./rdp/conversion.ts";
 import { mechanismRdp } from "./rdp/mechanisms.ts";
 import { poissonSampledRdp } from "./rdp/poissonSampling.ts";
 import { repeatAndSelectRdp } from "./rdp/repeatAndSelect.ts";
-import { replacingOne } from "./replaceOne.ts";
 
 /** Consecutive multiples of `unit`. */
 function range(first: number, last: number, unit: number): number[] {
@@ -45,36 +43,32 @@ const ROUNDING = 1 + 1e-10;
  * Returns the RDP curve of an event. Composition adds curves pointwise (Mironov 2017, Prop. 1).
  * @throws AlthingError `privacy.unsupported_event` if no bound is known
  */
-export function rdpOf(event: PrivacyEvent, adjacency: Adjacency = "addRemove"): RdpCurve {
-	return curveOf(event, adjacency, RDP_ORDERS);
+export function rdpOf(event: PrivacyEvent): RdpCurve {
+	return curveOf(event, RDP_ORDERS);
 }
 
 /** {@link rdpOf} at other orders, ascending, all > 1. */
-export function curveOf(event: PrivacyEvent, adjacency: Adjacency, orders: readonly number[]): RdpCurve {
+export function curveOf(event: PrivacyEvent, orders: readonly number[]): RdpCurve {
 	switch (event.kind) {
 		case "poissonSampled":
 		case "binomialGaussian":
-			return sampledCurve(event, adjacency, orders);
+			return sampledCurve(event, orders);
 		case "selfComposed": {
 			if (event.count === 0) return new Float64Array(orders.length);
-			return curveOf(event.event, adjacency, orders).map((value) => value * event.count);
+			return curveOf(event.event, orders).map((value) => value * event.count);
 		}
 		case "composed": {
 			const total = new Float64Array(orders.length);
 			for (const part of event.events) {
-				const curve = curveOf(part, adjacency, orders);
+				const curve = curveOf(part, orders);
 				for (let i = 0; i < total.length; i++) total[i]! += curve[i]!;
 			}
 			return total;
 		}
 		case "repeatAndSelect":
-			return repeatAndSelectRdp(curveOf(event.event, adjacency, orders), event, orders).map(
-				(value) => value * ROUNDING,
-			);
-		default: {
-			const mechanism = adjacency === "replaceOne" ? replacingOne(event) : event;
-			return Float64Array.from(orders, (order) => mechanismRdp(mechanism, order) * ROUNDING);
-		}
+			return repeatAndSelectRdp(curveOf(event.event, orders), event, orders).map((value) => value * ROUNDING);
+		default:
+			return Float64Array.from(orders, (order) => mechanismRdp(event, order) * ROUNDING);
 	}
 }
 
@@ -83,18 +77,9 @@ const CURVE_CACHE_SIZE = 256;
 
 function sampledCurve(
 	event: PoissonSampledEvent | BinomialGaussianEvent,
-	adjacency: Adjacency,
 	orders: readonly number[],
 ): RdpCurve {
-	if (event.kind === "poissonSampled" && event.samplingProbability === 1)
-		return curveOf(event.event, adjacency, orders);
-	if (adjacency === "replaceOne") {
-		throw new AlthingError(
-			"privacy.unsupported_event",
-			"No Renyi bound is available for Poisson sampling under replace-one adjacency. Use the privacy loss distribution or add/remove adjacency.",
-			{ adjacency },
-		);
-	}
+	if (event.kind === "poissonSampled" && event.samplingProbability === 1) return curveOf(event.event, orders);
 	const key = orders === RDP_ORDERS ? JSON.stringify(event) : undefined;
 	const known = key === undefined ? undefined : curveCache.get(key);
 	if (known !== undefined) return known.slice();

@@ -1,7 +1,6 @@
 /** The unit of privacy of a charge, and what follows from it for accounts and partitions. */
 import { AlthingError } from "#crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
-import { replacingOne } from "../accounting/replaceOne.ts";
 import type { Account } from "./account.ts";
 import { type ChargeRecord, PARTITIONS, type Partition, type PrivacyUnit } from "./records.ts";
 
@@ -44,7 +43,7 @@ export function organizationCosts(
 function perRecord(event: PrivacyEvent): PrivacyEvent {
 	if (event.kind === "composed") return { ...event, events: event.events.map(perRecord) };
 	if (event.kind === "selfComposed") return { ...event, event: perRecord(event.event) };
-	if (event.kind === "gaussian") return replacingOne(event);
+	if (event.kind === "gaussian") return { ...event, noiseMultiplier: event.noiseMultiplier / 2 };
 	throw new AlthingError("budget.unit", `A ${event.kind} charge per organization has no cost per record.`);
 }
 

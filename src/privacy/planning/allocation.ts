@@ -200,5 +200,5 @@ function optimalMultipliers(request: {
 
 /** Returns the RDP of one round at an integer order. */
 function costOf({ samplingProbability }: Phase, multiplier: number, order: number): number {
-	return curveOf(poissonSampled(samplingProbability, gaussian(multiplier)), "addRemove", [order])[0]!;
+	return curveOf(poissonSampled(samplingProbability, gaussian(multiplier)), [order])[0]!;
 }

@@ -6,7 +6,6 @@
  *     const { lower, upper } = pldEpsilon(selfComposed(poissonSampled(0.01, gaussian(1)), 1000), 1e-6);
  */
 import { AlthingError } from "#crypto/error.ts";
-import type { Adjacency } from "../adjacency.ts";
 import type { PrivacyEvent } from "../events.ts";
 import {
 	gaussianEpsilon,
@@ -19,23 +18,18 @@ import { countedPairs } from "./mechanisms.ts";
 
 export type { PldBounds } from "./composition.ts";
 
-export interface PldOptions extends Precision {
-	/** Default `addRemove`. */
-	readonly adjacency?: Adjacency;
-}
-
 /**
  * Bounds the smallest epsilon >= 0 for which the event is (epsilon, delta)-DP.
  * @param delta in (0, 1)
  * @throws AlthingError `privacy.bad_delta`, or `privacy.unsupported_event` if no dominating pair is known
  */
-export function pldEpsilon(event: PrivacyEvent, delta: number, options: PldOptions = {}): PldBounds {
+export function pldEpsilon(event: PrivacyEvent, delta: number, options: Precision = {}): PldBounds {
 	if (!(delta > 0 && delta < 1)) {
 		throw new AlthingError("privacy.bad_delta", `Delta must be strictly between 0 and 1, not ${delta}.`, {
 			delta,
 		});
 	}
-	const pairs = countedPairs(event, options.adjacency ?? "addRemove");
+	const pairs = countedPairs(event);
 	if (pairs.kind === "nothing") return { lower: 0, upper: 0 };
 	if (pairs.kind === "gaussian") return exactly(gaussianEpsilon(pairs.noiseMultiplier, delta));
 	if (pairs.kind === "sampledGaussian") {
@@ -49,13 +43,13 @@ export function pldEpsilon(event: PrivacyEvent, delta: number, options: PldOptio
  * @param epsilon >= 0
  * @throws AlthingError `privacy.bad_epsilon`, or `privacy.unsupported_event` if no dominating pair is known
  */
-export function pldDelta(event: PrivacyEvent, epsilon: number, options: PldOptions = {}): PldBounds {
+export function pldDelta(event: PrivacyEvent, epsilon: number, options: Precision = {}): PldBounds {
 	if (!(epsilon >= 0 && epsilon < Number.POSITIVE_INFINITY)) {
 		throw new AlthingError("privacy.bad_epsilon", `Epsilon must be at least 0 and finite, not ${epsilon}.`, {
 			epsilon,
 		});
 	}
-	const pairs = countedPairs(event, options.adjacency ?? "addRemove");
+	const pairs = countedPairs(event);
 	if (pairs.kind === "nothing") return { lower: 0, upper: 0 };
 	if (pairs.kind === "gaussian") return exactly(Math.exp(gaussianLogDelta(pairs.noiseMultiplier, epsilon)));
 	if (pairs.kind === "sampledGaussian") {

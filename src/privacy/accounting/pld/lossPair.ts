@@ -4,7 +4,7 @@
  * each pair.
  */
 import { AlthingError } from "#crypto/error.ts";
-import { normalQuantileOfLogTail, normalTail, normalTails } from "#src/statistics/normal.ts";
+import { normalQuantileOfLogTail, normalTails } from "#src/statistics/normal.ts";
 import type { MechanismEvent } from "../events.ts";
 
 /** The masses of the continuous part below and above a loss, each with full relative precision. */
@@ -67,49 +67,6 @@ export function gaussianPair(multiplier: number): LossPair {
 			range(logTail) {
 				const z = normalQuantileOfLogTail(logTail);
 				return { lowest: -z / multiplier - 0.5 / variance, highest: z / multiplier + 0.5 / variance };
-			},
-		},
-	};
-}
-
-/**
- * Returns the pair of a Poisson-subsampled Gaussian under replace-one adjacency: (1-q) N(0, z^2) + q N(1,
- * z^2) against (1-q) N(0, z^2) + q N(-1, z^2), in units of the add/remove sensitivity. The pair already
- * includes the sampling.
- */
-export function replacedSampledGaussianPair(samplingProbability: number, multiplier: number): LossPair {
-	const q = samplingProbability;
-	const variance = multiplier * multiplier;
-	const c = q * Math.exp(-0.5 / variance);
-	/**
-	 * Finds the outcome x with this loss by solving c u^2 + (1-q)(1 - e^loss) u - c e^loss = 0 for
-	 * u = e^(x / z^2).
-	 */
-	const outcomeOf = (loss: number): number => {
-		if (loss < 0) return -outcomeOf(-loss);
-		// Divided by e^loss, so that nothing overflows.
-		const middle = -(1 - q) * Math.expm1(-loss);
-		const root = Math.sqrt(middle * middle + 4 * c * c * Math.exp(-loss));
-		return variance * (loss + Math.log((middle + root) / (2 * c)));
-	};
-	return {
-		symmetric: true,
-		atoms: undefined,
-		spacing: undefined,
-		continuous: {
-			tails(loss, into) {
-				const x = outcomeOf(loss) / multiplier;
-				const shift = 1 / multiplier;
-				into.pBelow = (1 - q) * normalTail(-x) + q * normalTail(shift - x);
-				into.pAbove = (1 - q) * normalTail(x) + q * normalTail(x - shift);
-				into.qBelow = (1 - q) * normalTail(-x) + q * normalTail(-x - shift);
-				into.qAbove = (1 - q) * normalTail(x) + q * normalTail(x + shift);
-			},
-			range(logTail) {
-				const x = normalQuantileOfLogTail(logTail) * multiplier + 1;
-				const one = Math.log1p(q * Math.expm1((x - 0.5) / variance));
-				const other = Math.log1p(q * Math.expm1((-x - 0.5) / variance));
-				return { lowest: other - one, highest: one - other };
 			},
 		},
 	};

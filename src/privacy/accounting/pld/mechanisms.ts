@@ -1,11 +1,9 @@
-/** Converts an event tree to its dominating pairs, under either adjacency. */
+/** Converts an event tree to its dominating pairs. */
 import { AlthingError } from "#crypto/error.ts";
-import type { Adjacency } from "../adjacency.ts";
 import type { BinomialGaussianEvent, MechanismEvent, PrivacyEvent } from "../events.ts";
-import { replacingOne } from "../replaceOne.ts";
 import type { RepeatedStep } from "./composition.ts";
-import { lossPairOf, replacedSampledGaussianPair } from "./lossPair.ts";
-import { binomialGaussianPair, replacedBinomialGaussianPair } from "./mixturePair.ts";
+import { lossPairOf } from "./lossPair.ts";
+import { binomialGaussianPair } from "./mixturePair.ts";
 
 interface CountedMechanism {
 	readonly event: MechanismEvent | BinomialGaussianEvent;
@@ -26,7 +24,7 @@ export type CountedPairs =
 	| { readonly kind: "pairs"; readonly pairs: readonly RepeatedStep[] };
 
 /** @throws AlthingError `privacy.unsupported_event` where no dominating pair is proven */
-export function countedPairs(event: PrivacyEvent, adjacency: Adjacency): CountedPairs {
+export function countedPairs(event: PrivacyEvent): CountedPairs {
 	const mechanisms = new Map<string, CountedMechanism>();
 	collect(event, 1, mechanisms);
 	// Unsampled Gaussians compose exactly into one, because their values of 1/z^2 add up.
@@ -35,8 +33,7 @@ export function countedPairs(event: PrivacyEvent, adjacency: Adjacency): Counted
 	for (const mechanism of mechanisms.values()) {
 		const { event: one, samplingProbability, count } = mechanism;
 		if (one.kind === "gaussian" && samplingProbability === 1) {
-			const multiplier = one.noiseMultiplier / (adjacency === "replaceOne" ? 2 : 1);
-			precision += count / (multiplier * multiplier);
+			precision += count / (one.noiseMultiplier * one.noiseMultiplier);
 		} else others.push(mechanism);
 	}
 	if (others.length === 0) {
@@ -45,20 +42,14 @@ export function countedPairs(event: PrivacyEvent, adjacency: Adjacency): Counted
 			: { kind: "gaussian", noiseMultiplier: 1 / Math.sqrt(precision) };
 	}
 	const only = others[0]!;
-	if (
-		precision === 0 &&
-		others.length === 1 &&
-		only.count === 1 &&
-		only.event.kind === "gaussian" &&
-		adjacency === "addRemove"
-	) {
+	if (precision === 0 && others.length === 1 && only.count === 1 && only.event.kind === "gaussian") {
 		return {
 			kind: "sampledGaussian",
 			noiseMultiplier: only.event.noiseMultiplier,
 			samplingProbability: only.samplingProbability,
 		};
 	}
-	const pairs = others.map((mechanism) => pairOf(mechanism, adjacency));
+	const pairs = others.map(pairOf);
 	if (precision > 0) {
 		const multiplier = 1 / Math.sqrt(precision);
 		const pair = lossPairOf({ kind: "gaussian", noiseMultiplier: multiplier })!;
@@ -90,20 +81,15 @@ function collect(event: PrivacyEvent, count: number, into: Map<string, CountedMe
 	}
 }
 
-function pairOf({ event, samplingProbability, count }: CountedMechanism, adjacency: Adjacency): RepeatedStep {
+function pairOf({ event, samplingProbability, count }: CountedMechanism): RepeatedStep {
 	if (event.kind === "binomialGaussian") {
-		const sampled = (adjacency === "addRemove" ? binomialGaussianPair : replacedBinomialGaussianPair)(event);
+		const sampled = binomialGaussianPair(event);
 		return { components: [{ ...sampled, weight: 1 }], count };
 	}
 	// Randomized response protects a record's answer, not its participation, so sampling does not apply.
 	if (event.kind === "randomizedResponse" && samplingProbability < 1)
 		throw unsupported(`sampled ${event.kind}`);
-	if (adjacency === "replaceOne" && samplingProbability < 1) {
-		if (event.kind !== "gaussian") throw unsupported(`replaced, sampled ${event.kind}`);
-		const pair = replacedSampledGaussianPair(samplingProbability, event.noiseMultiplier);
-		return { components: [{ pair, samplingProbability: 1, weight: 1 }], count };
-	}
-	const pair = lossPairOf(adjacency === "addRemove" ? event : replacingOne(event));
+	const pair = lossPairOf(event);
 	if (pair === undefined) throw unsupported(event.kind);
 	return { components: [{ pair, samplingProbability, weight: 1 }], count };
 }

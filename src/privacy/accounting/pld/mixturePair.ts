@@ -1,8 +1,7 @@
-/** The dominating pairs of the event `binomialGaussian`. `binomialMixture.ts` has the proof. */
+/** The dominating pair of the event `binomialGaussian`. `binomialMixture.ts` has the proof. */
 
 import { normalQuantileOfLogTail, normalTails } from "#src/statistics/normal.ts";
 import { type BinomialParameters, binomialMixture, type Mixture, mixtureLoss } from "../binomialMixture.ts";
-import { decreasingRoot } from "../numerics/root.ts";
 import type { SampledPair } from "./discretize.ts";
 import type { LossPair } from "./lossPair.ts";
 
@@ -21,7 +20,7 @@ export function binomialGaussianPair(parameters: BinomialParameters): SampledPai
 		logWeights: logWeights.subarray(1).map((logWeight) => logWeight - Math.log(anywhere)),
 	};
 	const [sides, tailsOfP] = [new Float64Array(2), tailsOf(sampled)];
-	const pair = continuousPair(false, {
+	const continuous: LossPair["continuous"] = {
 		tails(loss, into) {
 			const x = outcomeOf(sampled, loss);
 			[into.pBelow, into.pAbove] = tailsOfP(x);
@@ -33,38 +32,10 @@ export function binomialGaussianPair(parameters: BinomialParameters): SampledPai
 			lowest: mixtureLoss(sampled, -normalQuantileOfLogTail(logTail)).loss,
 			highest: mixtureLoss(sampled, upperEnd(sampled, logTail)).loss,
 		}),
-	});
+	};
+	const pair = { symmetric: false, atoms: undefined, spacing: undefined, continuous };
 	// Rounded up, because 1 minus this probability bounds the loss from adding a person.
 	return { pair, samplingProbability: Math.min(1, anywhere * (1 + 2 ** -50)) };
-}
-
-/** Returns the pair under replace-one adjacency, which already includes the sampling. */
-export function replacedBinomialGaussianPair(parameters: BinomialParameters): SampledPair {
-	const mixture = binomialMixture(parameters);
-	const tailsOfP = tailsOf(mixture);
-	const lossAt = (x: number) => mixtureLoss(mixture, x).loss - mixtureLoss(mixture, -x).loss;
-	const outcomeAt = (loss: number): number => {
-		if (loss < 0) return -outcomeAt(-loss);
-		let high = 1;
-		while (lossAt(high) < loss) high *= 2;
-		return decreasingRoot((x) => loss - lossAt(x), 0, high, { relative: 2 ** -51 });
-	};
-	const pair = continuousPair(true, {
-		tails(loss, into) {
-			const x = outcomeAt(loss);
-			[into.pBelow, into.pAbove] = tailsOfP(x);
-			[into.qAbove, into.qBelow] = tailsOfP(-x);
-		},
-		range(logTail) {
-			const highest = lossAt(upperEnd(mixture, logTail));
-			return { lowest: -highest, highest };
-		},
-	});
-	return { pair, samplingProbability: 1 };
-}
-
-function continuousPair(symmetric: boolean, continuous: LossPair["continuous"]): LossPair {
-	return { symmetric, atoms: undefined, spacing: undefined, continuous };
 }
 
 /** Inverts the loss of a mixture whose means are all positive. */

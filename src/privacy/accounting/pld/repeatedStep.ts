@@ -44,7 +44,7 @@ export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number 
 	const isSampledGaussian = step.kind === "poissonSampled" && step.event.kind === "gaussian";
 	if (!isSampledGaussian && step.kind !== "binomialGaussian") return undefined;
 	if (roundingOf(only.count) > MAX_ROUNDING_SHARE * delta) return undefined;
-	const counted = countedPairs(only, "addRemove");
+	const counted = countedPairs(only);
 	if (counted.kind !== "pairs") return undefined;
 
 	let count = FIRST_RANGE;

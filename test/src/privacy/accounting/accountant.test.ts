@@ -17,16 +17,14 @@ const DELTA = 1e-6;
 
 describe("epsilon by the best accountant", () => {
 	for (const [kind, mechanismOf] of Object.entries(MECHANISMS)) {
-		for (const adjacency of ["addRemove", "replaceOne"] as const) {
-			it(`brackets ${kind} under ${adjacency}, composed, never above the Renyi bound`, () => {
-				const event = selfComposed(mechanismOf(0.2), 12);
-				const { lower, upper } = epsilonBounds(event, DELTA, adjacency);
-				const renyi = epsilonFromRdp(rdpOf(event, adjacency), DELTA).epsilon;
-				expect(lower).toBeLessThanOrEqual(upper);
-				expect(upper).toBeLessThanOrEqual(renyi * (1 + 1e-9));
-				expect(upper).toBeGreaterThan(renyi / 3);
-			});
-		}
+		it(`brackets ${kind}, composed, never above the Renyi bound`, () => {
+			const event = selfComposed(mechanismOf(0.2), 12);
+			const { lower, upper } = epsilonBounds(event, DELTA);
+			const renyi = epsilonFromRdp(rdpOf(event), DELTA).epsilon;
+			expect(lower).toBeLessThanOrEqual(upper);
+			expect(upper).toBeLessThanOrEqual(renyi * (1 + 1e-9));
+			expect(upper).toBeGreaterThan(renyi / 3);
+		});
 	}
 
 	it("never finds a Renyi bound below the distribution's lower one: two accountants that share no code", {
@@ -114,18 +112,6 @@ describe("epsilon by the best accountant", () => {
 		expect(both).toBeLessThan(upper + 1);
 	});
 
-	it("uses the distribution alone where no Renyi bound is known", () => {
-		const sampled = poissonSampled(0.1, gaussian(2));
-		const both = composed(sampled, { kind: "boundedRange", epsilon: 0.25 });
-		expect(() => rdpOf(both, "replaceOne")).toThrow(
-			expect.objectContaining({ code: "privacy.unsupported_event" }),
-		);
-		const alone = epsilonBounds(sampled, DELTA, "replaceOne").upper;
-		const { upper } = epsilonBounds(both, DELTA, "replaceOne");
-		expect(upper).toBeGreaterThan(alone);
-		expect(upper).toBeLessThan(alone + 0.51);
-	});
-
 	it("is nothing for nothing, and refuses what has no bound or no meaning", () => {
 		expect(epsilonBounds(composed(), DELTA)).toMatchObject({ lower: 0, upper: 0 });
 		expect(epsilonBounds(selfComposed({ kind: "zeroConcentrated", rho: 1 }, 0), DELTA).upper).toBe(0);
@@ -134,9 +120,6 @@ describe("epsilon by the best accountant", () => {
 				expect.objectContaining({ code: "privacy.bad_delta" }),
 			);
 		}
-		expect(() =>
-			epsilonBounds(poissonSampled(0.1, { kind: "boundedRange", epsilon: 1 }), DELTA, "replaceOne"),
-		).toThrow(expect.objectContaining({ code: "privacy.unsupported_event" }));
 		const response = { kind: "randomizedResponse", categories: 4, noiseProbability: 0.5 } as const;
 		expect(() => epsilonBounds(poissonSampled(0.01, response), 1e-6)).toThrow(
 			expect.objectContaining({ code: "privacy.unsupported_event" }),

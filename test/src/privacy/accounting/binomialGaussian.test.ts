@@ -32,10 +32,9 @@ const NAME = "$sites sites, q $samplingProbability, z $noiseMultiplier";
 const eventOf = ({ sites, samplingProbability, noiseMultiplier }: BinomialParameters) =>
 	binomialGaussian(sites, samplingProbability, noiseMultiplier);
 
-/** The hockey-stick divergence of one release, by the midpoint rule. The second side moves by `other` per coin. */
+/** The hockey-stick divergence of one release, by the midpoint rule. */
 function integratedDelta(
 	{ sites, samplingProbability: q, noiseMultiplier: z }: BinomialParameters,
-	other: number,
 	epsilon: number,
 ): number {
 	const density = (x: number, shift: number, coins = sites): number =>
@@ -43,8 +42,7 @@ function integratedDelta(
 			? Math.exp((-x * x) / 2) / Math.sqrt(2 * Math.PI)
 			: (1 - q) * density(x, shift, coins - 1) + q * density(x - shift / z, shift, coins - 1);
 	let sum = 0;
-	for (let x = -12; x < 15; x += 0.001)
-		sum += Math.max(0, density(x, 1) - Math.exp(epsilon) * density(x, other));
+	for (let x = -12; x < 15; x += 0.001) sum += Math.max(0, density(x, 1) - Math.exp(epsilon) * density(x, 0));
 	return sum * 0.001;
 }
 
@@ -114,13 +112,10 @@ describe("its privacy loss distribution", () => {
 		expect(Math.abs(upper / add - 1)).toBeLessThan(2e-3);
 	});
 
-	it.each([
-		["addRemove", 0],
-		["replaceOne", -1],
-	] as const)("brackets the integrated delta under %s", (adjacency, other) => {
+	it("brackets the integrated delta", () => {
 		const step = { sites: 3, samplingProbability: 0.3, noiseMultiplier: 1.5 };
-		const { lower, upper } = pldDelta(eventOf(step), 1.5, { adjacency });
-		const delta = integratedDelta(step, other, 1.5);
+		const { lower, upper } = pldDelta(eventOf(step), 1.5);
+		const delta = integratedDelta(step, 1.5);
 		expect(lower).toBeLessThanOrEqual(delta * (1 + 1e-6));
 		expect(upper).toBeGreaterThanOrEqual(delta * (1 - 1e-6));
 		expect(upper).toBeLessThan(1.001 * delta);
@@ -136,7 +131,7 @@ describe("its Renyi curve", () => {
 	it.each(reference.curves)(
 		`is the integral, and covers addition, for ${NAME}`,
 		({ remove, add, ...step }) => {
-			for (const [i, value] of curveOf(eventOf(step), "addRemove", reference.orders).entries()) {
+			for (const [i, value] of curveOf(eventOf(step), reference.orders).entries()) {
 				expect(value).toBeGreaterThanOrEqual(Math.max(remove[i]!, add[i]!));
 				expect(value).toBeLessThan(remove[i]! * (1 + 1e-9));
 			}
@@ -146,7 +141,7 @@ describe("its Renyi curve", () => {
 	it("lies between those of one participant and of no sampling, and grows with the order", async () => {
 		const powerOfTen = (min: number, max: number) =>
 			fc.integer({ min: 100 * min, max: 100 * max }).map((power) => 10 ** (power / 100));
-		const at = (event: PrivacyEvent) => curveOf(event, "addRemove", [1.005, 2, 40, 4096]);
+		const at = (event: PrivacyEvent) => curveOf(event, [1.005, 2, 40, 4096]);
 		await fc.assert(
 			fc.property(
 				fc.integer({ min: 2, max: MAX_SITES }),
@@ -177,9 +172,5 @@ describe("its Renyi curve", () => {
 		[0.5, 1e-300],
 	])("is a number at every order for q %d and z %d", (q, z) => {
 		expect(rdpOf(binomialGaussian(MAX_SITES, q, z)).every((value) => value >= 0)).toBe(true);
-	});
-
-	it("is refused under replace-one adjacency", () => {
-		expect(() => rdpOf(binomialGaussian(2, 0.1, 1), "replaceOne")).toThrow(/No Renyi bound/);
 	});
 });

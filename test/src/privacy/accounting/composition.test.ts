@@ -91,10 +91,6 @@ for (const [kind, mechanismOf] of Object.entries(MECHANISMS)) {
 				last = epsilon;
 			}
 		});
-
-		it("is never worth less when a record is replaced than when one is removed", () => {
-			expectNowhereAbove(rdpOf(mechanismOf(0.7)), rdpOf(mechanismOf(0.7), "replaceOne"));
-		});
 	});
 }
 

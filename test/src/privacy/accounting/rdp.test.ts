@@ -12,7 +12,7 @@ import { vectors } from "../vectors.ts";
 /** Slack of conventions.test_rule: a sound accountant is at least truth x (1 - 2e-5). */
 const SOUND = 1 - 2e-5;
 
-const rdpAt = (event: PrivacyEvent, order: number): number => curveOf(event, "addRemove", [order])[0]!;
+const rdpAt = (event: PrivacyEvent, order: number): number => curveOf(event, [order])[0]!;
 
 describe("RDP of single mechanisms", () => {
 	const families: readonly [string, (epsilon: number) => MechanismEvent][] = [
@@ -153,24 +153,6 @@ describe("RDP of single mechanisms", () => {
 		for (const order of [1, 0.5, Number.NaN, Number.POSITIVE_INFINITY]) {
 			expect(() => rdpAt(gaussian(1), order)).toThrow(expect.objectContaining({ code: "privacy.bad_order" }));
 		}
-	});
-});
-
-describe("RDP when one record is replaced", () => {
-	it("is that of twice the change, four times rho", () => {
-		const at = (event: MechanismEvent): number => curveOf(event, "replaceOne", [3])[0]!;
-		expect(at(gaussian(2))).toBe(rdpAt(gaussian(1), 3));
-		expect(at({ kind: "laplace", scale: 2 })).toBe(rdpAt({ kind: "laplace", scale: 1 }, 3));
-		expect(at({ kind: "pureDp", epsilon: 0.3 })).toBe(rdpAt({ kind: "pureDp", epsilon: 0.6 }, 3));
-		expect(at({ kind: "zeroConcentrated", rho: 0.3 })).toBe(rdpAt({ kind: "zeroConcentrated", rho: 1.2 }, 3));
-		const response = { kind: "randomizedResponse", categories: 3, noiseProbability: 0.5 } as const;
-		expect(at(response)).toBe(rdpAt(response, 3));
-	});
-
-	it("is not claimed for Poisson sampling", () => {
-		expect(() => rdpOf(poissonSampled(0.1, gaussian(1)), "replaceOne")).toThrow(
-			expect.objectContaining({ code: "privacy.unsupported_event" }),
-		);
 	});
 });
 

@@ -14,7 +14,7 @@ import { curveOf, epsilonFromRdp, rdpOf } from "#src/privacy/accounting/rdp.ts";
 import { sampleSize } from "#test/sampleSize.ts";
 import { vectors } from "../vectors.ts";
 
-const rdpAt = (event: PrivacyEvent, order: number): number => curveOf(event, "addRemove", [order])[0]!;
+const rdpAt = (event: PrivacyEvent, order: number): number => curveOf(event, [order])[0]!;
 
 /** Exact divergences of (1-q) Q + q P against Q and back, on a finite lattice. */
 function bothDirections(
@@ -96,7 +96,7 @@ describe("RDP of the Poisson-subsampled Gaussian", () => {
 				fc.double({ min: 0.01, max: 2, noNaN: true }),
 				(q, sigma, order, gap) => {
 					const orders = [order, order + gap, order + 2 * gap];
-					const curve = curveOf(poissonSampled(q, gaussian(sigma)), "addRemove", orders);
+					const curve = curveOf(poissonSampled(q, gaussian(sigma)), orders);
 					const [low, middle, high] = orders.map((a, i) => (a - 1) * curve[i]!) as [number, number, number];
 					expect(middle).toBeLessThanOrEqual(((low + high) / 2) * (1 + 1e-9));
 					expect(curve[0]!).toBeLessThanOrEqual(curve[1]! * (1 + 1e-9));
@@ -205,7 +205,7 @@ describe("fixed batches without replacement", () => {
 			{ rdp: number[] }
 		>("rdp_sample_without_replacement_orders")) {
 			const batch = { samplingFraction: params.q, noiseMultiplier: params.sigma };
-			const curve = withoutReplacementRdp(batch, "replaceOne", params.orders);
+			const curve = withoutReplacementRdp(batch, params.orders);
 			for (const [i, rdp] of expected.rdp.entries()) {
 				expect(Math.abs(curve[i]! / rdp - 1), id).toBeLessThan(1e-9);
 			}
@@ -215,23 +215,19 @@ describe("fixed batches without replacement", () => {
 			{ epsilon_rdp: number }
 		>("fixed_batch_without_replacement")) {
 			const batch = { samplingFraction: params.batch / params.n, noiseMultiplier: params.sigma };
-			const curve = withoutReplacementRdp(batch, "replaceOne", LIBRARY_ORDERS).map((r) => r * params.steps);
+			const curve = withoutReplacementRdp(batch, LIBRARY_ORDERS).map((r) => r * params.steps);
 			const { epsilon } = epsilonFromRdp(curve, params.delta, LIBRARY_ORDERS);
 			expect(Math.abs(epsilon / expected.epsilon_rdp - 1), id).toBeLessThan(1e-9);
 		}
 	});
 
 	it("is refused where it proves nothing", () => {
-		const batch = { samplingFraction: 0.1, noiseMultiplier: 1 };
-		expect(() => withoutReplacementRdp(batch, "addRemove", [2])).toThrow(
-			expect.objectContaining({ code: "privacy.unsupported_event" }),
-		);
 		for (const bad of [
 			{ samplingFraction: 0, noiseMultiplier: 1 },
 			{ samplingFraction: 1.1, noiseMultiplier: 1 },
 			{ samplingFraction: 0.1, noiseMultiplier: 0 },
 		]) {
-			expect(() => withoutReplacementRdp(bad, "replaceOne", [2])).toThrow(
+			expect(() => withoutReplacementRdp(bad, [2])).toThrow(
 				expect.objectContaining({ code: "privacy.bad_event" }),
 			);
 		}

@@ -37,7 +37,7 @@ describe("repeat and select", () => {
 		>("repeat_and_select")) {
 			const shape = params.shape === "inf" ? "poisson" : params.shape;
 			const run = selfComposed(poissonSampled(params.q, gaussian(params.sigma)), params.steps);
-			const curve = curveOf(selection(run, params.mean, shape), "addRemove", LIBRARY_ORDERS);
+			const curve = curveOf(selection(run, params.mean, shape), LIBRARY_ORDERS);
 			const { epsilon } = epsilonFromRdp(curve, params.delta, LIBRARY_ORDERS);
 			expect(epsilon, id).toBeLessThanOrEqual(expected.epsilon * (1 + 1e-9));
 			expect(epsilon, id).toBeGreaterThan(expected.epsilon * (1 - 1e-4));
@@ -77,7 +77,7 @@ describe("repeat and select", () => {
 				list.reduce((sum, weight, i) => sum + weight * (1 - p) ** (i + 1), 0) / total;
 			const [a, b] = [none(truth), none(1 - truth)];
 			const orders = [1.5, 2, 5, 20];
-			const curve = curveOf(selection({ kind: "pureDp", epsilon }, mean, shape), "addRemove", LIBRARY_ORDERS);
+			const curve = curveOf(selection({ kind: "pureDp", epsilon }, mean, shape), LIBRARY_ORDERS);
 			for (const order of orders) {
 				const exact = Math.max(
 					Math.log(a ** order * b ** (1 - order) + (1 - a) ** order * (1 - b) ** (1 - order)),

@@ -69,20 +69,6 @@ describe("every mechanism's privacy-loss distribution", () => {
 			expect(pldDelta(selfComposed(step, 10), upper * (1 + 1e-6)).lower).toBeLessThanOrEqual(DELTA);
 			expect(pldDelta(selfComposed(step, 10), lower * (1 - 1e-6)).upper).toBeGreaterThanOrEqual(DELTA);
 		});
-
-		it(`${name}: costs no less when a record may be replaced`, () => {
-			const once = pldEpsilon(selfComposed(step, 3), DELTA).lower;
-			const supported = step.kind !== "poissonSampled" || step.event.kind === "gaussian";
-			if (supported) {
-				const { lower, upper } = pldEpsilon(selfComposed(step, 3), DELTA, { adjacency: "replaceOne" });
-				expect(upper).toBeGreaterThanOrEqual(once);
-				expect(lower).toBeLessThanOrEqual(upper);
-			} else {
-				expect(() => pldEpsilon(step, DELTA, { adjacency: "replaceOne" })).toThrow(
-					expect.objectContaining({ code: "privacy.unsupported_event" }),
-				);
-			}
-		});
 	}
 
 	it("falls with noise, grows with the sampling probability", () => {
