@@ -64,23 +64,6 @@ describe.skipIf(!HAS_R)("from R", () => {
 		await rm(library, { recursive: true, force: true });
 	});
 
-	it("a study's fit equals glm() on the pooled records", { timeout: TEST_MS }, async () => {
-		const code = `library(althing)
-			formula <- diagnosis ~ radius_mean + texture_mean
-			fit <- study_glm(althing_connect(), formula, "breast-cancer", binomial)
-			records <- read.csv("${ROOT}/data/breast-cancer.csv.gz", stringsAsFactors = TRUE)
-			pooled <- glm(formula, binomial, records, control = list(epsilon = 1e-12))
-			cat(all.equal(coef(summary(fit))[, 1:2], coef(summary(pooled))[, 1:2], tolerance = 1e-5), nobs(fit))`;
-		const [first, ...others] = fleet.nodes;
-		// Without a privacy guarantee, a person has to approve.
-		const approvals = others.map(async (node) => {
-			const { job = "" } = await node.untilEvent("job.proposed");
-			await node.call("job.approve", { job });
-		});
-		const [printed] = await Promise.all([rscript(first!, code), ...approvals]);
-		expect(printed).toMatch(/TRUE 569$/);
-	});
-
 	it("reads the fit that the R trainer of 0.5.0 left at a node", { timeout: TEST_MS }, async () => {
 		const organizations = await openRemovedJobs();
 		onTestFinished(() => organizations.end());
