@@ -68,7 +68,6 @@ function field(words: 1 | 2, bits: number): string {
 		"multiplyMatrices 4 4 4",
 		"splitBits 4 5 4",
 		"shiftRight 16 7",
-		"toDoubles 16",
 		write(left, doubles(16, 2 ** 50)),
 		"fromDoubles 16",
 		write(left, Int32Array.of(3, 0, 5, -1)),

@@ -967,28 +967,4 @@
       (i64.store offset=294920 (local.get $to) (i64.shr_u (local.get $sign) (i64.const 1)))
       (local.set $to (i32.add (local.get $to) (i32.const 16)))
       (local.set $at (i32.add (local.get $at) (i32.const 8)))
-      (br_if $next (i32.lt_u (local.get $at) (local.get $end)))))
-
-  ;; total = doubles nearest to left, a word each, elements above p / 2 as negative
-  (func (export "toDoubles") (param $count i32)
-    (local $at i32) (local $end i32) (local $from i32) (local $high i64) (local $sign i64)
-    (local.set $end (i32.shl (local.get $count) (i32.const 3)))
-    (loop $next
-      (local.set $high (i64.load offset=8 (local.get $from)))
-      ;; The other bits of an element are p less it.
-      (local.set $sign (i64.sub (i64.const 0) (i64.shr_u (local.get $high) (i64.const 62))))
-      (f64.store offset=294912 (local.get $at)
-        (f64.mul
-          (f64.add
-            (f64.mul
-              (f64.convert_i64_u
-                (i64.and
-                  (i64.xor (local.get $high) (local.get $sign))
-                  (i64.const 0x7fffffffffffffff)))
-              (f64.const 18446744073709551616))
-            (f64.convert_i64_u (i64.xor (i64.load (local.get $from)) (local.get $sign))))
-          ;; 1 or -1
-          (f64.convert_i64_s (i64.or (local.get $sign) (i64.const 1)))))
-      (local.set $from (i32.add (local.get $from) (i32.const 16)))
-      (local.set $at (i32.add (local.get $at) (i32.const 8)))
       (br_if $next (i32.lt_u (local.get $at) (local.get $end))))))

@@ -326,20 +326,4 @@
           (i64.sub (local.get $value) (i64.shr_u (local.get $value) (i64.const 63)))
           (i64.const 0x1fffffffffffffff)))
       (local.set $at (i32.add (local.get $at) (i32.const 8)))
-      (br_if $next (i32.lt_u (local.get $at) (local.get $end)))))
-
-  ;; total = doubles nearest to left, elements above p / 2 as negative
-  (func (export "toDoubles") (param $count i32)
-    (local $at i32) (local $end i32) (local $value i64)
-    (local.set $end (i32.shl (local.get $count) (i32.const 3)))
-    (loop $next
-      (local.set $value (i64.load (local.get $at)))
-      (f64.store offset=294912 (local.get $at)
-        (f64.convert_i64_s
-          (i64.sub
-            (local.get $value)
-            (i64.and
-              (i64.sub (i64.const 0) (i64.shr_u (local.get $value) (i64.const 60)))
-              (i64.const 0x1fffffffffffffff)))))
-      (local.set $at (i32.add (local.get $at) (i32.const 8)))
       (br_if $next (i32.lt_u (local.get $at) (local.get $end))))))

@@ -12,12 +12,12 @@ export function wordCount(length: number, modulusBits: number): number {
 	return modulusBits === WIDE_BITS ? 2 * length : length;
 }
 
-/** Adds `sign` times `words` to `total` in place, mod 2^64. */
-export function addWide(total: Uint32Array, words: Uint32Array, sign: 1 | -1 = 1): void {
+/** Adds `words` to `total` in place, mod 2^64. */
+export function addWide(total: Uint32Array, words: Uint32Array): void {
 	for (let i = 0; i < words.length; i += 2) {
-		const low = total[i]! + sign * words[i]!;
+		const low = total[i]! + words[i]!;
 		total[i] = low;
-		total[i + 1] = total[i + 1]! + sign * words[i + 1]! + Math.floor(low / WORD);
+		total[i + 1] = total[i + 1]! + words[i + 1]! + Math.floor(low / WORD);
 	}
 }
 

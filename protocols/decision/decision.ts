@@ -26,7 +26,7 @@
  * messages and validates values. README.md has the full arguments, and docs/reference/protocol/consensus.md
  * has the rules and the differences from the paper.
  */
-import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
+import { fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { Fault } from "../contract.ts";
 import { type Electorate, type QuorumRule, quorumOfAll } from "./electorate.ts";
@@ -253,16 +253,6 @@ export class Decision {
 	get notarized(): Uint8Array | undefined {
 		const statement = this.state.notarized.get(Math.max(...this.state.notarized.keys()))?.statement;
 		return statement && "value" in statement ? statement.value : undefined;
-	}
-
-	/** Returns the members known to have voted for a value in any iteration. They hold its content. */
-	votersFor(value: Uint8Array): PeerId[] {
-		const voters = new Set<PeerId>();
-		for (const tallies of this.state.heard.values())
-			for (const { statement, signatures } of tallies.values())
-				if (statement.kind === "vote" && equalBytes(statement.value, value))
-					for (const voter of signatures.keys()) voters.add(voter);
-		return [...voters];
 	}
 
 	/** The values that the current leader voted for. More than one proves equivocation. */

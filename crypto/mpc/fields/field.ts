@@ -35,7 +35,6 @@ interface Kernel {
 	shiftRight(count: number, shift: number): void;
 	countUnreduced(count: number): number;
 	fromDoubles(count: number): void;
-	toDoubles(count: number): void;
 }
 
 type PairOperation = "add" | "subtract" | "multiply";
@@ -441,19 +440,6 @@ export class Field {
 			elements.set(this.#total.subarray(0, some.length * this.words), at * this.words);
 		}
 		return elements;
-	}
-
-	/** Decodes fixed-point elements: centers them between -p / 2 and p / 2, and divides by `scale`. */
-	toFloat64(a: BigUint64Array, scale: number): Float64Array {
-		const kernel = this.#start();
-		const numbers = new BigUint64Array(this.lengthOf(a));
-		for (let at = 0; at < a.length; at += LEFT_WORDS) {
-			const some = a.subarray(at, at + LEFT_WORDS);
-			this.#left.set(some);
-			kernel.toDoubles(this.lengthOf(some));
-			numbers.set(this.#total.subarray(0, this.lengthOf(some)), at / this.words);
-		}
-		return new Float64Array(numbers.buffer).map((value) => value / scale);
 	}
 
 	/** Returns the number of elements in a vector. */

@@ -140,20 +140,6 @@ function maskParameters(
 	return undefined;
 }
 
-/**
- * Returns the mask degree that would suffice if dropouts were independent of the graph (S2 of Bell et al., at
- * 2^-41). For comparison only, because a corrupt coordinator chooses the dropouts.
- */
-export function mateCountAgainstChance({ members, corruption, dropped }: CohortAssumptions): number {
-	const bad = corruption + dropped;
-	for (let mates = 2; mates < members - 1; mates += 2) {
-		const cuts = BigInt(members) * BigInt(Math.max(members - mates - 1, 1));
-		if ((cuts * binomial(bad, mates)) << BigInt(SECURITY_BITS + 1) < 2n * binomial(members, mates))
-			return mates;
-	}
-	return members - 1;
-}
-
 type Ratio = readonly [numerator: number, denominator: number];
 
 /**

@@ -127,14 +127,6 @@ export class Contributor {
 		this.#held = new HeldShares(context.graph.holdersOf(context.self).length);
 	}
 
-	/**
-	 * Whether the session expects this node: it may contribute and, in a buffered round, it is on the roster.
-	 */
-	get invited(): boolean {
-		const { selected, self, config } = this.#context;
-		return selected.includes(self) && (config.buffer === undefined || this.#roster !== undefined);
-	}
-
 	/** The root of the roster that this node was shown. */
 	get rosterRoot(): Uint8Array | undefined {
 		return this.#roster?.rosterRoot;

@@ -94,11 +94,6 @@ export class UnmaskingCollector {
 	connectionLost(out: Outbox): void {
 		this.#phases.advance(out);
 	}
-
-	/** Stops collecting. Members that still need the outcome can ask any participant. */
-	end(out: Outbox): void {
-		this.#phases.end(undefined, out);
-	}
 }
 
 /** Asks one member after another for the outcome. */

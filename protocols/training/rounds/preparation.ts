@@ -25,10 +25,6 @@ export class Preparation {
 		return this.#ready;
 	}
 
-	get handedOver(): boolean {
-		return this.#handedOver;
-	}
-
 	/**
 	 * Starts training from the round's checkpoint, unless an update is in progress or ready.
 	 * @param oldestVersion the round's limit for this node. After a restart, it also rules out a version that

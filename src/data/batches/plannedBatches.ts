@@ -73,11 +73,6 @@ export class PlannedBatches {
 		return this.#members[step - this.first] !== undefined;
 	}
 
-	/** Whether no batch of this step or a later one is left. */
-	exhaustedFrom(step: number): boolean {
-		return this.#members.every((members, i) => members === undefined || this.first + i < step);
-	}
-
 	/** Removes and returns a step's batch, so that it cannot be reused. */
 	take(step: number): Rows | undefined {
 		const members = this.#members[step - this.first];

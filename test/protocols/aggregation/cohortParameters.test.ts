@@ -1,10 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import {
-	cohortParameters,
-	custodyParameters,
-	mateCountAgainstChance,
-} from "#protocols/aggregation/cohort/cohortParameters.ts";
+import { cohortParameters, custodyParameters } from "#protocols/aggregation/cohort/cohortParameters.ts";
 import { MAX_COMPLETE_COHORT } from "#protocols/aggregation/wire/limits.ts";
 
 interface Reference {
@@ -13,7 +9,6 @@ interface Reference {
 	readonly dropped: number;
 	readonly holders: number | undefined;
 	readonly threshold: number | undefined;
-	readonly mates: number;
 }
 
 /** Rows of the first table: |n|gamma|delta|f|drop|CERT|LOCAL|km|q|...|. */
@@ -29,7 +24,6 @@ function referenceRows(): Reference[] {
 			dropped: Number(cells[4]),
 			holders: custody ? Number(custody[1]) : undefined,
 			threshold: custody ? Number(custody[2]) : undefined,
-			mates: Number(cells[7]),
 		};
 	});
 }
@@ -49,7 +43,6 @@ describe("the parameters of a cohort", () => {
 					row.threshold,
 				]);
 			}
-			expect(mateCountAgainstChance(row)).toBe(row.mates);
 		}
 	});
 

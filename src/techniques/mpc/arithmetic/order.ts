@@ -70,22 +70,3 @@ export function marked(x: Numbers, n: number): Bits {
 		);
 	return passedAt(0).minus(passedAt(1)).within(0, 1);
 }
-
-/**
- * Returns order statistics of each group, such as the minimum or median. Rounds: two comparisons, plus 1.
- * Openings: those of {@link ranks} and {@link marked}, plus 1 per result.
- * @param places zero-based ranks
- */
-export function atRanks(x: Numbers, n: number, places: readonly number[]): Numbers {
-	const marks = marked(ranks(x, n), n);
-	const each = Array.from({ length: n }, (_, i) => i);
-	const shape = { rows: places.length, inner: n, columns: 1 };
-	return Numbers.join(
-		Array.from({ length: x.length / n }, (_, group) => {
-			const chosen = marks.at(places.flatMap((place) => each.map((i) => (group * n + i) * n + place)));
-			const { circuit, vector, fraction } = chosen.matrixTimes(x.slice(group * n, (group + 1) * n), shape);
-			// Exactly one mark per rank is 1, so each result is one of the inputs.
-			return new Numbers(circuit, vector, fraction, x.range);
-		}),
-	);
-}

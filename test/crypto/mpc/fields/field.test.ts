@@ -190,12 +190,9 @@ describe("the fields of computing on shares", () => {
 			const numbers = Float64Array.of(0, 1.5, -1.5, -0.25, 1e9, -1e9, 3 * 2 ** -16, -(2 ** -16));
 			const elements = of.fromFloat64(numbers, 2 ** 16);
 			expect(of.toIntegers(elements)).toEqual([...numbers].map((value) => BigInt(value * 2 ** 16)));
-			expect([...of.toFloat64(elements, 2 ** 16)]).toEqual([...numbers]);
 			for (const bad of [Number.NaN, Number.POSITIVE_INFINITY, 2 ** 50])
 				expect(() => of.fromFloat64(Float64Array.of(1, bad), 2 ** 16)).toThrow(/must be below/);
 		}
-		const large = FIELDS.p127.fromIntegers([2n ** 100n, -(2n ** 100n)]);
-		expect([...FIELDS.p127.toFloat64(large, 1)]).toEqual([2 ** 100, -(2 ** 100)]);
 	});
 
 	test("take elements for integers: their bits, and what is left of them when they are shifted", async () => {

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { atRanks, marked, ranks } from "#src/techniques/mpc/arithmetic/order.ts";
+import { marked, ranks } from "#src/techniques/mpc/arithmetic/order.ts";
 import { prefixProducts, prefixSums } from "#src/techniques/mpc/arithmetic/prefixes.ts";
 import { SIGMOID_RANGE, sigmoid, WIDE_RANGE, wideSigmoid } from "#src/techniques/mpc/arithmetic/sigmoid.ts";
 import { sampleSize } from "#test/sampleSize.ts";
@@ -27,7 +27,7 @@ const groups = fc.integer({ min: 1, max: 9 }).chain((n) =>
 const range = { least: -128n, largest: 127n };
 
 describe("order", () => {
-	it("ranks the numbers of each group, and puts them in order", async () => {
+	it("ranks the numbers of each group", async () => {
 		await fc.assert(
 			fc.property(groups, fc.nat(), ([n, rows], seed) => {
 				const given = [{ values: rows.flat(), range }];
@@ -37,10 +37,6 @@ describe("order", () => {
 					for (const [i, value] of row.entries()) inOrder[Number(placed[group * n + i])] = value;
 					expect(inOrder).toEqual(row.toSorted(byValue));
 				}
-				const places = Array.from({ length: n }, (_, i) => i);
-				expect(run(given, (x) => atRanks(x, n, places), seed).result).toEqual(
-					rows.flatMap((row) => row.toSorted(byValue)),
-				);
 			}),
 			{ numRuns: sampleSize(40) },
 		);
@@ -48,7 +44,7 @@ describe("order", () => {
 
 	it("takes as many rounds for fifty numbers as for five", () => {
 		const rounds = (n: number) =>
-			run([{ values: new Array<bigint>(n).fill(0n), range }], (x) => atRanks(x, n, [n >> 1])).rounds;
+			run([{ values: new Array<bigint>(n).fill(0n), range }], (x) => ranks(x, n)).rounds;
 		expect(rounds(50)).toBeLessThanOrEqual(rounds(5) + 1);
 	});
 
