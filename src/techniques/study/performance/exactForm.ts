@@ -7,7 +7,7 @@ import type {
 } from "#src/learning/performance/pooled/result.ts";
 import type { PooledSettings } from "#src/learning/performance/pooled/settings.ts";
 import { measureOwnSite, readSiteRows, siteRowLength } from "#src/learning/performance/pooled/sites.ts";
-import type { GroupedRows, PooledSteps } from "#src/learning/performance/pooled/sums.ts";
+import type { GroupedRows } from "#src/learning/performance/pooled/sums.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import { pastGuards } from "../contract/composition.ts";
 import type { Finding } from "../contract/finding.ts";
@@ -23,9 +23,8 @@ import {
 } from "./evaluation.ts";
 import { performanceFindings } from "./findings.ts";
 import type { PerformanceSpec } from "./keys.ts";
+import { overTables, type ReadRows } from "./overTables.ts";
 import type { GroupFigures, ModelPerformance, SiteFigures } from "./result.ts";
-
-type ReadRows = (table: StudyTable) => GroupedRows;
 
 /** @throws AlthingError `job.invalid` */
 export function buildExactPerformance(
@@ -66,15 +65,6 @@ export function buildExactPerformance(
 			};
 		},
 	};
-}
-
-function* overTables<Result>(steps: PooledSteps<Result>, readRows: ReadRows): Steps<ExactSum, Result> {
-	let step = steps.next();
-	while (!step.done) {
-		const { name, length, spans, local } = step.value;
-		step = steps.next(yield { name, length, span: spans, local: (table) => local(readRows(table)) });
-	}
-	return step.value;
 }
 
 function explainRefusal(

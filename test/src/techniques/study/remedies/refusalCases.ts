@@ -377,7 +377,6 @@ const ASSUMED: readonly (readonly [...Row, facts: object])[] = [
 	["failed/totals", glm("y ~ x + z"), to("y ~ x"), TABLE, {}],
 	["imputed_outside", IMPUTING, CHANGED, TABLE, {}],
 	["unsupported/streamed_persons", IMPUTING, CHANGED, TABLE, {}],
-	["unsupported/fixed_sweeps", IMPUTING, CHANGED, TABLE, {}],
 	...[
 		"no_weights",
 		"overflow/sum",

@@ -13,7 +13,7 @@ export type Numbers = Record<string, number[]>;
 export const references: {
 	metaAnalysis: Record<string, Record<string, Numbers>>;
 	validation: Record<string, { apparent: Numbers; crossValidated: Numbers; sites: Numbers[] }>;
-} = JSON.parse(read("sites.json").toString());
+} = { ...JSON.parse(String(read("sites.json"))), validation: JSON.parse(String(read("validation.json"))) };
 
 const [header, ...rows] = gunzipSync(read("rotterdam.csv.gz"))
 	.toString()
