@@ -202,9 +202,6 @@ export const jobDetail = jobSummary.extend({
 	 * statement as it was at that time.
 	 */
 	disclosure: statedDisclosureSchema.optional(),
-	disclosureCorrection: z
-		.object({ message: z.string(), changes: z.array(z.string()), disclosure: statedDisclosureSchema })
-		.optional(),
 	earlierVersion: z
 		.string()
 		.optional()

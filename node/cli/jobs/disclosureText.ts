@@ -31,13 +31,6 @@ export function disclosureBlocks(stated: StatedDisclosure | undefined, out: Outp
 	];
 }
 
-/** Formats a later version's correction to the statement that was approved. */
-export function correctionBlocks(correction: JobDetail["disclosureCorrection"], out: Output): string[] {
-	if (correction === undefined) return [];
-	const changes = correction.changes.map((change, at): [string, string] => [`  ${at + 1}`, change]);
-	return [[out.colors.bold("Correction"), printable(correction.message), fields(changes)].join("\n")];
-}
-
 function itemFields({ what, details = [], to, assumes }: StatedItem): [string, string][] {
 	const lines: [string, string][] = [
 		["  what", what],
@@ -49,10 +42,9 @@ function itemFields({ what, details = [], to, assumes }: StatedItem): [string, s
 
 /** Whether a job reveals anything without differential privacy. */
 export function revealsExactly(
-	job: Pick<JobDetail, "promise" | "disclosure" | "disclosureCorrection">,
+	job: Pick<JobDetail, "promise" | "disclosure">,
 ): boolean {
-	const statements = [job.disclosure, job.disclosureCorrection?.disclosure];
-	return job.promise === undefined || statements.flatMap(exactStated).length > 0;
+	return job.promise === undefined || exactStated(job.disclosure).length > 0;
 }
 
 /**
