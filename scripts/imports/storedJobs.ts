@@ -5,12 +5,12 @@ import { contains, under } from "./paths.ts";
 const STORED = "src/jobs/stored/";
 
 /** The code that opens an earlier release's store. */
-const MIGRATION = under("node/", "store/ backup/");
+const MIGRATION = under("node/", "store/ backup/ jobs/state/jobStates");
 
 /** The code that shows or exports a finished result. */
 const DISPLAY = [
 	...under("node/", "jobs/status/ jobs/reporting/ jobs/state/memberAnswers monitoring/advisories"),
-	...under("node/models/", "card fits/fitCard storedMetrics trainedReport/development"),
+	...under("node/models/", "card cost/fileTrainings fits/fitCard storedMetrics trainedReport/development"),
 	"src/techniques/psi/disclosure.ts",
 	...under(
 		"src/techniques/study/",

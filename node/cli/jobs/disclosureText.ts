@@ -41,9 +41,7 @@ function itemFields({ what, details = [], to, assumes }: StatedItem): [string, s
 }
 
 /** Whether a job reveals anything without differential privacy. */
-export function revealsExactly(
-	job: Pick<JobDetail, "promise" | "disclosure">,
-): boolean {
+export function revealsExactly(job: Pick<JobDetail, "promise" | "disclosure">): boolean {
 	return job.promise === undefined || exactStated(job.disclosure).length > 0;
 }
 

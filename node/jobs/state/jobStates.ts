@@ -1,12 +1,12 @@
 /** Stores each job's state at this node across restarts. */
 
 import { z } from "zod";
+import { isMissedReason } from "#src/jobs/stored/missedReason.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import { type JobState, jobState } from "../../api/jobs/jobs.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { ClosedJobs } from "./closedJobs.ts";
-import { isMissedReason } from "./released/missedReason.ts";
 
 const storedSchema = z.strictObject({
 	state: jobState,

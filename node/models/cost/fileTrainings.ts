@@ -2,9 +2,9 @@
 import { z } from "zod";
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
+import { readDescribedTerms } from "#src/jobs/stored/describedTerms.ts";
 import { type Collection, defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
-import { readDescribedTerms } from "./released/describedTerms.ts";
 
 const termsSchema = z.strictObject({
 	/** The limit of the whole command. */
