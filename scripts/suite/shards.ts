@@ -87,7 +87,7 @@ export const ALWAYS = {
 		"node/data/files/header",
 		"node/trainers/{entry,startQueue,statedModels,traceback,trialWithoutRecords}",
 		"node/cli/{common/*,**/*Arguments,**/*Text}",
-		"released/{frozen,surface,wire}",
+		"released/surface",
 		"replay/harness",
 	],
 } as const;

@@ -1,8 +1,8 @@
 /** No code looks for words in our own messages, so that they can be reworded. Use a code and facts instead. */
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { findMessageMatches } from "./frozen/matching.ts";
-import { writeTree } from "./frozen/writeTree.ts";
+import { findMessageMatches } from "./sourceText/matching.ts";
+import { writeTree } from "./sourceText/writeTree.ts";
 
 /** The number of searches that each file may have. */
 const ALLOWED: Readonly<Record<string, number>> = {

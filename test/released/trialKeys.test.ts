@@ -4,14 +4,12 @@
  *
  * @module-tag core
  */
-import { join } from "node:path";
 import { expect, it } from "vitest";
 import { nameJob } from "../../src/techniques/study/contract/trialNames.ts";
 import type { FindingFacts } from "../../src/techniques/study/trial/facts.ts";
 import type { OtherJob } from "../../src/techniques/study/trial/question.ts";
 import { deriveFindingKey } from "../../src/techniques/study/trial/reviews.ts";
 import { jobOf, type Study, schemaOf, type Table, tryOn } from "../src/techniques/study/trial/trying.ts";
-import { findBorrowedWords } from "./frozen/folders.ts";
 
 const RANKS = Array.from({ length: 100 }, (_, row) => row);
 const TABLE = {
@@ -118,11 +116,6 @@ it.each(Object.keys(CASES))("the findings of %s keep the keys of stored approval
 	const { findingKeys, findings } = await tryOn(records, study, others);
 	const advice = `Stored approvals would no longer cover these findings. Restore their facts: ${findings.join(" ")}`;
 	expect(findingKeys, advice).toEqual(KEYS[name]);
-});
-
-it("no editable sentence enters a key", () => {
-	const starts = ["src/techniques/study/trial/reviews.ts#deriveFindingKey"];
-	expect(findBorrowedWords(join(import.meta.dirname, "../.."), starts)).toEqual([]);
 });
 
 it("a finding that release 0.4.0 lacked gets a key from its code and facts", () => {

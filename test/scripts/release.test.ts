@@ -135,14 +135,14 @@ describe.skipIf(!isInstalled("git"))("the commit", () => {
 
 describe("the previous release", () => {
 	it("needs its records", () => {
-		expect(() => requireRecords(ROOT, "d6ae07fd2")).not.toThrow();
+		expect(() => requireRecords(ROOT, "e17b3432b")).not.toThrow();
 		expect(() => requireRecords(ROOT, "0123abcd9")).toThrow(/0123abcd\/surface.json.*commits.ts/s);
 	});
 
 	it("needs every one of them", () => {
 		const missing = () => requireRecords(ROOT, "50e6a5ce");
 		expect(missing).toThrow(/50e6a5ce\/studies.json.br.*predictions.json/s);
-		expect(missing).not.toThrow(/surface|commits/);
+		expect(missing).not.toThrow(/organizations|commits/);
 	});
 
 	it.skipIf(!isInstalled("git"))("must be a commit of the version before this one", () => {

@@ -6,7 +6,13 @@ import { expect, it } from "vitest";
 import { everyCommand } from "#node/cli/common/commandTree.ts";
 import { buildProgram } from "#node/cli/main.ts";
 import { USAGE } from "#testnet/options.ts";
-import { isFrozen, parseSource, readText, type SyntaxNode, walk } from "../../released/frozen/syntax.ts";
+import {
+	hasFixedText,
+	parseSource,
+	readText,
+	type SyntaxNode,
+	walk,
+} from "../../released/sourceText/syntax.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const FLAG = /(?<![\w-])--[a-z][a-z\d-]*(?![\w…-])/g;
@@ -99,7 +105,7 @@ function findUnknownWords(text: string): string[] {
 it("messages quote only commands and flags that exist", { tags: "supplement" }, () => {
 	const files = globSync("{node,src,testnet}/**/*.ts", { cwd: ROOT }).filter(
 		(file) =>
-			!isFrozen(file) && /althing |--[a-z]|formatCommand/.test(readFileSync(join(ROOT, file), "utf8")),
+			!hasFixedText(file) && /althing |--[a-z]|formatCommand/.test(readFileSync(join(ROOT, file), "utf8")),
 	);
 	expect(files.length).toBeGreaterThan(200);
 

@@ -75,6 +75,8 @@ async function readModel(client: RpcClient, job: string, read: Reader): Promise<
 
 	if (model.records === undefined) return;
 	const columns = listInputs(model.records as unknown as Schema);
+	if (columns.length === 0) return;
+
 	const predict = (rows: Cell[][]) => {
 		const name = (cells: Cell[]) => Object.fromEntries(columns.map(({ name }, at) => [name, cells[at]!]));
 		return client.call("model.predict", { job, rows: columns[0]?.name ? rows.map(name) : rows });

@@ -1,7 +1,7 @@
 /** Finds the code that looks for fixed words in a message. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { isFrozen, listSources, parseSource, readText, type SyntaxNode, walk } from "./syntax.ts";
+import { hasFixedText, listSources, parseSource, readText, type SyntaxNode, walk } from "./syntax.ts";
 
 const MESSAGE_NAME = /(?:message|reason|warning|notice|sentence|remedy|refusal|\bwhat|\bwhy)s?$/i;
 const SEARCH =
@@ -14,14 +14,14 @@ const SDK_SEARCH =
 	/(?:message|reason|warning|notice)\W{0,2}\.(?:starts|ends)with\(["']|["'][^"']*[a-z]{3}[^"']*["'] (?:not )?in [\w.["']*(?:message|reason)|(?:re\.\w+|grepl|g?sub|regexpr|regexec)\(r?"[^"]*[a-z]{3}.*[ ,$](?:message|reason)\b|(?:starts|ends)With\([\w$]*(?:message|reason), "/;
 
 /**
- * Lists the searches outside the frozen folders whose subject is named like a message, and whose pattern has a word in
+ * Lists the searches outside the files with fixed text whose subject is named like a message, and whose pattern has a word in
  * a literal or in a regular expression of the same file. It does not follow a message into a variable of another name.
  * @returns the lines of code by file
  */
 export function findMessageMatches(root: string): Record<string, string[]> {
 	const matches: Record<string, string[]> = {};
 	for (const file of listSources(root, "**/*.{ts,tsx,py,R}")) {
-		if (isFrozen(file) || /\/tests\//.test(file)) continue;
+		if (hasFixedText(file) || /\/tests\//.test(file)) continue;
 		const code = readFileSync(join(root, file), "utf8");
 		let found: string[] = [];
 		if (!/\.tsx?$/.test(file)) found = code.split("\n").filter((line) => SDK_SEARCH.test(line));

@@ -5,7 +5,7 @@ import { onTestFinished } from "vitest";
 
 /** Writes files to a temporary folder that lasts until the test ends, and returns its path. */
 export function writeTree(files: Record<string, string>): string {
-	const root = mkdtempSync(join(tmpdir(), "althing-frozen-"));
+	const root = mkdtempSync(join(tmpdir(), "althing-sources-"));
 	onTestFinished(() => rmSync(root, { recursive: true }));
 	for (const [path, text] of Object.entries(files)) {
 		mkdirSync(dirname(join(root, path)), { recursive: true });

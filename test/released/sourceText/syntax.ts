@@ -15,8 +15,9 @@ export function listSources(root: string, pattern: string): string[] {
 		.sort();
 }
 
-export function isFrozen(file: string): boolean {
-	return file.includes("/released/");
+/** Whether a file writes signed text, or reads the text that an earlier release stored. */
+export function hasFixedText(file: string): boolean {
+	return file.includes("/released/") || file.startsWith("src/jobs/stored/");
 }
 
 export function parseSource(root: string, file: string): SyntaxNode {
