@@ -38,6 +38,8 @@ export function pngOf(chart: SvgNode, glyphs: Glyphs, scale: number): Buffer {
 		canvas.restore();
 	}
 
+	// The library samples a row of pixels at its upper edge instead of its middle.
+	canvas.translate(0, -0.5);
 	canvas.scale(scale, scale);
 	// The first two are the title and the white background, which would take most of the time to paint.
 	for (const child of chart.children.slice(2)) draw(child, true);

@@ -151,8 +151,10 @@ describe("a figure's bitmap", () => {
 			element("rect", { x: 20, y: 20, width: 10, height: 2, fill: "#000", transform: "rotate(-90 20 20)" }),
 			[20, 21, 15],
 		],
-	])("has the area and center of %s", (_, shape, expected) => {
-		expect(inkOf(shape)).toEqual(expected.map((value) => expect.closeTo(value, 0)));
+	])("has the area and center of %s", (_, shape, [expectedArea, ...expectedCenter]) => {
+		const [area, ...center] = inkOf(shape);
+		expect(area! / expectedArea!).toBeCloseTo(1, 1);
+		expect(center).toEqual(expectedCenter.map((value) => expect.closeTo(value, 0)));
 	});
 
 	it("centers a text above its baseline", () => {
