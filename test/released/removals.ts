@@ -8,8 +8,11 @@ export const REMOVALS: readonly RegExp[] = [
 	/^error psi\.(unplaced|wrong_claim|wrong_transfer) is gone$/,
 	// One notice has replaced the advisories.
 	/^advisory\.list answers advisories\[\] (kind|severity|unchecked|results\[\] (kind|verdict|cause|unknown)) /,
+	/^job\.show answers disclosureCorrection is gone$/,
 	// All members speak one protocol version.
 	/^peer\.test answers members\[\] untested is no longer older_release$/,
+	// Studies have one revision.
+	/^error study\.unreleased_finding is gone$/,
 	// A fit's formula is an ordinary one.
 	/^R S3method\(.*,althing_formula(_text)?\) is gone$/,
 	// These are keys of job files, which the recording took for error codes. The keys remain.
