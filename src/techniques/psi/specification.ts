@@ -223,7 +223,7 @@ export type PsiJob = z.infer<typeof psiJobSchema>;
  * @param where names the job in errors
  * @throws AlthingError `job.invalid`
  */
-export function refuseRemovedProtocol({ protocol }: PsiJob, where = "job"): undefined {
+export function refuseRemovedProtocol({ protocol }: PsiJob, where = "job"): void {
 	if (protocol !== "oblivious_transfer") return;
 	throw new AlthingError(
 		"job.invalid",
