@@ -3,5 +3,3 @@
  * link only if theirs are equal. Raise it once in each release that changes any of these.
  */
 export const PROTOCOL_VERSION = 5;
-
-export const SPOKEN = { capabilities: [] as string[] };

@@ -31,6 +31,7 @@ async function examined(
 		federation: {
 			chain: founder?.machine.chain,
 			brokenLinks: () => [],
+			listUpgrades: () => [],
 			network: {
 				status,
 				peers: () => peers,

@@ -13,7 +13,8 @@ function complainAt(cohort: CohortSimulation, atMs: (sharesSentMs: number) => nu
 	const from = cohort.peer(CHEATER);
 	corrupt(cohort, CHEATER, "ack", () => null);
 	simulation.intercept(({ to, message }, nowMs) => {
-		if (to !== from || message.kind !== "shares" || nowMs > 1000) return undefined;
+		if (message.kind !== "shares" && message.kind !== "shareList") return undefined;
+		if (to !== from || nowMs > 1000) return undefined;
 		const { sid, iteration } = message;
 		const complaints = complaintsAbout(cohort, CHEATER, sid);
 		const ack = { kind: "ack", sid, complaints, iteration } as const;

@@ -102,7 +102,7 @@ test("a cohort of more than 64 gets its small requests at once, and sums exactly
 	const answered = new Set<string>();
 	let most = 0;
 	cohort.simulation.intercept(({ from, to, message }) => {
-		if (message.kind === "shares" && !answered.has(to)) most = Math.max(most, awaited.add(to).size);
+		if (message.kind === "shareList" && !answered.has(to)) most = Math.max(most, awaited.add(to).size);
 		if (message.kind !== "ack") return undefined;
 		if (silent.includes(cohort.peers.indexOf(from))) return [];
 		answered.add(from);
