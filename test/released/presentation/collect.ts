@@ -46,7 +46,8 @@ export async function collectReadings(organizations: ReleasedOrganizations): Pro
 			return lasting;
 		});
 	}
-	return readings;
+	// The stores are unpacked into a new folder each time.
+	return JSON.parse(JSON.stringify(readings).replaceAll(organizations.path("."), "/unpacked"));
 }
 
 type Reader = (name: string, ask: () => Promise<unknown>) => Promise<void>;
