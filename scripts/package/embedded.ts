@@ -262,6 +262,13 @@ const HOSTS: Readonly<Record<string, Host>> = {
 			},
 		],
 	},
+	pureimage: {
+		reviewed: ["0.4.20"],
+		libraries: (folder) => [
+			...["opentype.js", "pngjs"].map((name) => inlined(name, "MIT", folder)),
+			inlined("jpeg-js", "BSD-3-Clause", folder),
+		],
+	},
 	yauzl: {
 		reviewed: ["3.4.0"],
 		libraries: () => [copied("buffer-crc32", "MIT", "0.2.13"), copied("fd-slicer", "MIT")],

@@ -30,7 +30,6 @@ export interface LocalJob<Spec extends Specification = Specification, Plan = unk
 	readonly withholdsLeftOutRow?: boolean;
 	/** This node's secret 32-byte key for the train/test split. */
 	readonly splitKey: Uint8Array;
-	readonly backend?: "onnx";
 	readonly threads: number;
 }
 

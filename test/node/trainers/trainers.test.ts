@@ -79,7 +79,6 @@ function siteJobOf({ spec, plan }: ReturnType<typeof jobOf>, jobId = "job"): Loc
 		description: spec.data.description,
 		submitted: false,
 		splitKey: new Uint8Array(32),
-		backend: "onnx",
 		threads: 1,
 	};
 }
