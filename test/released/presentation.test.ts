@@ -25,6 +25,13 @@ it("a reworded reading loses nothing, but a changed cell or a missing notice doe
 	]);
 });
 
+it("the notice of an earlier version does not stand in for a lost one", () => {
+	const message = "Run it again.";
+	const upgraded = { notices: [message], codedNotices: [{ code: "job.earlier_version", message }] };
+
+	expect(listLosses({ job: { notices: ["Counts are small."] } }, { job: upgraded })).toHaveLength(1);
+});
+
 describe.each(STORES)("the stores of %s", { timeout: TEST_MS }, (store) => {
 	const { readings: recorded, evidence } = readRecording(store);
 	let organizations: ReleasedOrganizations;

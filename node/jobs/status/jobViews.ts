@@ -11,10 +11,12 @@ import type { ShownProgress } from "#src/jobs/progress.ts";
 import { warningsField, warningsIn } from "#src/jobs/results/answerWarnings.ts";
 import { coverageSummary, coverageWarnings, coveredMembers } from "#src/jobs/results/coverage.ts";
 import type { ResultPart } from "#src/jobs/results/presentation.ts";
+import { warnOfSmallCounts } from "#src/jobs/stored/studies.ts";
 import { hasPlannedRing } from "#src/jobs/stored/trainings.ts";
 import { unitOf } from "#src/privacy/budget/units.ts";
 import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
 import { partOf } from "#src/techniques/study/held/studyPart.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import type { JsonObject, Role } from "../../api/common.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
@@ -272,7 +274,8 @@ export function noticesOf(
 		identifying.length === 0
 			? undefined
 			: `the job reads columns that the schema marks as identifying (${identifying.join(", ")}), and its exact sums can show their values more finely than the schema allows without a review${remedy}`;
-	const notices = [onPersons, onIdentifying].filter((notice) => notice !== undefined);
+	const onSmallCounts = spec.technique === "study" ? warnOfSmallCounts(spec as ResolvedStudyJob) : undefined;
+	const notices = [onPersons, onIdentifying, onSmallCounts].filter((notice) => notice !== undefined);
 	if (own?.safeHarbor !== true || traitsOf(spec).comparesKeys !== true) return notices;
 	return [
 		...notices,

@@ -20,6 +20,12 @@ export function describeEarlierStudy({ revision = 1, privacy }: StoredStudy) {
 	};
 }
 
+/** Returns the notice for a study whose stored answer holds small counts, which only its tables hide. */
+export function warnOfSmallCounts(study: StoredStudy): string | undefined {
+	if (!describeEarlierStudy(study)?.showedFewMissing) return undefined;
+	return "This study's answer can reveal counts below the smallest cell, such as those of missing values or of a small organization.";
+}
+
 /** The fields of an analysis's result that show which method computed it. */
 interface StoredResult {
 	readonly warnings: readonly { readonly code: string }[];

@@ -1,4 +1,5 @@
 /** Separates the data in a reading, which must last, from its words, which any release may change. */
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
 import type { Readings } from "./collect.ts";
 
 const NUMBER = /-?\d+(?:[.,]\d+)*(?:e[-+]?\d+)?/g;
@@ -34,7 +35,7 @@ function listFacts(name: string, reading: unknown): Map<string, unknown> {
 	if (typeof reading === "string") return listTableRows(name, reading);
 
 	const facts = new Map<string, unknown>();
-	for (const [path, value] of walk(reading, `${name} `)) {
+	for (const [path, value] of walk(omitVersionNotice(reading), `${name} `)) {
 		if (value === undefined) continue;
 		if (CAUTIONS.test(path.replace(/\[\d+\]$/, ""))) facts.set(path, "exists");
 		else if (/\.rows\[\d+\]\[\d+\]$/.test(path)) facts.set(path, keepNumbers(String(value)));
@@ -42,6 +43,18 @@ function listFacts(name: string, reading: unknown): Map<string, unknown> {
 		else if (typeof value !== "string" || !/\s/.test(value)) facts.set(path, value);
 	}
 	return facts;
+}
+
+/** Every job gets this notice after an upgrade, so it must not stand in for one that was lost. */
+function omitVersionNotice(reading: unknown): unknown {
+	const { notices, codedNotices } = reading as Pick<JobDetail, "notices" | "codedNotices">;
+	const added = codedNotices?.find(({ code }) => code === "job.earlier_version");
+	if (added === undefined) return reading;
+	return {
+		...(reading as object),
+		notices: notices?.filter((notice) => notice !== added.message),
+		codedNotices: codedNotices?.filter((notice) => notice !== added),
+	};
 }
 
 /** Returns the numbers in each row of a report's tables, whatever the row's position. Long cells are sentences. */
