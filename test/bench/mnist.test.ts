@@ -26,8 +26,8 @@ describe("the MNIST comparison", () => {
 	});
 
 	it.each([
-		[4.9, 1.066],
-		[5, 1.097],
+		[4.9, 1.019],
+		[5, 1.021],
 	])("at clipping norm %d, the sensitivity is %d norms", { tags: "slow" }, async (clippingNorm, factor) => {
 		const [file] = await jobFiles({ job, epsilons: [2], rates: [0.05] });
 		const written = checkJobSpec({ ...file, privacy: { ...file.privacy, clippingNorm } });

@@ -17,7 +17,11 @@ type Facts = Record<string, unknown>;
 const APP = flowerJob({
 	training: { algorithm: "fedavg", rounds: 2, metrics: { f1: [0, 1], loss: [0, 9] } },
 });
-const STEPPED = { ...APP, model: { ...APP.model, flower: undefined } } as ResolvedJobSpec;
+const STEPPED = {
+	...APP,
+	model: { ...APP.model, flower: undefined },
+	privacy: { mechanism: "distributed_gaussian" },
+} as ResolvedJobSpec;
 const EVALUATE = { kind: "evaluate" };
 const SUMS = { evaluated: 10, lossSum: 5, correct: 8 };
 const FIGURES = { evaluationLoss: 0.5, accuracy: 0.8, testRecords: 10 };

@@ -15,7 +15,7 @@ function jobAmong(members: number, minimumCohort: number) {
 function checkWithoutData(members: number) {
 	const draft = { ...jobAmong(members, 3), who: { participants: members }, plan: {}, notices: [] };
 	const judge = async () => ({ decision: "refuse", code: "policy.no_data", reason: "no dataset" });
-	return judgeDraft(draft as never, { judge, costOf: () => undefined } as never);
+	return judgeDraft(draft as never, { judge: { judge }, costs: { costOf: () => undefined } } as never);
 }
 
 it("says why a quorum is not enough, and nothing if it is", () => {

@@ -206,7 +206,8 @@ describe.each([
 			const group = newGroup(axes as Axis[], job.terms.outputs, 1);
 			return { ...group, weights: group.weights.map(normal) };
 		});
-		const state = { ...additive, cells: { tested: [], kept } };
+		// Only the network gives rare gaps their column's mean effect (gaps.test.ts).
+		const state = { ...additive, cells: { tested: [], kept }, rareGaps: [] };
 		const parameters = networkOf(job.model, job.terms, state);
 		const unseen = [
 			[textCode(99), 999, Number.NaN, 100, -100, 0],

@@ -4,7 +4,11 @@ import { networkOf } from "#src/techniques/training/additive/network.ts";
 import { scorerOf } from "#src/techniques/training/additive/scorer.ts";
 import { MAX_CURVES, PHASES } from "#src/techniques/training/job/additiveChoice.ts";
 import { modelOf } from "#src/techniques/training/plan/plan.ts";
-import { decodeGlobalState, encodeGlobalState } from "#src/techniques/training/release/globalState.ts";
+import {
+	decodeGlobalState,
+	encodeGlobalState,
+	withNetwork,
+} from "#src/techniques/training/release/globalState.ts";
 import { additiveSum, rowAt } from "../exactSums.ts";
 import { TestFederation, WHO } from "../federation.ts";
 import {
@@ -140,7 +144,10 @@ it("learns through dropouts and restarts, with real noise", { tags: "slow", time
 
 	const all = batchOf({ spec }, rows);
 	expect(
-		explained(await predictions(federation.plan, federation.state.parameters, all), all),
+		explained(
+			await predictions(federation.plan, withNetwork(federation.plan, federation.state).parameters, all),
+			all,
+		),
 	).toBeGreaterThan(0.6);
 	await federation.dispose();
 });

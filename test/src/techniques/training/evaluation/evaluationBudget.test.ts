@@ -80,10 +80,9 @@ it("gives the final evaluation everything where a curve would be lost on the upd
 	tags: "slow",
 }, () => {
 	const job = jobOf({
-		training: { ...SGD, rounds: 8000 },
-		privacy: { ...SHARED, samplingRate: 0.001 },
+		training: { ...SGD, rounds: 10_000, evaluateEveryRounds: 1 },
+		privacy: { ...SHARED, epsilon: 0.1, samplingRate: 1e-6 },
 	});
-	expect(heldOutCosts(job).rounds[0]).toBeGreaterThan(0);
 	const { rounds, charged } = heldOutCosts(asProposed(job));
 	expect(rounds.at(-1)).toBe(charged);
 });

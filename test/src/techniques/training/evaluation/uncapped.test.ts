@@ -36,7 +36,6 @@ const TESTED = 4;
 
 function regressionJob(training: object = {}) {
 	return flowerJob({
-		edition: 5,
 		data: { set: "app", description: { name: "app-v1", label: LABEL, features: { heldBy: "trainer" } } },
 		model: { ...TRAINER, loop: "epoch" },
 		training: { algorithm: "fedavg", rounds: 8, ...training },
@@ -161,7 +160,7 @@ describe("a trainer's loop", () => {
 
 it("averages an app's metrics at any scale, and marks one that is not finite", async () => {
 	const metrics = { large: [0, 1], small: [0, 1], wild: [0, 1], unsent: [0, 1] };
-	const spec = flowerJob({ edition: 5, training: { algorithm: "fedavg", rounds: 1, metrics } });
+	const spec = flowerJob({ training: { algorithm: "fedavg", rounds: 1, metrics } });
 	const reported = (site: number) => ({ large: 1e12, small: 1e-9, wild: site === 1 ? NO_LOSS_CAP : 1 });
 	const run = await runFlowerJob(spec, (site) => ({
 		weight: 1e6,
@@ -187,7 +186,6 @@ it.each([{}, { compression: { bits: 4 } }])(
 		};
 		const job = {
 			name: "y",
-			edition: 5,
 			data: { set: "y", description },
 			model: { kind: "linear_regression" },
 		};

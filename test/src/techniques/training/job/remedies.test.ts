@@ -125,12 +125,12 @@ const EVALUATIONS: readonly Case[] = [
 		mistake: {
 			...PRIVATE,
 			isSigned: true,
-			"privacy.epsilon": 8,
-			"privacy.samplingRate": 1e-4,
+			"privacy.epsilon": 0.1,
+			"privacy.samplingRate": 1e-6,
 			training: { rounds: 10_000, expectedBatch: 100 },
 		},
 		says: "Raise training.evaluateEveryRounds",
-		remedies: [{ "training.evaluateEveryRounds": 1000 }],
+		remedies: [{ "training.evaluateEveryRounds": 10_000 }],
 	},
 	{
 		name: "full metrics of a trainer's model",
