@@ -107,7 +107,6 @@ function findFinalStateHash(node: FleetNode, job: string): string {
 }
 
 export interface CompletedStudy {
-	readonly revision: unknown;
 	readonly isExact: boolean;
 	/** What each node shows. */
 	readonly answers: readonly StudyAnswer[];
@@ -136,11 +135,10 @@ export async function completePinnedStudy(
 		...job,
 	});
 
-	const { id, spec, promise } = views[0]!;
+	const { id, promise } = views[0]!;
 	const hashes = new Set(fleet.nodes.map((node) => findFinalStateHash(node, id)));
 	assert.equal(hashes.size, 1, `The study "${caseName}" has different final states.`);
 	return {
-		revision: spec.revision,
 		isExact: promise === undefined,
 		answers: views.map(({ answer }) => answer as unknown as StudyAnswer),
 	};
