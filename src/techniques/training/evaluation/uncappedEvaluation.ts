@@ -1,5 +1,5 @@
 /**
- * The evaluation of a job without noise (uncappedJobs.ts). For each metric, the participants add up the number of records
+ * The evaluation of a job without noise. For each metric, the participants add up the number of records
  * that were measured, their values and, for the final model, the squares of their values. Nothing is clamped.
  *
  * The metrics are certified, so only +, -, *, / and square roots are used.

@@ -223,10 +223,12 @@ describe("canaries under secure aggregation", () => {
 		const who = { participants: 5, corruption: 1, minimumSurvivors: 4 };
 		let rounds = 0;
 		const throughMachines: SumVectors = async (vectors, modulusBits) => {
-			expect(vectors).toHaveLength(3);
+			// Every second round is a fast one, which has all five members.
+			const members = 4 + (rounds % 2);
+			expect(vectors).toHaveLength(members - 1);
 			const cohort = new CohortSimulation({
 				seed: ++rounds,
-				members: 4,
+				members,
 				corruption: 1,
 				minimumSurvivors: 4,
 				length: vectors[0]!.length,
