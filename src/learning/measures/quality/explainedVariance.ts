@@ -19,7 +19,7 @@ import {
 } from "./sizeSums.ts";
 
 /** A sum of squares below this many squared widths for each record is the rounding error of constant labels. */
-export const NO_VARIANCE = 1e-12;
+const NO_VARIANCE = 1e-12;
 /**
  * The tail is decisive if it may add this multiple of the labels' sum of squares to the errors', or alone spans this much of
  * R². Skewed errors get lower limits, because the runs in which their tail looks harmless are those that missed it.
