@@ -23,7 +23,7 @@ const description = datasetSchemaShape.parse({
 });
 const studyOf = (privacy: object) => {
 	const analyses = [{ kind: "table_one", columns: ["smoker"] }];
-	const job = { name: "study", technique: "study", data: { set: "trial" }, privacy, analyses };
+	const job = { name: "study", technique: "study", revision: 5, data: { set: "trial" }, privacy, analyses };
 	return resolveSpecification(checkAnyJob(job), description);
 };
 const EXACT = studyOf({ mechanism: "none" });

@@ -36,6 +36,7 @@ const training = fc
 const otherTechnique = fc.constantFrom(
 	{
 		technique: "study",
+		revision: 5,
 		data: DATA,
 		privacy: PRIVACY,
 		analyses: [{ kind: "table_one", columns: ["column 1"] }],
