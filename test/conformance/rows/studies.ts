@@ -18,7 +18,12 @@ async function fitOf(family: string, formula: string): Promise<GlmFit> {
 	const link = family === "gamma" ? { link: "log" } : {};
 	const { description, parts } = await tableOf("patients");
 	const { spec, jobPlan } = agreedJob<ResolvedStudyJob, unknown>(
-		{ technique: "study", privacy: EXACT, analyses: [{ kind: "glm", family, formula, ...link }] },
+		{
+			technique: "study",
+			revision: 5,
+			privacy: EXACT,
+			analyses: [{ kind: "glm", family, formula, ...link }],
+		},
 		parts.map((part) => offered(part, description)),
 	);
 	const fit = (await runStudy(spec, jobPlan as SumPlan, parts)).analyses[0]!;
