@@ -13,7 +13,8 @@ export function registerTestnet(program: Command, bind: Bind, launch: LaunchTest
 			.description("run a local federation that trains a private model, on example data or your own")
 			.allowUnknownOption()
 			.helpOption(false),
-		async ({ out }, args) => launch(out.json ? [...args, "--json"] : args),
+		// The flag goes first, because the last arguments may be a trainer's own command.
+		async ({ out }, args) => launch(out.json ? ["--json", ...args] : args),
 	);
 
 	bind<RehearseOptions>(
