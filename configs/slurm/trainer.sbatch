@@ -8,7 +8,8 @@
 # directory, because a log or an output inside FOLDER changes its hash. These variables are optional:
 #
 #   PYTHON                         the interpreter that has althing-node (default: python3)
-#   RANKS_PER_NODE                 the processes on each machine, usually one for each GPU (default: 1)
+#   RANKS_PER_NODE                 the processes on each machine, usually one for each GPU (default: 1). They share
+#                                  one task, so pass a --cpus-per-task that is enough for all of them
 #   ALTHING_TRAINER_IDLE_MINUTES   how long to keep the allocation while no job needs the trainer (default: 30)
 #
 #SBATCH --job-name=althing-trainer
