@@ -1,7 +1,7 @@
 """Calls a project's code with invented values, which must not end up among its real results.
 
 The code runs in a copy of this process. What it writes goes to a temporary folder, from which it can read it back. It
-reaches no network, starts no program, and its calls of tracking libraries do nothing.
+reaches no network or GPU, starts no program, and its calls of tracking libraries do nothing.
 """
 
 from __future__ import annotations
@@ -126,6 +126,8 @@ def _isolate(scratch: str, kept_descriptor: int) -> None:
     if (torch := sys.modules.get("torch")) is not None:
         # OpenMP would wait for the threads of the original process.
         torch.set_num_threads(1)
+        # A copy cannot use CUDA once it has started. Optimizers call it whenever it is available, even for CPU tensors.
+        torch.cuda.is_available = lambda: False
     seed_from_system()
     _silence_trackers()
     _Overlay(scratch).install()
