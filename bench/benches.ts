@@ -41,6 +41,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	compression: async () => (await import("./training/compression.ts")).compression as unknown as AnyBench,
 	"narrow-ring": async () =>
 		(await import("./training/narrowRing/narrowRing.ts")).narrowRing as unknown as AnyBench,
+	gpu: async () => (await import("./training/gpu/gpu.ts")).gpu as unknown as AnyBench,
 	heterogeneity: async () =>
 		(await import("./training/heterogeneity.ts")).heterogeneity as unknown as AnyBench,
 	folders: async () => (await import("./data/folders.ts")).folders as unknown as AnyBench,

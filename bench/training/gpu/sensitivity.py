@@ -1,0 +1,75 @@
+"""Measures how far one record moves a clipped sum, in multiples of the norm that the node charges."""
+
+import math
+import warnings
+
+import numpy
+import torch
+from althing_node.torch.training import TorchModel
+from torch.utils.data import TensorDataset
+from workloads import BATCH, NO_LABEL, Row, Workload, compute_losses, pad_to_longest
+
+# So small that every record is clipped.
+CHARGED_NORM = 0.01
+# What the node asks a trainer to clip to.
+ASKED_NORM = CHARGED_NORM * (1 - 2**-16)
+LOSS_BOUND = 8.0
+# One more record fills a batch or starts another, and one fewer leaves a single record.
+SAMPLE_SIZES = sorted({2, max(3, BATCH // 8), 2 * BATCH // 5, BATCH - 1, BATCH, BATCH + 1, 2 * BATCH})
+ORDINARY_RECORDS = 2 * BATCH + 16
+# The indices of three more records. Texts have no outliers or NaN, so all three are then merely the longest texts.
+SILENT, OUTLIER, FAILING = range(ORDINARY_RECORDS, ORDINARY_RECORDS + 3)
+
+
+def generate_records(workload: Workload) -> TensorDataset:
+    records = workload.generate_records(FAILING + 1)
+    inputs, labels = records.tensors
+    labels[SILENT] = NO_LABEL
+    if inputs.is_floating_point():
+        inputs[OUTLIER] *= 1000
+        inputs[FAILING] = math.nan
+    else:
+        inputs[SILENT:].clamp_(min=1)
+    return records
+
+
+def measure_sensitivity(workload: Workload) -> Row:
+    """Removes records from random samples and adds others, with dropout off.
+
+    The silent record has no gradient and no loss. Whatever it changes is therefore the rounding of the other records.
+    """
+    collate = pad_to_longest if workload.model == "lora-ragged" else None
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        model, records = workload.build_model(), generate_records(workload)
+        trainer = TorchModel(model, records, compute_losses, batch=BATCH, collate=collate)
+    if trainer.unclipped is not None:
+        return {**workload.describe(), "records": "refused"}
+    trainer.steady(True)
+
+    def sum_clipped(sample: numpy.ndarray) -> torch.Tensor:
+        return torch.from_numpy(trainer.clipped_sum(sample, ASKED_NORM)[0]).double() / CHARGED_NORM
+
+    is_alone = any("one by one" in str(one.message) for one in caught)
+    generator = numpy.random.default_rng(0)
+    moves, by_silent, of_losses = [], [], []
+    # Records that are computed one by one share no batch, and large samples of them take minutes.
+    for size in SAMPLE_SIZES[: 2 if is_alone else None]:
+        sample = generator.choice(ORDINARY_RECORDS, size, replace=False)
+        with_silent = numpy.insert(sample, 0, SILENT)
+        neighbors = [numpy.delete(sample, index) for index in (0, size // 2, size - 1)]
+        neighbors += [numpy.insert(sample, size // 3, added) for added in (OUTLIER, FAILING)]
+
+        whole = sum_clipped(sample)
+        moves += [float((sum_clipped(one) - whole).norm()) for one in neighbors]
+        by_silent.append(float((sum_clipped(with_silent) - whole).norm()))
+        before, after = (trainer.evaluate(one, LOSS_BOUND)[0] for one in (sample, with_silent))
+        of_losses.append(abs(after - before) / LOSS_BOUND)
+    return {
+        **workload.describe(),
+        "records": "one by one" if is_alone else "in batches",
+        "pairs": len(moves),
+        "largest move": f"{max(moves):.6f}",
+        "other records' gradients": max(by_silent),
+        "other records' losses": max(of_losses),
+    }
