@@ -23,7 +23,6 @@ ROUNDS = 6
 SEED_ROWS = 200 * BATCH
 # The steps of ordinary training that cover the records of one round: four batches at each node.
 PLAIN_STEPS_PER_ROUND = 4 * NODES
-TIMEOUT_SECONDS = 600
 
 TUTORIAL_JOB = {
     "training": {"rounds": 12, "optimizer": "adam", "momentum": 0.5, "serverLearningRate": 0.03},
@@ -58,19 +57,16 @@ def run_testnet(command: Sequence[str], kind: str, precision: str) -> Row:
     with tempfile.TemporaryDirectory() as temporary:
         folder = Path(temporary)
         options = ["--json", f"--nodes={NODES}", f"--directory={folder}/nodes", *prepare_job(folder, kind, precision)]
-        ended = subprocess.run(
-            [*command, *options],
-            env=os.environ | environment,
-            stdout=subprocess.PIPE,
-            text=True,
-            timeout=TIMEOUT_SECONDS,
-        )
+        events = []
+        with subprocess.Popen([*command, *options], env=os.environ | environment, stdout=subprocess.PIPE) as testnet:
+            for line in testnet.stdout or ():
+                print(line.decode(), end="", file=sys.stderr)
+                events.append(json.loads(line))
         logs = "".join(path.read_text() for path in folder.glob("nodes/**/trainer.log"))
 
-    print(ended.stdout, logs, file=sys.stderr)
-    events = [json.loads(line) for line in ended.stdout.splitlines()]
+    print(logs, file=sys.stderr)
     row: Row = {"job": kind, "precision": precision}
-    if ended.returncode != 0:
+    if testnet.returncode != 0:
         return row | {"outcome": f"failed: {events[-1].get('code', 'a check') if events else 'usage'}"}
     seconds = [event["seconds"] for event in events if event["event"] == "round"]
     remarks = [words for words in ("one by one", "not be rechecked") if words in logs]
