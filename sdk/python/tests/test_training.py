@@ -112,13 +112,13 @@ class TestTraining(unittest.TestCase):
             self.assertNotEqual(base_with(form(torch.eye(3))), base_with(form(2 * torch.eye(3))))
         self.assertEqual(base_with(torch.eye(3)), base_with(torch.eye(3), persistent=True))
 
-    def test_knows_the_base_that_jobs_of_earlier_releases_state(self):
+    def test_the_base_covers_buffers_that_are_not_persistent(self):
         model = nn.Linear(6, 2)
         model.register_buffer("scale", torch.ones(2))
         without = TorchModel(model, data(), losses)
         model.register_buffer("positions", torch.arange(3), persistent=False)
         held = TorchModel(model, data(), losses)
-        self.assertEqual([without.former_bases, held.former_bases], [[], [without.base]])
+        self.assertNotEqual(held.base, without.base)
 
     def assert_clips_each_record(self, trained, model, records):
         """Compares with one backward pass for each record."""
@@ -167,7 +167,6 @@ class TestTraining(unittest.TestCase):
 
         (one, model), (other, _) = tied(True), tied(True)
         self.assertEqual(one.base, other.base)
-        self.assertNotEqual(one.former_bases, other.former_bases)
         self.assertNotEqual(tied(False)[0].base, tied(False)[0].base)
         self.assert_clips_each_record(one, model, records)
 

@@ -30,6 +30,7 @@ from .digests import record_hashes, state_bytes_of
 from .evaluation import Evaluation, Metric
 from .fine_tuning import learning_rate_factors
 from .independence import RecordsMix
+from .kernels import make_repeatable
 from .loaders import build_loader, require_dataset, require_evaluation_records, require_sampler
 from .loop_guard import LoopGuard
 from .persons import ClippedMeans
@@ -96,7 +97,8 @@ def train(
         metrics: more metrics by name, for jobs that list them in `training.metrics`. `metric(model, batch)` is given a
             batch of one item and returns its value. Several values, or those of a person's items, are averaged.
         batch: the number of records to process together, unless the job sets it. Larger batches use more memory.
-            With 1, records cannot influence each other through the batch, whatever the model does.
+            On a GPU, private steps fill every batch to this size. With 1, records cannot influence each other through
+            the batch, whatever the model does.
         collate: turns a list of items into a batch, like a `DataLoader`'s `collate_fn`.
         pretrained: the modules with pretrained weights, such as `[model.layer4]`. Jobs that leave the learning rate
             open take smaller steps in them. LoRA adapters and Hugging Face models are recognized without it.
@@ -201,7 +203,7 @@ class TorchModel:
         named = [(name, one) for name, one in model.named_parameters() if one.requires_grad]
         self._names, self._parameters = [name for name, _ in named], [one for _, one in named]
         self.layout: Sequence[tuple[str, Sequence[int]]] = [(name, list(one.shape)) for name, one in named]
-        self.base, *self.former_bases = _hashes_of_rest(model)
+        self.base = _hash_of_rest(model)
         self.learning_rate_factors = learning_rate_factors(model, pretrained)
         self.adapter = describe_adapter(model)
         self.metrics = {name: functools.partial(self._measure, metric) for name, metric in (metrics or {}).items()}
@@ -229,9 +231,9 @@ class TorchModel:
         initial = ModelState(model, self._parameters)
         try:
             if self._person_batches is None:
-                self._clipped = ClippedSum(model, losses, trial, count, has_crops)
+                self._clipped = ClippedSum(model, losses, trial, count, has_crops, batch)
             else:
-                self._clipped = ClippedMeans(model, losses, trial, self._person_batches, has_crops)
+                self._clipped = ClippedMeans(model, losses, trial, self._person_batches, has_crops, batch)
             written = self._clipped.written
         except RecordsMix as error:
             self.unclipped = f"{error}"
@@ -242,7 +244,7 @@ class TorchModel:
             with torch.no_grad():
                 computable(count, 1, lambda part: one_loss_each(losses, model, trial.of(part.repeat(2)), 2))
         test_trial = self._test_batches if persons is None else self._test_batches.subset(persons.first_rows)
-        self._evaluation = Evaluation(model, losses, correct, test_trial, count, written, self.unclipped is not None, has_crops)
+        self._evaluation = Evaluation(model, losses, correct, test_trial, count, written, self.unclipped is not None, has_crops, batch)
         self.score_kind = self._evaluation.score_kind
         initial.restore()
         self._set_mode(training=True)
@@ -317,17 +319,19 @@ class TorchModel:
             raise RecordsMix(self.unclipped)
         self._set_mode(training=not self._is_steady)
         totals = self._sums.zeros()
-        within = self._clipped.add(records, self._batch, groups, limits, totals)
+        with make_repeatable(self._model):
+            within = self._clipped.add(records, self._batch, groups, limits, totals)
         return self._total(), within
 
     def gradient_sum(self, records: numpy.ndarray) -> numpy.ndarray:
         self._set_mode(training=not self._is_steady)
         self._local.is_trained = True
         totals = self._sums.zeros()
-        for gradients in self._gradients(records, self._batch):
-            for total, gradient in zip(totals, gradients):
-                if gradient is not None:
-                    total += gradient.to(total.device)
+        with make_repeatable(self._model):
+            for gradients in self._gradients(records, self._batch):
+                for total, gradient in zip(totals, gradients):
+                    if gradient is not None:
+                        total += gradient.to(total.device)
         return self._total()
 
     def _total(self) -> numpy.ndarray:
@@ -463,7 +467,11 @@ class _Sums:
         return exact
 
     def rounded(self) -> numpy.ndarray:
-        """As float32, one vector in the same memory."""
+        """As one float32 vector, which on the CPU is in the same memory."""
+        whole = self._totals[0]._base
+        if whole is not None and whole.is_cuda:
+            # PyTorch reuses pinned memory, and copies to it many times as fast.
+            return torch.empty(len(whole), dtype=torch.float32, pin_memory=True).copy_(whole.float()).numpy()
         exact = self.exact()
         values = exact.view(numpy.float32)[: len(exact)]
         for at in range(0, len(exact), AT_ONCE):
@@ -471,27 +479,18 @@ class _Sums:
         return values
 
 
-def _hashes_of_rest(model: nn.Module) -> list[str]:
-    """Hashes the frozen parameters and buffers, which must be the same at every organization.
-
-    Returns:
-        The hash, followed by any others that jobs of earlier releases state for the same model. Those count a tied
-        parameter's second name as frozen, and the oldest leave out non-persistent buffers.
-    """
-    current, with_ties, persistent = hashlib.sha256(), hashlib.sha256(), hashlib.sha256()
-    state = model.state_dict()
+def _hash_of_rest(model: nn.Module) -> str:
+    """Hashes the frozen parameters and buffers, which must be the same at every organization."""
+    digest = hashlib.sha256()
     trained = {name for name, one in model.named_parameters() if one.requires_grad}
     tied = {name for name, one in model.state_dict(keep_vars=True).items() if isinstance(one, nn.Parameter) and one.requires_grad}
     # The state leaves out buffers with persistent=False, which shape the model's answers like any other.
-    for name, value in sorted({**dict(model.named_buffers()), **state}.items()):
+    for name, value in sorted({**dict(model.named_buffers()), **model.state_dict()}.items()):
         # PEFT keeps an unused copy of a layer that is trained, random at every start.
-        if name not in trained and ".original_module." not in name:
-            content = state_bytes_of(value)
-            for digest, is_counted in ((current, name not in tied), (with_ties, True), (persistent, name in state)):
-                if is_counted:
-                    digest.update(f"{name}\0".encode())
-                    digest.update(content)
-    return list(dict.fromkeys(digest.hexdigest() for digest in (current, with_ties, persistent)))
+        if name not in trained and name not in tied and ".original_module." not in name:
+            digest.update(f"{name}\0".encode())
+            digest.update(state_bytes_of(value))
+    return digest.hexdigest()
 
 
 def _warn_of_unregistered_tensors(model: nn.Module) -> None:
