@@ -14,7 +14,7 @@ spec:
         securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001 }
         containers:
           - name: head
-            image: registry.example.org/althing-ray:0.5.0
+            image: registry.example.org/althing-ray:0.6.0-dev.0
             resources:
               limits: { cpu: "1", memory: 4Gi }
             env:
@@ -34,7 +34,7 @@ spec:
           securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001 }
           containers:
             - name: worker
-              image: registry.example.org/althing-ray:0.5.0
+              image: registry.example.org/althing-ray:0.6.0-dev.0
               resources:
                 limits: { cpu: "4", memory: 8Gi }
               env:

@@ -20,6 +20,9 @@ const UNFINISHED = ["proposed", "queued", "running", "waiting"];
 /** What a job shows only while it is under way. */
 const UNDER_WAY = [
 	"awaited",
+	"coordinator",
+	"secureSum",
+	"term",
 	"expiresAt",
 	"reason",
 	"now",
