@@ -22,7 +22,7 @@ error of the class that is named here.
 }}
 \section{advisory}{
 \describe{
-  \item{\code{node$advisory$list()}}{List the advisories about known defects, each with the stored results that it affects.
+  \item{\code{node$advisory$list()}}{List the stored results that an earlier version computed.
     Roles: admin, privacy_officer, auditor.}
 }}
 \section{peer}{

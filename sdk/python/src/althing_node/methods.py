@@ -68,6 +68,7 @@ class NodeStatus(TypedDict):
     federation: NodeStatusFederation | None
     pausedRenewal: NotRequired[str]
     diskFull: NotRequired[str]
+    upgrades: NotRequired[List[str]]
     connectedPeers: int
     brokenLinks: NotRequired[List[NodeStatusBrokenLinks]]
     carriedLinks: NotRequired[List[NodeStatusCarriedLinks]]
@@ -152,25 +153,24 @@ class NodeStopResult(TypedDict):
 
 
 class AdvisoryListResultAdvisoriesResults(TypedDict):
-    kind: Literal["job", "dataset", "query", "tuning", "evaluation", "audit", "export", "report", "key", "blame"]
+    kind: Literal["job", "query", "tuning", "evaluation", "audit"]
     id: str
     name: str
-    verdict: Literal["affected", "may"]
-    cause: Literal["version", "mixed", "peer", "dataset", "model", "settings", "unreadable"]
-    unknown: NotRequired[Literal["source", "contents", "language", "tuning"]]
+    version: str
+    verdict: Literal["may"]
+    cause: Literal["version"]
 
 
 class AdvisoryListResultAdvisories(TypedDict):
     id: str
-    kind: Literal["wrong", "leak", "attack"]
-    severity: Literal["high", "medium", "low"]
+    kind: Literal["wrong"]
+    severity: Literal["high"]
     canApply: bool
     affected: List[str]
     fixed: str
     subject: str
-    fault: NotRequired[str]
+    fault: str
     remedy: str
-    unchecked: NotRequired[str]
     results: List[AdvisoryListResultAdvisoriesResults]
 
 
@@ -237,7 +237,7 @@ class PeerTestResultMembers(TypedDict):
     outbound: Literal["direct", "proxy", "relay", "failed", "unknown"]
     failure: NotRequired[PeerViewFailure]
     inbound: Literal["direct", "relay", "failed", "unknown"]
-    untested: NotRequired[Literal["not_member", "not_connected", "older_release", "no_answer", "not_asked"]]
+    untested: NotRequired[Literal["not_member", "not_connected", "no_answer", "not_asked"]]
     clockAheadSeconds: NotRequired[float]
 
 
@@ -381,9 +381,10 @@ class FederationView(TypedDict):
     corruption: int
     quorum: int
     mayBeDown: int
-    neededForRounds: NotRequired[int]
+    neededForRounds: int
     protection: str
     unconfirmed: NotRequired[str]
+    upgrades: NotRequired[List[str]]
     pending: List[PendingRequest]
     rules: dict[str, Any]
     signature: NotRequired[FederationSignature]
@@ -1222,12 +1223,6 @@ class JobDetailLimit(TypedDict):
     delta: float
 
 
-class JobDetailDisclosureCorrection(TypedDict):
-    message: str
-    changes: List[str]
-    disclosure: SubmittedJobDisclosure
-
-
 class JobDetailResultSplitMembers(TypedDict):
     peer: str
     organization: str
@@ -1519,7 +1514,7 @@ class JobDetail(TypedDict):
     promise: NotRequired[JobDetailPromise]
     limit: NotRequired[JobDetailLimit]
     disclosure: NotRequired[SubmittedJobDisclosure]
-    disclosureCorrection: NotRequired[JobDetailDisclosureCorrection]
+    earlierVersion: NotRequired[str]
     assumedCorrupt: NotRequired[int]
     keysQueried: NotRequired[int]
     parameters: NotRequired[int]
@@ -3605,7 +3600,7 @@ class ComplianceStatusResultLawsControlsChecks(TypedDict):
     text: str
     outcome: Literal["passed", "failed", "no_evidence"]
     finding: str
-    label: NotRequired[str]
+    label: str
     remedy: NotRequired[str]
     entries: List[List[int]]
 
@@ -3655,7 +3650,7 @@ class ComplianceStatusResultLaws(TypedDict):
     catalogVersion: str
     lawStatus: str
     counts: dict[str, int]
-    result: NotRequired[str]
+    result: str
     controls: List[ComplianceStatusResultLawsControls]
 
 
@@ -3665,7 +3660,7 @@ class ComplianceStatusResult(TypedDict):
     logSize: int
     integrity: ComplianceStatusResultIntegrity1 | ComplianceStatusResultIntegrity2
     organization: NotRequired[ComplianceStatusResultOrganization]
-    exactJobs: NotRequired[List[ComplianceStatusResultExactJobs]]
+    exactJobs: List[ComplianceStatusResultExactJobs]
     laws: List[ComplianceStatusResultLaws]
 
 
@@ -3950,23 +3945,6 @@ class SessionListResult(TypedDict):
     sessions: List[SessionListResultSessions]
 
 
-# Names from earlier releases.
-AuditVerifyResultFlaw = SubmittedJobCannotRun
-DatasetDetailFormats = DatasetDetailDeliveriesFormats
-FederationJoinResult = JoinOutcome
-JobKeysResultKeysWarnings = SubmittedJobCannotRun
-JobSubmitResult = SubmittedJob
-JobSubmitResultDisclosure = SubmittedJobDisclosure
-JobSubmitResultDisclosureItems = SubmittedJobDisclosureItems
-ModelEvaluateResultComparisonMeasures = ModelEvaluateResultPerformanceGroupsComparisonMeasures
-ModelEvaluateResultComparisonMeasuresAuc = ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance
-OpeningRequestResultAgreed = DataSchemaResultPublishers
-Predictions = ModelPredictResult
-ProcessingStateStatement = DataAddStatement
-ScheduleAddResultYearlyLimit = JobDetailLimit
-TrainProposeResult = TrainStartResultProposed
-
-
 class NodeMethods(Group):
     def status(self) -> NodeStatus:
         """Show this node's identity, version, federation and load.
@@ -4006,7 +3984,7 @@ class NodeMethods(Group):
 
 class AdvisoryMethods(Group):
     def list(self) -> AdvisoryListResult:
-        """List the advisories about known defects, each with the stored results that it affects.
+        """List the stored results that an earlier version computed.
 
         Roles: admin, privacy_officer, auditor.
         """
