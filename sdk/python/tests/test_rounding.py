@@ -7,12 +7,10 @@ import weakref
 from unittest import mock
 
 import numpy
-from althing_node.persons import Persons
 from test_clipping import Module, classes
 
 try:
     import torch
-    from althing_node.torch.batches import Batches
     from althing_node.torch.training import TorchModel
     from torch import nn
     from torch.utils.data import TensorDataset
@@ -26,12 +24,13 @@ NORM = 0.01
 SILENT, NO_LABEL = RECORDS - 1, -100
 
 
-def build_model(choose_kernel=len):
-    """Each kernel errs in its own way, by a few percent, as bfloat16 does in a deep network."""
+def build_model():
+    """Each length of a batch errs in its own way: not in the loss, but by a few percent in the gradient."""
 
     def forward(model, values):
-        errors = torch.sin(choose_kernel(values) * torch.arange(1, 9))
-        return model.head(model.body(values) * (1 + 0.05 * errors))
+        hidden = model.body(values)
+        errors = 0.05 * torch.sin(len(values) * torch.arange(1, 9))
+        return model.head(hidden + errors * (hidden - hidden.detach()))
 
     return Module(forward, body=nn.Linear(4, 8), head=nn.Linear(8, 2))
 
@@ -47,131 +46,29 @@ def generate_records():
 class TestRounding(unittest.TestCase):
     def setUp(self):
         torch.manual_seed(0)
-        self.enterContext(mock.patch.object(Batches, "needs_filling", True))
         self.enterContext(mock.patch("althing_node.torch.independence.MAX_SAMPLES", 6))
         self.caught = self.enterContext(warnings.catch_warnings(record=True))
         warnings.simplefilter("always")
 
-    def assert_others_unchanged(self, trainer, added=SILENT, counts=(1, 5, BATCH - 1, BATCH, 2 * BATCH)):
-        for count in counts:
-            samples = numpy.arange(count), numpy.insert(numpy.arange(count), 0, added)
+    def assert_others_unchanged(self, trainer):
+        for count in (2, 5, BATCH - 1, 2 * BATCH - 1):
+            samples = numpy.arange(count), numpy.insert(numpy.arange(count), 0, SILENT)
             before, after = (trainer.clipped_sum(one, NORM)[0].astype(float) / NORM for one in samples)
             self.assertGreater(numpy.linalg.norm(before), 0.5)
             self.assertLess(numpy.linalg.norm(after - before), 1e-5)
             before, after = (trainer.evaluate(one, 8.0)[0] for one in samples)
             self.assertAlmostEqual(after, before, delta=1e-4)
 
-    def assert_batched(self, trainer):
+    def test_a_model_whose_rounding_depends_on_the_batch_computes_records_apart(self):
+        trainer = TorchModel(build_model(), generate_records(), classes, batch=BATCH)
         self.assertIsNone(trainer.unclipped)
-        self.assertEqual([str(one.message) for one in self.caught], [])
-
-    def test_an_honest_model_stays_in_batches_whose_rounding_no_record_changes(self):
-        for collate in (None, torch.utils.data.default_collate):
-            trainer = TorchModel(build_model(), generate_records(), classes, batch=BATCH, collate=collate)
-            self.assert_batched(trainer)
-            self.assertTrue(trainer._evaluation._is_batched)
-            self.assert_others_unchanged(trainer)
-
-    def test_fillers_do_not_count(self):
-        model, records, sample = nn.Linear(4, 2), generate_records(), numpy.arange(21)
-        filled, alone = (TorchModel(model, records, classes, batch=size) for size in (BATCH, 1))
-        (one, within), (other, within_alone) = filled.clipped_sum(sample, 5.0), alone.clipped_sum(sample, 5.0)
-        numpy.testing.assert_allclose(one, other, atol=1e-4)
-        self.assertEqual(within, within_alone)
-        numpy.testing.assert_allclose(filled.evaluate(sample, 8.0), alone.evaluate(sample, 8.0), rtol=1e-5)
-        numpy.testing.assert_allclose(filled.gradient_sum(sample), alone.gradient_sum(sample), atol=1e-4)
-
-    def test_a_record_that_raises_or_is_not_finite_changes_no_other(self):
-        for column, value in ((0, torch.nan), (1, 9)):
-            records = generate_records()
-            records.tensors[column][SILENT] = value
-            trainer = TorchModel(build_model(), records, classes, batch=BATCH)
-            before, after = (trainer.clipped_sum(numpy.arange(first, 9) % RECORDS, NORM)[0].copy() for first in (0, -1))
-            self.assertLess(numpy.linalg.norm(after - before) / NORM, 1e-5)
-            self.assertEqual(trainer.failed.indices, {SILENT})
-
-    def test_a_record_that_cannot_be_separated_changes_no_other(self):
-        def with_rare_penalty(model, batch):
-            is_rare = batch[1] == NO_LABEL
-            return classes(model, batch) + (0 * is_rare * model.head.weight.square().sum() if is_rare.any() else 0)
-
-        with mock.patch("althing_node.torch.clipping.ClippedSum._is_right_in_samples", return_value=True):
-            trainer = TorchModel(build_model(), generate_records(), with_rare_penalty, batch=BATCH)
-        self.assert_batched(trainer)
-        self.assert_others_unchanged(trainer)
-        self.assertEqual(trainer.failed.indices, set())
-
-    def test_persons(self):
-        persons = Persons([*(row // 2 for row in range(RECORDS - 2)), 100, 100], RECORDS)
-        records = generate_records()
-        records.tensors[1][SILENT - 1] = NO_LABEL
-        trainer = TorchModel(build_model(), records, classes, persons=persons, batch=BATCH)
-        self.assert_batched(trainer)
-        self.assert_others_unchanged(trainer, added=persons.owners[SILENT], counts=(1, 5, BATCH // 2, BATCH))
-
-    def test_a_batch_that_does_not_fit_in_memory_is_halved_to_a_fixed_length(self):
-        def limited(model, batch):
-            if len(batch[1]) > BATCH:
-                raise torch.cuda.OutOfMemoryError()
-            return classes(model, batch)
-
-        trainer = TorchModel(build_model(), generate_records(), limited, batch=4 * BATCH)
-        self.assert_batched(trainer)
-        self.assert_others_unchanged(trainer)
-        self.assertEqual(trainer.failed.indices, set())
-
-    def test_rounding_that_depends_on_a_place_late_in_the_batch(self):
-        def by_place(values):
-            return (torch.arange(len(values))[:, None] >= 68).float()
-
-        trainer = TorchModel(build_model(by_place), generate_records(), classes, batch=80)
         self.assertRegex(str(self.caught[0].message), "own copy|one by one")
-        self.assert_others_unchanged(trainer, counts=(RECORDS - 1,))
-
-    def test_a_batch_mean_is_still_refused(self):
-        model = Module(lambda model, values: model.head(values - values.mean(0)), head=nn.Linear(4, 2))
-        self.assertRegex(TorchModel(model, generate_records(), classes).unclipped or "", "other records")
+        self.assert_others_unchanged(trainer)
 
     def test_autocast_around_the_trainer_does_not_round_the_sum(self):
         with torch.autocast("cpu", torch.bfloat16, cache_enabled=False):
             self.assert_others_unchanged(TorchModel(nn.Linear(4, 2), generate_records(), classes, batch=BATCH))
-
-    def test_gradients_that_differ_by_chance_stay_in_batches(self):
-        def shake(gradient):
-            return gradient * (1 + 1e-3 * torch.from_numpy(chance.normal(size=gradient.shape)).float())
-
-        def forward(model, values):
-            hidden = model.body(values)
-            if hidden.requires_grad:
-                hidden.register_hook(shake)
-            return model.head(hidden)
-
-        chance = numpy.random.default_rng(0)
-        model = Module(forward, body=nn.Linear(4, 8), head=nn.Linear(8, 2))
-        self.assert_batched(TorchModel(model, generate_records(), classes, batch=512))
-
-    def test_a_grouped_convolution_under_autocast_needs_no_copies(self):
-        def forward(model, values):
-            with torch.autocast("cpu", torch.bfloat16):
-                return model.layer(values.view(-1, 2, 2)).flatten(1).float()
-
-        model = Module(forward, layer=nn.Conv1d(2, 2, 2, groups=2))
-        self.assert_batched(TorchModel(model, generate_records(), classes, batch=BATCH))
-
-    def test_kernel_settings_hold_only_during_a_sum(self):
-        def forward(model, values):
-            seen.append((torch.backends.cudnn.enabled, torch.backends.cudnn.deterministic))
-            return model.layer(values[:, None])[0][:, 0]
-
-        seen = []
-        trainer = TorchModel(Module(forward, layer=nn.GRU(4, 2, batch_first=True)), generate_records(), classes)
-        for is_steady in (False, True):
-            trainer.steady(is_steady)
-            seen.clear()
-            trainer.clipped_sum(numpy.arange(3), NORM)
-            trainer.gradient_sum(numpy.arange(3))
-            self.assertEqual(seen, [(not is_steady, True)] * 2)
-        self.assertEqual((torch.backends.cudnn.enabled, torch.backends.cudnn.deterministic), (True, False))
+        self.assertEqual(self.caught, [])
 
     def test_a_step_frees_its_activations_without_a_garbage_collection(self):
         def forward(model, values):

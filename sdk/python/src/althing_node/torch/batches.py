@@ -20,8 +20,6 @@ from .held_generators import HeldGenerators
 
 Collate = Callable[[list[Any]], Any]
 T = TypeVar("T")
-# In place of an index: a repeated record that only fills its batch, and must not be counted.
-FILLER = -1
 
 
 class Batches:
@@ -42,11 +40,6 @@ class Batches:
         self._is_steady = False
         self._held: HeldGenerators | None = None
         self.failed = self.failures()
-
-    @property
-    def needs_filling(self) -> bool:
-        """A GPU chooses its kernels by a batch's shape, so one more record would change the rounding of all others."""
-        return self._device.type != "cpu"
 
     def steady(self, on: bool) -> None:
         """Sets whether an item is the same each time, also where the dataset draws, as for cropped images."""
@@ -88,49 +81,28 @@ class Batches:
             items = items[:1]
         return items if len(items) > 1 else items * 2
 
-    def isolate(self, item: Any, count: int) -> list[Any]:
-        """Returns the items of a batch with no other record, in which `item` is rounded as it is among `count` records."""
-        return [item] * (count if self.needs_filling else 1)
-
-    def fill(self, count: int, size: int, compute: Callable[[int], T]) -> T:
-        """Calls `compute` with the length of the batch that holds `count` records.
-
-        Where rounding depends on it, that length is `size` whatever the count, or the largest half that fits in memory.
-        """
-        while self.needs_filling and size // 2 >= count:
-            with contextlib.suppress(torch.cuda.OutOfMemoryError):
-                return compute(size)
-            size //= 2
-        # A batch of one takes another path, with other rounding.
-        return compute(size if self.needs_filling else max(count, min(2, size)))
-
-    def map(
-        self, numbers: numpy.ndarray, size: int, compute: Callable[[numpy.ndarray, Any], T], failed: FailedRecords | None = None, fills: bool = False
-    ) -> Iterator[T]:
+    def map(self, numbers: numpy.ndarray, size: int, compute: Callable[[numpy.ndarray, Any], T], failed: FailedRecords | None = None) -> Iterator[T]:
         """Yields `compute(numbers, batch)` for batches of at most `size` records.
 
         A batch that cannot be read, collated or computed is halved. A record that fails alone is added to `failed`,
-        which defaults to the attribute. With `fills`, a batch may end with records whose number is `FILLER`.
+        which defaults to the attribute.
         """
         for chosen in in_parts(numbers, size):
             # Items that do not fit into one batch, such as different numbers of images, are not read again for each half.
             read: dict[int, Any] = {}
 
-            def of_length(part: numpy.ndarray, length: int) -> T:
-                marked, repeated = numpy.pad(part, (0, length - len(part)), constant_values=FILLER), numpy.resize(part, length)
+            def of_part(part: numpy.ndarray) -> T:
                 if self._is_whole:
-                    return compute(marked, self.of(repeated))
+                    return compute(part, self.of(part))
                 for number in part.tolist():
                     if number not in read:
                         read[number] = self.items([number])[0]
-                batch = self.join([read[number] for number in repeated.tolist()])
+                items = [read[number] for number in part.tolist()]
+                batch = self.join(items)
                 # The model may change them in place.
                 for number in part.tolist():
                     read.pop(number, None)
-                return compute(marked, batch)
-
-            def of_part(part: numpy.ndarray) -> T:
-                return self.fill(len(part), size if fills else len(part), lambda length: of_length(part, length))
+                return compute(part, batch)
 
             yield from (failed or self.failed).bisect(chosen, of_part)
 
@@ -145,12 +117,12 @@ class PersonBatches:
     def __init__(self, rows: Batches, persons: Persons):
         self.rows, self.persons = rows, persons
 
-    def map(self, persons: numpy.ndarray, size: int, compute: RowSums, fills: bool = False) -> Iterator[list[torch.Tensor | None]]:
+    def map(self, persons: numpy.ndarray, size: int, compute: RowSums) -> Iterator[list[torch.Tensor | None]]:
         """Yields `sum_of` for disjoint groups that cover all persons, except those with a failing row."""
         for chosen in in_parts(persons, size):
-            yield from self.rows.failed.bisect(chosen, lambda part: self.sum_of(part, size, compute, fills))
+            yield from self.rows.failed.bisect(chosen, lambda part: self.sum_of(part, size, compute))
 
-    def sum_of(self, persons: numpy.ndarray, size: int, compute: RowSums, fills: bool = False) -> list[torch.Tensor | None]:
+    def sum_of(self, persons: numpy.ndarray, size: int, compute: RowSums) -> list[torch.Tensor | None]:
         """Adds up `compute` over batches of at most `size` of the persons' rows, in at least single precision.
 
         Raises:
@@ -158,7 +130,7 @@ class PersonBatches:
         """
         failed = self.rows.failures()
         totals: list[torch.Tensor | None] = []
-        for sums in self.rows.map(self.persons.rows_of(persons), size, compute, failed, fills):
+        for sums in self.rows.map(self.persons.rows_of(persons), size, compute, failed):
             if failed.first_error is not None:
                 break
             totals = [_added(total, one) for total, one in itertools.zip_longest(totals, sums)]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import functools
 import warnings
 from typing import Any, Callable, Iterator, Sequence
 
@@ -12,10 +11,10 @@ import torch
 from torch import Tensor, nn
 
 from ..isolation import NotFinite, computable, unless_exit
-from .batches import FILLER, Batches, drawn_from
+from .batches import Batches, drawn_from
 from .gradients import Gradients, Sum, Whole, precise, settle
 from .independence import ROUNDING, SEED, RecordsMix, clearly_mixes, is_independent, is_independent_in_samples, off_zero, rounding_of
-from .kernels import make_repeatable, multiply_in
+from .kernels import multiply_precisely
 from .state import ModelState, is_dense, same
 from .watching import NotSeparable, Places, WatchedPass
 
@@ -36,8 +35,6 @@ MAX_NORM = 1e19
 NEGLIGIBLE = 2.0**-20
 # Random samples on which a batch's gradients are compared with those of its records alone.
 COMPARED_SAMPLES = 2
-# A GPU rounds a record alone so differently from a batch that only this share of its gradient shows a fault.
-OTHER_KERNELS = 0.5
 # Frozen parameters up to this size are watched for changes by a forward pass.
 MAX_WATCHED = 2**18
 # What a model raises that does not go with what is put in its layers' place.
@@ -54,7 +51,6 @@ class ClippedSum:
     Args:
         losses: `losses(model, batch)` returns one loss per record.
         is_alone: never put two records in one batch, and skip the tests of whether that is safe.
-        size: the maximum batch size that `add` will be given.
 
     Raises:
         RecordsMix: the model cannot be trained with record-level privacy.
@@ -62,12 +58,12 @@ class ClippedSum:
         Exception: the error from the dataset, the model or `losses`, if it fails for every tested record.
     """
 
-    def __init__(self, model: nn.Module, losses: Losses, batches: Batches, records: int, is_alone: bool = False, size: int = MOST_RECORDS):
+    def __init__(self, model: nn.Module, losses: Losses, batches: Batches, records: int, is_alone: bool = False):
         self._model, self._losses, self._batches = model, losses, batches
         self._parameters = [one for one in model.parameters() if one.requires_grad]
         self._places = Places()
         self._units: list[str] = []
-        self._most, self._size = 1 if is_alone else MOST_RECORDS, size
+        self._most = 1 if is_alone else MOST_RECORDS
         self.written: list[Tensor] = [one.weight for one in model.modules() if getattr(one, "max_norm", None) is not None and hasattr(one, "weight")]
         """Parameters that a forward pass changes."""
         _refuse_batch_statistics(model)
@@ -98,62 +94,50 @@ class ClippedSum:
 
         def compute(numbers: numpy.ndarray, batch: Any) -> tuple[numpy.ndarray, numpy.ndarray, list[tuple[int, Tensor]]]:
             """Which records are within the limits, which are to be computed alone, and the sum if there are none of those."""
-            counted = int((numbers != FILLER).sum())
             try:
-                norms, sums = self._clip(batch, len(numbers), counted, groups, limits)
+                norms, sums = self._clip(batch, len(numbers), groups, limits)
             except NotSeparable:
-                if self._batches.needs_filling and counted > 1:
-                    # Halving finds the record that causes it. Alone, the others would be rounded differently.
-                    raise
-                return numpy.zeros(0), numpy.ones(counted, bool), []
+                return numpy.zeros(0), numpy.ones(len(numbers), bool), []
             is_within, suspect = judged(norms, limits)
             if len(numbers) == 1 and suspect.any():
                 raise NotFinite()
             return is_within, suspect, sums
 
         within = 0
-        size = min(size, self._most)
-        pending = [(records, size)]
+        pending = [(records, min(size, self._most))]
         while pending:
-            computed = self._batches.map(*pending.pop(), lambda part, batch: (part[part != FILLER], compute(part, batch)), fills=True)
-            for numbers, (is_within, suspect, sums) in computed:
+            for numbers, (is_within, suspect, sums) in self._batches.map(*pending.pop(), lambda part, batch: (part, compute(part, batch))):
                 if suspect.any():
                     # A suspect may only have caught another record's NaN.
-                    pending += [(numbers[~suspect], size), (numbers[suspect], 1)]
+                    pending += [(numbers[~suspect], len(numbers)), (numbers[suspect], 1)]
                     continue
                 within += int(is_within.sum())
                 add_to(totals, sums)
         return within
 
-    def _clip(self, batch: Any, records: int, counted: int, groups: Sequence[int], limits: Sequence[float]) -> tuple[Tensor, list[tuple[int, Tensor]]]:
-        return self._clip_settled(self._gradients(batch, records)[1], records, counted, groups, limits)
+    def _clip(self, batch: Any, records: int, groups: Sequence[int], limits: Sequence[float]) -> tuple[Tensor, list[tuple[int, Tensor]]]:
+        return self._clip_settled(self._gradients(batch, records)[1], records, groups, limits)
 
-    def _clip_settled(
-        self, found: Settled, records: int, counted: int, groups: Sequence[int], limits: Sequence[float]
-    ) -> tuple[Tensor, list[tuple[int, Tensor]]]:
+    def _clip_settled(self, found: Settled, records: int, groups: Sequence[int], limits: Sequence[float]) -> tuple[Tensor, list[tuple[int, Tensor]]]:
         """Norms before clipping, and the clipped sums by parameter index. No sums if a norm is not finite.
 
-        Only the first `counted` records count. The norms are [2, groups, counted]: with the floor for terms that cancel,
-        and without it.
+        The norms are [2, groups, records]: with the floor for terms that cancel, and without it.
         """
         norms = torch.zeros(2, len(limits), records, dtype=torch.float64)
         for group in range(len(limits)):
             squares = [square for place, (square, _) in found.items() if groups[place] == group]
             if squares:
                 norms[:, group] = precise(torch.stack(squares)).sum(0).sqrt().cpu()
-        norms = norms[..., :counted]
         if not (norms <= MAX_NORM).all():
             return norms, []
         factors = (torch.tensor(limits, dtype=torch.float64)[:, None] / norms[0].clamp_min(1e-30)).clamp_max(1)
-        # Each copy to a GPU would wait for the sum before it.
-        copy_factors = functools.cache(nn.functional.pad(factors, (0, records - counted)).to)
         sums = []
         # The norms are known, so coarser products could now carry a record beyond its limit.
-        with multiply_in(self._parameters[0].device, tf32=False):
+        with multiply_precisely(self._parameters[0].device):
             for place in list(found):
                 _, summed = found.pop(place)
                 parameter = self._parameters[place]
-                added = summed(copy_factors(parameter.device, torch.promote_types(parameter.dtype, torch.float32))[groups[place]])
+                added = summed(factors[groups[place]].to(parameter.device, torch.promote_types(parameter.dtype, torch.float32)))
                 sums.append((place, added.view(parameter.shape)))
         if sums and not torch.stack([added.sum() for _, added in sums]).isfinite().all():
             raise NotFinite()
@@ -278,8 +262,7 @@ class ClippedSum:
             self._model.eval()
         self._state = ModelState(self._model, self.written)
         try:
-            with make_repeatable(self._model):
-                yield
+            yield
         finally:
             for layer, mode in modes.items():
                 layer.training = mode
@@ -301,7 +284,7 @@ class ClippedSum:
             with self._in_mode(training=True):
                 is_separate = (
                     is_separate
-                    and self._is_independent(items)
+                    and is_independent(self._losses_and_norms, self._batches, items)
                     and (not self._is_steady(items) or self._is_right(items))
                     and is_independent_in_samples(self._plain_losses, self._batches, records)
                 )
@@ -311,12 +294,6 @@ class ClippedSum:
             self._go_alone()
         elif self._units:
             self._tell_of_copies()
-
-    def _is_independent(self, items: list[Any]) -> bool:
-        if not self._batches.needs_filling:
-            return is_independent(self._losses_and_norms, self._batches, items)
-        # Some backward kernels of a GPU add in a different order each time, so only the losses repeat closely.
-        return is_independent(self._plain_losses, self._batches, items) and is_independent(self._losses_and_norms, self._batches, items, ROUNDING)
 
     def _choose_units(self, items: list[Any], is_steady: bool) -> None:
         """Takes modules apart until a batch's gradients are those of its records alone."""
@@ -350,34 +327,17 @@ class ClippedSum:
         self._places.settle()
 
     def _is_right(self, items: list[Any]) -> bool:
-        """Whether a batch's sum is that of its records alone.
-
-        Where batches are filled, they are tested at their real length, with every record repeated. Rounding that depends
-        on a record's place or on its neighbors then adds up, and fails the test.
-        """
-        size = min(self._size, self._most) if self._batches.needs_filling else len(items)
-        items = items[:size]
-
-        def is_right_at(length: int) -> bool:
-            mixed, repeats = (items * length)[:length], length // len(items)
-            together, again = (self._sum_directions([mixed], repeats * len(items)) for _ in range(2))
-            apart = self._sum_directions([[item] * length for item in items], repeats)
-            # What differs between two runs of the same batch is chance, and no record's influence.
-            return bool((together - apart).norm() <= ROUNDING + 2 * (together - again).norm())
-
-        gap = (self._sum_directions([items], len(items)) - self._sum_directions([[item] for item in items], 1)).norm()
-        if not self._batches.needs_filling:
-            return bool(gap <= ROUNDING)
-        return bool(gap <= OTHER_KERNELS * len(items) ** 0.5) and self._batches.fill(len(items), size, is_right_at)
-
-    def _sum_directions(self, batches: list[list[Any]], counted: int) -> Tensor:
-        """The sum of the gradients of each batch's first `counted` records, each scaled to length 1 by its computed norm."""
-        # So small that all records are clipped.
+        # So small that all records are clipped: the sum of their directions, which depends on each one's norm.
         norm = 1e-6
         totals = totals_for(self._parameters)
-        for items in batches:
-            add_to(totals, self._clip(self._batches.join(items), len(items), counted, [0] * len(totals), [norm])[1])
-        return torch.cat([one.flatten().float() for one in totals]) / norm
+        groups = [0] * len(totals)
+        add_to(totals, self._clip(self._batches.join(items), len(items), groups, [norm])[1])
+        for one in totals:
+            one.neg_()
+        for item in items:
+            add_to(totals, self._clip(self._batches.join([item]), 1, groups, [norm])[1])
+        distance = torch.stack([one.norm() for one in totals]).norm()
+        return bool(distance <= ROUNDING * norm)
 
     def _is_right_in_samples(self, records: int) -> bool:
         """The first records may be too alike to show that a model reorders its batch, as by length."""

@@ -10,9 +10,9 @@ from torch import Tensor, nn
 
 from ..isolation import computable
 from ..uncapped import EvaluationSums
-from .batches import FILLER, Batches, PersonBatches
+from .batches import Batches, PersonBatches
 from .clipping import TRIED, Losses, one_loss_each
-from .independence import REPEATED, ROUNDING, differing, is_independent, is_independent_in_samples, off_zero, rounding_of
+from .independence import ROUNDING, differing, is_independent, is_independent_in_samples, off_zero, rounding_of
 from .state import ModelState
 
 Correct = Callable[[nn.Module, Any], Tensor]
@@ -29,7 +29,6 @@ class Evaluation:
         needs_batches: the model is refused for record-level privacy, and may be wrong or fail for a record alone, as with a
             contrastive loss.
         is_alone: the caller evaluates one record at a time, so batches need no test.
-        size: the maximum batch size that sums will be given.
 
     Raises:
         Exception: what `losses` or `correct` raises, if it does so for every tried record.
@@ -37,13 +36,11 @@ class Evaluation:
 
     def __init__(
         self, model: nn.Module, losses: Losses, correct: Correct | None, batches: Batches, records: int, written: list[Tensor], needs_batches: bool,
-        is_alone: bool, size: int,
+        is_alone: bool = False,
     ):
         self._model, self._losses, self._batches, self._written = model, losses, batches, written
         self._correct = correct
         self._is_batched = needs_batches
-        # Repeated records would change the losses of a model that mixes them.
-        self._fills = not needs_batches
         self._has_hits = False
         state = ModelState(model, written)
 
@@ -67,18 +64,14 @@ class Evaluation:
             """What `correct` measures, as in the node's scoreKind.ts."""
             if tried and not (needs_batches or is_alone):
                 with off_zero([one for one in model.parameters() if one.requires_grad]):
-                    self._is_batched = self._can_batch(batches.fitting(tried), records, size, ModelState(model, written))
+                    self._is_batched = self._can_batch(batches.fitting(tried), records, ModelState(model, written))
 
     def sums(self, records: numpy.ndarray, bound: float, size: int) -> tuple[float, float]:
         """Sums of the losses, each in [0, bound], and of the shares of correct answers. A failing record adds zero to both."""
         state = ModelState(self._model, self._written)
         loss, correct = 0.0, 0.0
-
-        def measure(numbers: numpy.ndarray, batch: Any) -> Tensor:
-            return self._figures(batch, len(numbers), state)[:, numbers != FILLER]
-
         with torch.no_grad():
-            for losses, shares in self._batches.map(records, size if self._is_batched else 1, measure, fills=self._fills):
+            for losses, shares in self._batches.map(records, size if self._is_batched else 1, lambda part, batch: self._figures(batch, len(part), state)):
                 loss += losses.nan_to_num(bound).clamp(0, bound).sum().item()
                 correct += shares.sum().item()
         return loss, correct
@@ -110,11 +103,11 @@ class Evaluation:
         state = ModelState(self._model, self._written)
 
         def weighted(rows: numpy.ndarray, batch: Any) -> list[Tensor]:
-            losses, shares = self._figures(batch, len(rows), state)[:, rows != FILLER]
-            return [torch.stack([losses.nan_to_num(bound).clamp(0, bound), shares]) @ batches.shares_of(rows[rows != FILLER], losses)]
+            losses, shares = self._figures(batch, len(rows), state)
+            return [torch.stack([losses.nan_to_num(bound).clamp(0, bound), shares]) @ batches.shares_of(rows, losses)]
 
         with torch.no_grad():
-            parts = [sums for sums, in batches.map(persons, size if self._is_batched else 1, weighted, self._fills) if sums is not None]
+            parts = [sums for sums, in batches.map(persons, size if self._is_batched else 1, weighted) if sums is not None]
         loss, correct = sum(parts, torch.zeros(2, dtype=torch.float64)).tolist()
         return loss, correct
 
@@ -147,19 +140,15 @@ class Evaluation:
         shares = shares.cpu().double().nan_to_num(0).clamp(least_share, 1).reshape(records, -1).mean(1).nan_to_num(0)
         return torch.stack([losses, shares])
 
-    def _can_batch(self, items: list[Any], count: int, size: int, state: ModelState) -> bool:
+    def _can_batch(self, items: list[Any], count: int, state: ModelState) -> bool:
         def measure(batch: Any, records: int) -> Tensor:
             return self._figures(batch, records, state)
 
-        def is_as_alone(length: int) -> bool:
-            isolated = (self._batches.isolate(item, length) for item in items)
-            alone = torch.cat([measure(self._batches.join(copies), len(copies))[:, :1] for copies in isolated], 1)
-            together = measure(self._batches.join((items * length)[:length]), length)
-            return differing(alone.tile(length)[:, :length], together, REPEATED if self._batches.needs_filling else ROUNDING) == 0
-
         try:
+            alone = torch.cat([measure(self._batches.join([item]), 1) for item in items], 1)
+            together = measure(self._batches.join(items), len(items))
             return (
-                self._batches.fill(len(items), size, is_as_alone)
+                differing(alone, together, ROUNDING) == 0
                 and is_independent(measure, self._batches, items)
                 and is_independent_in_samples(measure, self._batches, count, rounding_of(self._model))
             )

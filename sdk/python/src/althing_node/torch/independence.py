@@ -54,7 +54,7 @@ def clearly_mixes(losses: Measure, batches: Batches, items: Sequence[Any]) -> bo
     """
     before, drawn = _run(losses, batches, items, SEED)
     if same(before, _run(losses, batches, items, SEED + 1)[0]) and same(before, _run(losses, batches, items, SEED + 2)[0]):
-        alone = torch.cat([_run(losses, batches, batches.isolate(item, len(items)), SEED)[0][:, :1] for item in items], 1)
+        alone = torch.cat([_run(losses, batches, [item], SEED)[0] for item in items], 1)
         return differing(before, alone, ROUNDING) >= 2
     if not same(before, _run(losses, batches, items, SEED)[0]):
         return False
@@ -65,7 +65,7 @@ def clearly_mixes(losses: Measure, batches: Batches, items: Sequence[Any]) -> bo
     return False
 
 
-def is_independent(measure: Measure, batches: Batches, items: Sequence[Any], tolerance: float = REPEATED) -> bool:
+def is_independent(measure: Measure, batches: Batches, items: Sequence[Any]) -> bool:
     """Whether the other records' measurements are unchanged when one record is replaced, with fixed random numbers.
 
     Also false if no two runs are comparable because they draw different random numbers.
@@ -86,7 +86,7 @@ def is_independent(measure: Measure, batches: Batches, items: Sequence[Any], tol
             continue
         if drawn_now != drawn:
             continue
-        if differing(_others(before, index), _others(after, index), tolerance) > 0:
+        if differing(_others(before, index), _others(after, index), REPEATED) > 0:
             return False
         # Replacing a record by its duplicate shows nothing.
         is_compared = is_compared or not same(before[:, index], after[:, index])
@@ -112,10 +112,7 @@ def is_independent_in_samples(measure: Measure, batches: Batches, records: int, 
         (before, drawn), (after, drawn_now) = (_run(measure, batches, kept + other, seed) for other in halves)
         if drawn == drawn_now and differing(before[:, : len(kept)], after[:, : len(kept)], REPEATED) > 0:
             return False
-        if alone_tolerance is None:
-            return True
-        alone = _run(measure, batches, batches.isolate(kept[0], before.shape[1]), seed)[0]
-        return differing(before[:, :1], alone[:, :1], alone_tolerance) == 0
+        return alone_tolerance is None or differing(before[:, :1], _run(measure, batches, kept[:1], seed)[0], alone_tolerance) == 0
 
     end = time.monotonic() + SAMPLING_SECONDS
     for seed in range(MAX_SAMPLES):

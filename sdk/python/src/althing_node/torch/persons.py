@@ -28,8 +28,8 @@ class ClippedMeans(ClippedSum):
         trial: one row of each person. The model is tested on these, so that no person decides a test by having many rows.
     """
 
-    def __init__(self, model: nn.Module, losses: Losses, trial: Batches, person_batches: PersonBatches, is_alone: bool, size: int):
-        super().__init__(model, losses, trial, len(person_batches.persons), is_alone, size)
+    def __init__(self, model: nn.Module, losses: Losses, trial: Batches, person_batches: PersonBatches, is_alone: bool = False):
+        super().__init__(model, losses, trial, len(person_batches.persons), is_alone)
         self._person_batches = person_batches
 
     def add(self, records: numpy.ndarray, size: int, groups: Sequence[int], limits: Sequence[float], totals: Sequence[Tensor]) -> int:
@@ -44,14 +44,10 @@ class ClippedMeans(ClippedSum):
         within = 0
 
         def together(part: numpy.ndarray) -> tuple[numpy.ndarray, Tensor, list[tuple[int, Tensor]]]:
-            def clip(length: int) -> tuple[Tensor, list[tuple[int, Tensor]]]:
-                return self._clip_settled(self._folded_means(numpy.resize(part, length)), length, len(part), groups, limits)
-
-            count = int(self._person_batches.persons.counts_of(part)[0])
-            return part, *self._batches.fill(len(part), size // count, clip)
+            return part, *self._clip_settled(self._folded_means(part), len(part), groups, limits)
 
         def apart(part: numpy.ndarray) -> tuple[Tensor, list[tuple[int, Tensor]]]:
-            norms, sums = self._clip_settled(self._mean_alone(part, size), 1, 1, groups, limits)
+            norms, sums = self._clip_settled(self._mean_alone(part, size), 1, groups, limits)
             if judged(norms, limits)[1].any():
                 raise NotFinite()
             return norms, sums
