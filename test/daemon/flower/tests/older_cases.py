@@ -82,7 +82,8 @@ class Node:
             config = {**configs[f"{kind}Config"], **(proximal if kind == "train" else {}), "server-round": at}
             facts = {"kind": kind, "job": "a", "rounds": 2, "runConfig": configs["runConfig"], "metrics": named}
             parameters = numpy.full(2, at - (kind == "train"), numpy.float32)
-            self.answers.append(model.answer({**facts, "config": config, "configs": configs}, {"parameters": parameters}))
+            request = {**facts, "config": config, "configs": configs}
+            self.answers.append(model.answer(request, {"parameters": parameters}))
         model.answer({"kind": "finished", **self.finished}, {"parameters": numpy.full(2, self.last, numpy.float32)})
 
 
