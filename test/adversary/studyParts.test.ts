@@ -59,9 +59,11 @@ class Member {
 		const collection = () => ({ entries: () => this.#stored, put: this.#stored.set.bind(this.#stored) });
 		this.notes = await StudyNotes.open({ collection } as never);
 		const decisions = {
-			refuse: (job: object, reason: string) => this.#answers.set(job, reason),
-			answerPart: (job: object, _: unknown, misfit: () => string | undefined) =>
-				this.#answers.set(job, misfit() ?? "accepted"),
+			responses: { refuse: (job: object, reason: string) => this.#answers.set(job, reason) },
+			byPolicy: {
+				answerPart: (job: object, _: unknown, misfit: () => string | undefined) =>
+					this.#answers.set(job, misfit() ?? "accepted"),
+			},
 		};
 		const states = { of: () => "proposed", hasEnded: () => false };
 		const parts = { notes: this.notes, known: this.jobs, closed: new Map(), states, shutdown: {}, decisions };

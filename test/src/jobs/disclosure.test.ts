@@ -315,21 +315,17 @@ function hasBasicMetrics(spec: Specification): boolean {
 	return text.includes("finalEvaluationShare") && !text.includes("finalMetrics");
 }
 
-it("names the coarse totals of exact 32-bit studies and exact final evaluations of trees, and of no other job", () => {
+it("names the coarse totals of exact final evaluations of trees, and of no other job", () => {
 	const names = (spec: Specification) =>
 		disclosureOf(spec).items.some(({ what }) => what.includes("coarsely rounded"));
 	const named = new Set<unknown>();
 	for (const stored of ALL) {
-		const proposed = proposeBasic(stored);
-		if (stored.technique === "study") expect(names(proposed)).toBe(false);
-		const spec = stored.technique === "study" ? stored : proposed;
-		const hasTotals =
-			spec.technique === "study" || (hasBasicMetrics(spec) && traitsOf(spec).model?.family === "trees");
+		const spec = proposeBasic(stored);
+		const hasTotals = hasBasicMetrics(spec) && traitsOf(spec).model?.family === "trees";
 		expect(names(spec), spec.name).toBe(hasTotals && traitsOf(spec).promise === undefined);
 		if (names(spec)) named.add(techniqueOf(spec));
 	}
-	// Studies and trees.
-	expect(named.size).toBe(2);
+	expect(named.size).toBe(1);
 });
 
 it("says that an exact final evaluation depends on how its sums are split", () => {

@@ -60,7 +60,10 @@ async function run(spec: ResolvedJobSpec, values: readonly number[], trainingRow
 	const asked: TrainerMessage[] = [];
 	const ask = async (message: TrainerMessage) => {
 		asked.push(message);
-		return { facts: { within: 0, lossSum: 0, correct: 0 }, arrays: { values: Float32Array.from(values) } };
+		return {
+			facts: { within: 0, lossSum: 0, correct: 0, evaluated: 0 },
+			arrays: { values: Float32Array.from(values) },
+		};
 	};
 	trainer.begin(questioning(ask, { onFailure: () => {} }));
 	const tasks = trainingWorkerTasks(new JobCache(2 ** 30), trainer);

@@ -41,8 +41,8 @@ function jobOf(sections: object = {}) {
 /** A process whose gradient is 1 for each record. */
 function process(learned: readonly number[]): Ask {
 	return async ({ facts, arrays }) => {
-		if (facts.kind === "evaluate") return { facts: { lossSum: 0, correct: 0 }, arrays: {} };
 		const rows = arrays.records!.length;
+		if (facts.kind === "evaluate") return { facts: { lossSum: 0, correct: 0, evaluated: rows }, arrays: {} };
 		const changes = learned.map((value, i) => value - arrays.parameters![2 + i]!);
 		const values = facts.kind === "update" ? [-1, -1, ...changes] : [rows, rows, ...learned];
 		return { facts: { steps: 1 }, arrays: { values: Float32Array.from(values) } };
