@@ -11,7 +11,7 @@ export interface Tick {
 }
 
 const DAY_MS = 86_400_000;
-const DATE_STEPS = 3;
+const DATE_STEPS = 4;
 
 /** Returns a scale that expands the low end, where amounts and counts cluster. */
 export function squareRootScale([least, largest]: Interval, pixels: Interval): Scale {
