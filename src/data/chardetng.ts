@@ -9,14 +9,26 @@ import { join } from "node:path";
 interface Exports {
 	readonly memory: WebAssembly.Memory;
 	__wbindgen_malloc(bytes: number): number;
+	encodingdetector_new(): number;
+	encodingdetector_feed(detector: number, start: number, length: number, isLast: boolean): number;
 	/** Writes the address and the length of the encoding's name to `answer`. */
-	detect(answer: number, start: number, length: number): void;
+	encodingdetector_guess(
+		answer: number,
+		detector: number,
+		domain: number,
+		length: number,
+		allowsUtf8: boolean,
+	): void;
 }
 
 let compiled: WebAssembly.Module | undefined;
 
-/** Returns the name of the likeliest encoding. The bytes may end within a character. */
-export function detect(bytes: Uint8Array): string {
+/**
+ * Returns the name of the likeliest encoding.
+ * @param bytes may end within a character
+ * @param domain a top-level domain in lower case, whose usual encodings the library prefers
+ */
+export function detect(bytes: Uint8Array, domain: string): string {
 	compiled ??= new WebAssembly.Module(readFileSync(locateModule()));
 	const fail = () => {
 		throw new Error("chardetng has failed.");
@@ -25,11 +37,16 @@ export function detect(bytes: Uint8Array): string {
 		"./chardetng_wasm_bg.js": { __wbindgen_throw: fail },
 	});
 	const library = instance.exports as unknown as Exports;
+	const copyIn = (source: Uint8Array) => {
+		const start = library.__wbindgen_malloc(source.length);
+		Buffer.from(library.memory.buffer).set(source, start);
+		return start;
+	};
 
 	const answer = library.__wbindgen_malloc(8);
-	const start = library.__wbindgen_malloc(bytes.length);
-	Buffer.from(library.memory.buffer).set(bytes, start);
-	library.detect(answer, start, bytes.length);
+	const detector = library.encodingdetector_new();
+	library.encodingdetector_feed(detector, copyIn(bytes), bytes.length, false);
+	library.encodingdetector_guess(answer, detector, copyIn(Buffer.from(domain)), domain.length, true);
 
 	const memory = Buffer.from(library.memory.buffer);
 	const name = memory.readUInt32LE(answer);

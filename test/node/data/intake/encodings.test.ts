@@ -14,6 +14,8 @@ const LATE = 110_000;
 /** Its second byte is that of a pipe. */
 const KATAKANA_PO = "837c838a815b8376";
 
+const toHex = (word: string) => Buffer.from(word, "latin1").toString("hex");
+
 function wardsIn(words: string, { separator = ",", asciiRows = 0 } = {}) {
 	const cells = words.split(" ").map((word) => Buffer.from(word, "hex").toString("latin1"));
 	const rows = Array.from(
@@ -26,12 +28,6 @@ function wardsIn(words: string, { separator = ",", asciiRows = 0 } = {}) {
 
 describe("a code page", () => {
 	it.each([
-		[
-			"windows-1250",
-			"a3f3649f 426961b37973746f6b 706fb36fbf6e69637a79 9c6cb9736b6965",
-			["Łódź", "Białystok", "położniczy", "śląskie"],
-		],
-		["windows-1250", "6d759e 9e656e61 6b75f8e16b", ["muž", "žena", "kuřák"]],
 		["windows-1251", "f2e5f0e0efe8ff f5e8f0f3f0e3e8ff", ["терапия", "хирургия"]],
 		["windows-1253", "f0e1e8efebefe3dfe1 f7e5e9f1eff5f1e3e9eade", ["παθολογία", "χειρουργική"]],
 		["windows-874", "cdd2c2d8c3a1c3c3c1 c8d1c5c2a1c3c3c1", ["อายุรกรรม", "ศัลยกรรม"]],
@@ -43,14 +39,37 @@ describe("a code page", () => {
 			"50e464696174726965 4772f6df65 b5672f6c 6db2 6eb031 c0206a65756e d8",
 			["Pädiatrie", "Größe", "µg/l", "m²", "n°1", "À jeun", "Ø"],
 		],
-		["windows-1252", "4dfc6c6c6572", ["Müller"]],
-		["windows-1252", "61f16f", ["año"]],
 		["windows-1252", "31322080", ["12 €"]],
+		["windows-1252", "80", ["€"]],
+		["windows-1252", "8467726fdf93", ["„groß“"]],
+		["windows-1252", "aba0636166e9a0bb", ["«\u00a0café\u00a0»"]],
 		["windows-1252", "9377656c6c94 4f92427269656e", ["“well”", "O’Brien"]],
 	])("is detected and named: %s", async (encoding, bytes, words) => {
 		const { rows, warnings } = await tableIn(wardsIn(bytes).path);
 		expect(rows.slice(0, words.length).map(([, ward]) => ward)).toEqual(words);
 		expect(warnings.join().toLowerCase()).toContain(`assumed to be ${encoding}`);
+	});
+
+	it.each(
+		[
+			["µg/l", "µmol/l", "°C", "37 °C", "±", "±2", "£30", "m²", "¼h", "½Tbl", "kg/m²KOF"],
+			["sì", "Forlì", "Tromsø", "Ø", "Müller", "São Paulo", "año", "Þú", "çà"],
+			["STRAßE", "GRößE", "MäNNLICH", "NãO", "AñO"],
+		].flat(),
+	)("is Windows-1252 if its only such word is %s", async (word) => {
+		for (const separator of [",", ";", "\t", "|"])
+			expect((await textFormat(wardsIn(toHex(word), { separator }))).encoding).toBe("windows-1252");
+	});
+
+	it("is Windows-1252 for laboratory units that are also valid Big5", async () => {
+		const file = wardsIn(["µg/l", "/µl", "µm", "µU/ml", "°C"].map(toHex).join(" "));
+		expect((await textFormat(file)).encoding).toBe("windows-1252");
+	});
+
+	it("must be stated for Central European text, which is assumed to be Windows-1252", async () => {
+		const file = wardsIn(POLISH);
+		expect(await textFormat(file)).toMatchObject({ encoding: "windows-1252", isEncodingAssumed: true });
+		expect((await textFormat(file, { encoding: "windows-1250" })).encoding).toBe("windows-1250");
 	});
 
 	it("is detected after many lines of ASCII", async () => {
