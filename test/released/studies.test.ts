@@ -4,17 +4,23 @@
  * @module-tag core
  */
 import { expect, it } from "vitest";
-import type { StudyAnswer } from "../../src/techniques/study/contract/answer.ts";
+import type { Performance, StudyAnswer } from "../../src/techniques/study/contract/answer.ts";
 import { findUnpinnedModes, readStudies } from "./studies/recording.ts";
 import { rewordCurrentTable } from "./studies/rewording.ts";
 import { listModes, runCase } from "./studies/run.ts";
 
 const recording = readStudies("e17b3432");
 
-const hasValidation = ({ outcome }: (typeof recording.studies)[number]) =>
-	outcome.answer.analyses.some(({ kind }) => kind === "validation");
+type Analysis = StudyAnswer["analyses"][number];
 
-it.each(recording.studies.filter((one) => !hasValidation(one)))(
+/** Whether an analysis is the validation of a logistic or linear model. */
+const isRemeasured = (analysis: Analysis) =>
+	analysis.kind === "validation" && !("model" in analysis && analysis.model === "cox");
+
+const hasPooledMetrics = ({ outcome }: (typeof recording.studies)[number]) =>
+	outcome.answer.analyses.some(isRemeasured);
+
+it.each(recording.studies.filter((one) => !hasPooledMetrics(one)))(
 	"ends in the recorded state: $study.name",
 	(recorded) => {
 		// An equal state therefore does not depend on the sentences.
@@ -28,18 +34,19 @@ it.each(recording.studies.filter((one) => !hasValidation(one)))(
 	},
 );
 
-/** Keeps only the counts of a validation's performance. */
+/** Keeps only the counts of such a validation's performance, and the sizes of its calibration groups. */
 function omitMeasures({ analyses }: StudyAnswer): unknown {
-	const isPerformance = (key: string) => ["apparent", "crossValidated", "performance"].includes(key);
-	return JSON.parse(JSON.stringify(analyses), (key, value) => {
+	const omit = (key: string, value: Performance) => {
 		if (key === "metrics") return undefined;
-		return isPerformance(key) ? [value.records, value.persons, value.events] : value;
-	});
+		if (!["apparent", "crossValidated", "performance"].includes(key)) return value;
+		return [value.records, value.persons, value.events, value.calibration.map(({ records }) => records)];
+	};
+	return analyses.map((one) => (isRemeasured(one) ? JSON.parse(JSON.stringify(one), omit) : one));
 }
 
-// The recorded validations took other sums for their measures, which changes the plan and the rounds of their studies.
-it.each(recording.studies.filter(hasValidation))(
-	"has the recorded results, apart from a validation's measures: $study.name",
+// These validations took other sums for their measures, which changes the plan and the rounds of their studies.
+it.each(recording.studies.filter(hasPooledMetrics))(
+	"has the recorded results, apart from a logistic or linear validation's measures: $study.name",
 	(recorded) => {
 		rewordCurrentTable();
 		const { answer } = runCase(recorded.study, recorded.description);

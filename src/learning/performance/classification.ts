@@ -39,7 +39,7 @@ export function* measureClassifier(plan: ClassificationPlan): Statistic<Performa
 	return { ...positive, measures: { ...positive.measures, ...errors }, decisionCurve };
 }
 
-function* describeClass(target: Target, curve: Edges, thresholds: Edges): Statistic<ClassPerformance> {
+export function* describeClass(target: Target, curve: Edges, thresholds: Edges): Statistic<ClassPerformance> {
 	const { output, isCase } = target;
 	const [[events], [predicted, observed], calibration, table] = yield* combineStatistics([
 		sumRows(1, (sums, row) => {

@@ -9,6 +9,8 @@ export interface Refinement {
 	readonly maxSteps: number;
 	/** Returns a prediction's approximate rank within its bin, from -0.5 to 0.5. */
 	rank(probability: number): number;
+	/** Whether the predictions differ, if the bins are too wide to tell. */
+	readonly isVaried?: boolean;
 }
 
 /** The bins of one predicted probability. */

@@ -75,7 +75,7 @@ export function* measureProbabilities(
 }
 
 /** The variance of an AUC is at most AUC (1 - AUC) / size (Birnbaum and Klose 1957). */
-function buildAucInterval(auc: Measured, size: number): Estimate {
+export function buildAucInterval(auc: Measured, size: number): Estimate {
 	return size < MIN_DELONG_SIZE ? buildWilsonIntervalOfSize(auc, size) : buildLogitInterval(auc, size);
 }
 
@@ -103,7 +103,7 @@ function* fitTarget(target: Target) {
 		const rows = {
 			isCase,
 			weigh,
-			isVaried: placed.auc !== 0.5,
+			isVaried: refinement.isVaried ?? placed.auc !== 0.5,
 			readLogit: (row: Row) => toLogit(clipProbability(row.predictions[output]!)),
 			findBin: (row: Row) => findBin(row.predictions[output]!),
 			rank: (row: Row) => refinement.rank(row.predictions[output]!),

@@ -64,16 +64,13 @@ hazards <- validate(
     function(new) predictor(new) + weighted.mean(log(breslow), tapply(s$early, s$site, sum))
   },
   function(s) {
-    risk <- 1 - exp(-exp(s$score))
-    # At a tied time, events come before censoring.
-    censoring <- survfit(Surv(capped + 0.25 * (1 - early), 1 - early) ~ 1, s)
-    isKnown <- s$early == 1 | s$capped == 1825
-    weight <- (1 / stepfun(censoring$time, c(1, censoring$surv))(s$capped))[isKnown]
-    observed <- summary(survfit(Surv(capped, early) ~ 1, s, conf.type = "log-log"), 1825)
+    pairs <- concordance(Surv(capped, early) ~ score + strata(site), s, reverse = TRUE)
+    risks <- sapply(split(s, s$site), function(own) 1 - summary(survfit(Surv(dtime, death) ~ 1, own), 1825)$surv)
+    slope <- cox(Surv(capped, early) ~ score + strata(site), s)
     list(
-      concordance = concordance(Surv(capped, early) ~ score, s, reverse = TRUE)$concordance,
-      slope = last(glm(s$early[isKnown] ~ qlogis(risk[isKnown]), quasibinomial, weights = weight, control = tight)),
-      observedOverExpected = (1 - c(observed$surv, observed$upper, observed$lower)) / mean(risk)
+      concordance = wald(pairs$concordance, sqrt(pairs$var)),
+      slope = wald(unname(coef(slope)), sqrt(vcov(slope)[1])),
+      observedOverExpected = weighted.mean(risks, table(s$site)) / mean(1 - exp(-exp(s$score)))
     )
   }
 )

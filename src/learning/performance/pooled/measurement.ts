@@ -1,6 +1,7 @@
 /** What the pooled forms of the three tasks share. */
 import { measurePerformance } from "../index.ts";
 import { CURVE_GROUPS } from "../localPlan.ts";
+import type { Statistic } from "../passes.ts";
 import type { EvaluationPlan } from "../plan.ts";
 import type { CountedPerformance } from "../report.ts";
 import { type Census, isShown, type Part, selectPart } from "./census.ts";
@@ -22,8 +23,19 @@ export function measurePlan(
 	view: View,
 	maxPerRow = MAX_PER_ROW,
 ): PooledSteps<CountedPerformance> {
-	return answerPasses(measurePerformance({ ...plan, hasPersons: all.units < all.records }), (pass, number) =>
-		sumPass(`pass ${number}`, pass, view, listSpans(pass, all.records, maxPerRow)),
+	const statistic = measurePerformance({ ...plan, hasPersons: all.units < all.records });
+	return sumStatistic(statistic, all.records, view, maxPerRow);
+}
+
+/** Sums each pass of a statistic over a view of the rows. */
+export function sumStatistic<Result>(
+	statistic: Statistic<Result>,
+	records: number,
+	view: View = (rows) => rows,
+	maxPerRow = MAX_PER_ROW,
+): PooledSteps<Result> {
+	return answerPasses(statistic, (pass, number) =>
+		sumPass(`pass ${number}`, pass, view, listSpans(pass, records, maxPerRow)),
 	);
 }
 

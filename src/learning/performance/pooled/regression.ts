@@ -79,18 +79,27 @@ export function* measurePooledRegression(census: Census): PooledSteps<PooledPerf
 
 	return yield* measureSets(census, function* ({ part, select }) {
 		const { curve } = part ? plan.parts[part.index]! : plan.all;
-		const scaled = curve.map((edge) => applyScale(edge, scale));
-		const view: View = (rows) => scaleRows(select(rows), scale, curve, scaled);
-		const { records } = census.all;
-		const measured = yield* answerPasses(
-			measurePerformance({ task: "regression", curve: scaled }),
-			(pass, number) =>
-				number === LAST_PASS
-					? sumFourthPowers(pass, view, records)
-					: sumPass(`pass ${number}`, pass, view, listSpans(pass, records, MAX_PER_ROW)),
-		);
-		return noteWithheld(restoreScale(measured, scale), {});
+		return noteWithheld(yield* measureScaled(census.all.records, curve, scale, select), {});
 	});
+}
+
+/** @param scale its unit must be at least the root mean square of the distances from its center */
+export function* measureScaled(
+	records: number,
+	curve: Edges,
+	scale: Scale,
+	select: View = (rows) => rows,
+): PooledSteps<CountedPerformance> {
+	const scaled = curve.map((edge) => applyScale(edge, scale));
+	const view: View = (rows) => scaleRows(select(rows), scale, curve, scaled);
+	const measured = yield* answerPasses(
+		measurePerformance({ task: "regression", curve: scaled }),
+		(pass, number) =>
+			number === LAST_PASS
+				? sumFourthPowers(pass, view, records)
+				: sumPass(`pass ${number}`, pass, view, listSpans(pass, records, MAX_PER_ROW)),
+	);
+	return restoreScale(measured, scale);
 }
 
 /** The unit is at least the root mean square of the distances from the center. */

@@ -76,7 +76,7 @@ export interface PooledTerm {
 
 export interface Validation extends OverSites {
 	readonly kind: "validation";
-	/** The measures are those of `model_performance`. A stored answer without this field had its own definitions. */
+	/** The intervals are those of `model_performance`. A Cox model has its own, as has any stored answer without this field. */
 	readonly metrics?: "pooled";
 	/** The model of all sites that are not excluded. */
 	readonly fit: GlmFit | CoxFit;
@@ -106,13 +106,13 @@ export interface ValidatedSite {
 /** A measure is absent if it does not apply to the model, or if the records cannot support it. */
 export interface Performance extends Omit<SiteCounts, "dropped"> {
 	readonly auc?: Estimate;
-	/** False-positive and true-positive rates, from (0, 0) to (1, 1), between the calibration groups. A single site has none. */
+	/** False-positive and true-positive rates, from (0, 0) to (1, 1). A single site has none. */
 	readonly roc?: readonly (readonly [number, number])[];
-	/** Harrell's C. */
+	/** Harrell's C, over pairs within a site. */
 	readonly concordance?: Estimate;
 	readonly rSquared?: Estimate;
 	readonly rmse?: Estimate;
-	/** The coefficient of the linear predictor in a model of the outcome, for Cox of an event by the horizon. It should be 1. */
+	/** The coefficient of the linear predictor in a model of the outcome. It should be 1. */
 	readonly slope?: Estimate;
 	/** The intercept of a model with the linear predictor as its offset. It should be 0. */
 	readonly intercept?: Estimate;

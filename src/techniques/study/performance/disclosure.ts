@@ -39,7 +39,11 @@ export function listRevealed(spec: PerformanceSpec, setting: StudySetting): stri
 	const { question, by } = prepareEvaluation(spec, setting);
 	const cell = `${setting.smallestCell} records or persons`;
 	return [
-		...listPooledSums(question, setting),
+		"the numbers of records and persons, also with each outcome, even if the analysis is then refused",
+		`a histogram of each prediction without its outcomes, with counts however small: by order of magnitude and between the thresholds and hundredths, and with one more digit wherever a range holds twice ${cell}`,
+		...listTaskSums(question, cell),
+		"a sum of the records' ranks within their bins for each AUC and concordance, the sums of each step of each calibration fit, and of each record's or person's squared influence on each figure",
+		"the outcome of a record whose prediction lies far from all others, because it dominates these sums; and that of a record between the edges of two analyses' bins, which differ if their thresholds or predictions do. Neither the guards nor the local trial rule these out",
 		...(by
 			? [
 					`the numbers of records and persons with each outcome at each level of ${by.name}, even if it has only one`,
@@ -51,18 +55,6 @@ export function listRevealed(spec: PerformanceSpec, setting: StudySetting): stri
 					`for each organization by name, whether it has fewer than ${cell}, or a few with some outcome; if not, its numbers of records and events, its discrimination and its calibration intercept and slope, with their standard errors. Subtracting these from the totals gives the counts of the organizations that are too small`,
 				]
 			: []),
-	];
-}
-
-/** Returns what `measurePooled` reveals about all records together. */
-export function listPooledSums(question: PooledQuestion, { smallestCell }: StudySetting): string[] {
-	const cell = `${smallestCell} records or persons`;
-	return [
-		"the numbers of records and persons, also with each outcome, even if the analysis is then refused",
-		`a histogram of each prediction without its outcomes, with counts however small: by order of magnitude and between the thresholds and hundredths, and with one more digit wherever a range holds twice ${cell}`,
-		...listTaskSums(question, cell),
-		"a sum of the records' ranks within their bins for each AUC and concordance, the sums of each step of each calibration fit, and of each record's or person's squared influence on each figure",
-		"the outcome of a record whose prediction lies far from all others, because it dominates these sums; and that of a record between the edges of two analyses' bins, which differ if their thresholds or predictions do. Neither the guards nor the local trial rule these out",
 	];
 }
 

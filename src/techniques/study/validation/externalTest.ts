@@ -14,7 +14,7 @@ import { guard } from "../regression/guards.ts";
 import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { placeOfDigit, roundedAt } from "../rounding.ts";
 import { countLevels, referenceAmong } from "../siteFits/levels.ts";
-import { MEASURES, measureScores } from "./performance.ts";
+import { MEASURES, performanceOf } from "./performance.ts";
 import type { Scoring } from "./scores.ts";
 
 /** Fewer distinct predictions than this many smallest cells count as the levels of a factor. */
@@ -38,7 +38,7 @@ export function* testExternally(
 	yield* guard({ design: bare, setting });
 	if (yield* overView(singlesOutFew(setting.smallestCell), scored)) return undefined;
 
-	return rounded(yield* overView(measureScores(scoring, false), scored));
+	return rounded(yield* overView(performanceOf(scoring, false), scored));
 }
 
 /** A level that the fit has not seen would be predicted as its reference. */

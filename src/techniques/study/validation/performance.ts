@@ -1,19 +1,20 @@
-/**
- * Measures the predictions in scored tables: those of all sites by secure sums, or those of one site alone. The method is
- * that of src/learning/performance/pooled.
- */
-import { numberUnits, type ScoredRows } from "#src/learning/performance/localRows.ts";
-import { boundPooledSums, measurePooled } from "#src/learning/performance/pooled/index.ts";
-import type { PooledPerformance } from "#src/learning/performance/pooled/result.ts";
-import type { PooledQuestion } from "#src/learning/performance/pooled/settings.ts";
-import type { Estimate as Measured } from "#src/learning/performance/report.ts";
+/** Measures the predictions in scored tables: those of all sites by secure sums, or those of one site alone. */
+
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
-import type { CalibrationGroup, Estimate, Performance } from "../contract/answer.ts";
-import type { StudyTable } from "../contract/table.ts";
-import { createRefusal } from "../findings/shared.ts";
-import { overTables } from "../performance/overTables.ts";
-import { predictionOf, type Scoring } from "./scores.ts";
+import type { Estimate, Fit, Performance } from "../contract/answer.ts";
+import { together } from "../contract/composition.ts";
+import type { StudyColumn, StudyTable } from "../contract/table.ts";
+import { isRefusal } from "../findings/table.ts";
+import { MAX_GUARD_SUMS } from "../regression/guards.ts";
+import { type Moments, momentsOf } from "../regression/moments.ts";
+import { siteModelOf } from "../siteFits/siteModel.ts";
+import { calibrationOf, GROUP_VALUES } from "./calibration.ts";
+import { CONCORDANCE_VALUES, concordanceOf } from "./concordance.ts";
+import { MAX_GROUPS } from "./groups.ts";
+import { BINS } from "./histogram.ts";
+import { MAX_MEASURE_SUMS, measurePredictions } from "./pooledMeasures.ts";
+import { classesOf, type Scored, type Scoring } from "./scores.ts";
 
 export const MEASURES = [
 	"auc",
@@ -24,95 +25,94 @@ export const MEASURES = [
 	"intercept",
 	"observedOverExpected",
 ] as const;
-type Measures = Record<(typeof MEASURES)[number], Estimate | undefined>;
+const MAX_MOMENT_SUMS = 8;
+const UNIT: Moments = { mean: 0, spread: 1 };
 
-export function buildQuestion({ type, horizon }: Pick<Scoring, "type" | "horizon">): PooledQuestion {
-	if (type === "cox") return { task: "survival", horizons: [horizon!] };
-	// A threshold would take the place of a cut between calibration groups.
-	return type === "gaussian"
-		? { task: "regression" }
-		: { task: "classification", outputs: 1, thresholds: [] };
+type Measures = Steps<ExactSum, Partial<Performance>>;
+
+/** Returns the limits of {@link performanceOf}. A fit waits while others count. */
+export function performanceLimits(scoring: Scoring): Omit<ExactAnalysis<unknown>, "steps"> {
+	const own = 2 * (2 * BINS + GROUP_VALUES * MAX_GROUPS + CONCORDANCE_VALUES);
+	if (scoring.type !== "cox")
+		return { maxSums: MAX_MOMENT_SUMS + MAX_GUARD_SUMS + MAX_MEASURE_SUMS, maxLength: own };
+
+	const fit = buildSlopeFit(scoring, UNIT);
+	return { maxSums: MAX_MOMENT_SUMS + MAX_GUARD_SUMS + fit.maxSums, maxLength: own + fit.maxLength };
 }
 
-/** Returns the limits of {@link measureScores}. */
-export function boundScoreSums(scoring: Scoring): Omit<ExactAnalysis<unknown>, "steps"> {
-	return boundPooledSums({ question: buildQuestion(scoring), smallestCell: scoring.setting.smallestCell });
-}
+/** @param isPooled whether the totals are revealed; otherwise they are one site's, and stay there */
+export function* performanceOf(scoring: Scoring, isPooled: boolean): Steps<ExactSum, Performance> {
+	const { type, setting } = scoring;
+	const local = (table: StudyTable) =>
+		Float64Array.of(table.rows, table.unitStarts.length - 1, sumOf(classesOf(scoring).of(table)));
+	const [records = 0, units = 0, events = 0] = yield { name: "scored", length: 3, span: "counts", local };
+	const [score = UNIT, outcome] = yield* measure(scoring, records);
+	const scored: Scored = { ...scoring, records, hasRepeats: units < records, isPooled, score };
 
-/**
- * @param isPooled whether the totals are revealed; otherwise they are one site's, and stay there
- * @throws AlthingError `study.failed` if the totals are impossible. Every site was admitted with enough of each outcome.
- */
-export function* measureScores(scoring: Scoring, isPooled: boolean): Steps<ExactSum, Performance> {
-	const { smallestCell, hasPersons } = scoring.setting;
-	const steps = measurePooled(
-		{ question: buildQuestion(scoring), smallestCell },
-		isPooled ? smallestCell : 1,
-	);
-	const measured = yield* overTables(steps, cacheRows(scoring));
-	if ("refused" in measured) throw createRefusal("study.failed/totals");
-
-	const { records, units, events } = measured;
-	const measures = Object.entries(selectMeasures(measured, scoring)).filter(([, one]) => one !== undefined);
-	const calibration = listGroups(measured);
+	// The pooled statistics of survival would reveal single records' times, so a Cox model has its own.
+	const parts =
+		type === "cox"
+			? yield* together([calibrate(scored), concordance(scored), fitSlope(scored)])
+			: [yield* measurePredictions(scored, outcome)];
 	return {
 		records,
-		...(hasPersons && { persons: Math.round(units) }),
-		...(events !== undefined && { events }),
-		...Object.fromEntries(measures),
-		...(isPooled && scoring.type === "binomial" && { roc: traceRoc(calibration) }),
-		calibration,
+		...(setting.hasPersons && { persons: units }),
+		...(type !== "gaussian" && { events }),
+		calibration: [],
+		...Object.assign({}, ...parts),
 	};
 }
 
-/** As in the fit, each row has the weight 1, and the intervals are clustered by person. */
-function cacheRows(scoring: Scoring): (table: StudyTable) => ScoredRows {
-	const known = new WeakMap<StudyTable, ScoredRows>();
-	return (table) =>
-		known.getOrInsertComputed(table, () => {
-			const scores = table.values("score");
-			return {
-				predictions: [scores.map((score) => predictionOf(score, scoring))],
-				outcomes: table.values("outcome"),
-				...(scoring.type === "cox" && { scores, times: table.values("time") }),
-				...(scoring.setting.hasPersons && { units: numberUnits(table.unitStarts) }),
-			};
-		});
-}
-
-function selectMeasures({ measures, horizons }: PooledPerformance, { type }: Scoring): Measures {
-	const { calibrationSlope, meanObserved, meanPredicted } = horizons?.[0]?.measures ?? measures;
-	const isRisk = type !== "gaussian" && meanPredicted !== undefined;
-	return {
-		auc: toEstimate(measures.auc),
-		concordance: toEstimate(measures.concordance),
-		rSquared: toEstimate(measures.r2),
-		rmse: toEstimate(measures.rootMeanSquaredError),
-		slope: toEstimate(calibrationSlope),
-		intercept: toEstimate(measures.calibrationIntercept),
-		observedOverExpected: isRisk ? toEstimate(meanObserved, meanPredicted.value) : undefined,
-	};
-}
-
-function toEstimate(measured: Measured | undefined, unit = 1): Estimate | undefined {
-	if (measured === undefined) return undefined;
-	const [lower, upper] = measured.interval;
-	return { estimate: measured.value / unit, lower: lower / unit, upper: upper / unit };
-}
-
-function listGroups({ calibration = [], horizons }: PooledPerformance): CalibrationGroup[] {
-	return (horizons?.[0]?.calibration ?? calibration).map(({ records, predicted, observed }) => ({
-		records: Math.round(records),
-		predicted,
-		observed: toEstimate(observed) ?? { estimate: null, lower: null, upper: null },
+/** Returns the moments of the scores, and for a linear model also of the outcomes. */
+function measure({ type, design, setting }: Scoring, count: number): Steps<ExactSum, Moments[]> {
+	const score = (table: StudyTable) => table.values("score");
+	const outcome = (table: StudyTable) => table.values("outcome");
+	// The bounds only set the scale of the first sum.
+	const [low, high] = type === "gaussian" ? design.response.bounds : [-16, 16];
+	const samples = (type === "gaussian" ? [score, outcome] : [score]).map((values) => ({
+		count,
+		bounds: [low, high] as const,
+		values,
 	}));
+	return momentsOf(samples, setting.organizations.length, MAX_MOMENT_SUMS);
 }
 
-/** The curve has a point between each two calibration groups, so it reveals nothing more than they do. */
-function traceRoc(groups: readonly CalibrationGroup[]): [number, number][] {
-	const cases = groups.map(({ records, observed }) => Math.round(records * (observed.estimate ?? 0)));
-	const controls = groups.map(({ records }, at) => records - cases[at]!);
-	const shareFrom = (counts: number[], start: number) => sumOf(counts.slice(start)) / sumOf(counts);
-	const starts = [...groups.keys(), groups.length].reverse();
-	return starts.map((start) => [shareFrom(controls, start), shareFrom(cases, start)]);
+function* calibrate(scored: Scored): Measures {
+	const { calibration, observedOverExpected } = yield* calibrationOf(scored);
+	return {
+		calibration: calibration.map((group) => ({ ...group, observed: supported(group.observed, scored) })),
+		observedOverExpected: supported(observedOverExpected, scored),
+	};
+}
+
+function* concordance(scored: Scored): Measures {
+	const estimate = yield* concordanceOf(scored.records);
+	return estimate ? { concordance: supported(estimate, scored) } : {};
+}
+
+/** Removes an interval that assumes independent records, if persons have several. */
+function supported(estimate: Estimate, { hasRepeats }: Scored): Estimate {
+	return hasRepeats ? { ...estimate, lower: null, upper: null } : estimate;
+}
+
+/** Returns the Cox model whose only term is the score. */
+function buildSlopeFit({ setting, horizon }: Scoring, score: Moments): ExactAnalysis<Fit> {
+	const reach = 8 * score.spread + 1;
+	const columns: StudyColumn[] = [
+		{ name: "score", kind: "number", bounds: [score.mean - reach, score.mean + reach] },
+		{ name: "outcome", kind: "number", bounds: [0, 1] },
+		{ name: "time", kind: "number", bounds: [0, horizon!] },
+	];
+	return siteModelOf({ formula: "Surv(time, outcome) ~ score" }, { ...setting, columns }).analysis;
+}
+
+function* fitSlope(scored: Scored): Measures {
+	const analysis = buildSlopeFit(scored, scored.score);
+	try {
+		const { estimate, lower, upper } = (yield* analysis.steps()).coefficients.at(-1)!;
+		return { slope: { estimate, lower, upper } };
+	} catch (error) {
+		if (isRefusal(error)) return {};
+		throw error;
+	}
 }

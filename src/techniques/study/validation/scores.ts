@@ -5,6 +5,7 @@ import type { ModelType } from "../contract/answer.ts";
 import type { View } from "../contract/composition.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import type { Design } from "../formula/types.ts";
+import type { Moments } from "../regression/moments.ts";
 import { isBeyond } from "../survival/timeGrid.ts";
 
 /** The public facts of a validation. */
@@ -14,6 +15,16 @@ export interface Scoring {
 	readonly setting: StudySetting;
 	/** Present for a Cox model. */
 	readonly horizon: number | undefined;
+}
+
+/** What is known about the scored records. */
+export interface Scored extends Scoring {
+	readonly records: number;
+	/** Whether any person has several of them. */
+	readonly hasRepeats: boolean;
+	/** Whether the totals are revealed. Otherwise they are one site's, and stay there. */
+	readonly isPooled: boolean;
+	readonly score: Moments;
 }
 
 /** A record's score is its linear predictor, with its offset, plus `shift`. */

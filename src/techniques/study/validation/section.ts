@@ -2,7 +2,6 @@
 
 import { listText } from "#src/jobs/results/methods.ts";
 import type { PrintedTable } from "#src/jobs/results/presentation.ts";
-import { EARLIER_MEASURES, listEarlierNotes } from "#src/jobs/stored/studyValidations.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Estimate, Performance, Validation } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
@@ -154,8 +153,16 @@ function isExternal(site: Validation["sites"][number]): boolean {
 	return "excluded" in site && site.performance !== undefined;
 }
 
-function notesOf(result: Validation): string[] {
-	const { model, crossValidated, logBaselineHazard, sites, records, persons = records } = result;
+function notesOf({
+	model,
+	apparent,
+	crossValidated,
+	logBaselineHazard,
+	sites,
+	records,
+	persons = records,
+	metrics,
+}: Validation): string[] {
 	const notes = [
 		"The apparent performance is measured on the records that were used to fit the model, so it is optimistic.",
 		crossValidated &&
@@ -165,11 +172,14 @@ function notesOf(result: Validation): string[] {
 		model === "binomial" &&
 			"An AUC over several sites is approximate, because it comes from a histogram of the predictions.",
 		model === "cox" &&
-			`The predicted risk is 1 - exp(-exp(${fixed(logBaselineHazard, 4)} + linear predictor)).`,
-		result.metrics &&
-			persons < records &&
-			"Each record has the same weight, and the intervals are clustered by person.",
-		...(result.metrics ? [] : listEarlierNotes(result)),
+			`The predicted risk is 1 - exp(-exp(${fixed(logBaselineHazard, 4)} + linear predictor)). The concordance compares records within a site.`,
+		model === "cox" &&
+			!apparent.concordance &&
+			"The concordance is available only if every site that it covers loads its records into memory instead of streaming them.",
+		persons < records &&
+			(metrics
+				? "Each record has the same weight, and the intervals are clustered by person."
+				: "Where persons have several records, only slopes and intercepts have intervals, which are clustered by person."),
 	];
 	return notes.filter((note) => typeof note === "string");
 }
@@ -193,14 +203,14 @@ function decimalsFor({ estimate, lower, upper }: Estimate): number {
 
 const ASSESSED = {
 	binomial: [
-		"the AUC with DeLong's standard error (from narrow bins of the predictions)",
+		"the AUC with DeLong's interval (approximated from a histogram of the predictions when over several organizations)",
 		"the calibration slope and intercept",
 		"the ratio of observed to expected events",
 	],
 	cox: [
-		"Harrell's concordance (from narrow bins of the times and predictions)",
-		"the calibration slope at that time (by logistic regression with inverse-probability-of-censoring weights)",
-		"the ratio of the Kaplan-Meier risk to the expected risk at that time (predicted from the event-weighted mean of the organizations' log Breslow baseline hazards)",
+		"Harrell's concordance within organizations",
+		"the calibration slope",
+		"the ratio of observed to expected risk at that time (observed with inverse-probability-of-censoring weights from each organization's Kaplan-Meier curve, and predicted from the event-weighted mean of the organizations' log Breslow baseline hazards)",
 	],
 	other: ["R²", "the root mean squared error", "the calibration slope and intercept"],
 };
@@ -219,8 +229,7 @@ function validationText(result: Validation, { spec }: Context): string {
 		...(spec.offset === undefined ? [] : [`with the offset ${spec.offset}`]),
 		...(spec.ridge ? [`with a ridge penalty of ${spec.ridge}`] : []),
 	];
-	const assessed = result.metrics ? ASSESSED : EARLIER_MEASURES;
-	const measures = assessed[model === "binomial" || model === "cox" ? model : "other"];
+	const measures = ASSESSED[model === "binomial" || model === "cox" ? model : "other"];
 	const crossValidation =
 		leftOut === 0
 			? ""

@@ -1,16 +1,15 @@
 /** Each site measures the predictions for its own records, and reveals only the measures. */
-
-import { CURVE_GROUPS } from "#src/learning/performance/localPlan.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Estimate, Performance } from "../contract/answer.ts";
 import { isRefusal } from "../findings/table.ts";
 import { ownResults } from "../siteFits/ownResults.ts";
+import { MAX_GROUPS } from "./groups.ts";
 import { MEASURES } from "./performance.ts";
 import type { Scoring } from "./scores.ts";
 
 /** A site's values are three counts, three for each measure, and five for each group. NaN stands for null. */
 const FIRST_GROUP = 3 + 3 * MEASURES.length;
-export const PERFORMANCE_VALUES = FIRST_GROUP + 5 * CURVE_GROUPS;
+export const PERFORMANCE_VALUES = FIRST_GROUP + 5 * MAX_GROUPS;
 
 /** Returns each site's performance, or undefined if it has no steps or cannot measure it. */
 export function* sitePerformances(
@@ -51,7 +50,7 @@ function decode(values: Float64Array, { type, setting }: Scoring): Performance {
 	const at = (index: number) => (Number.isFinite(values[index]) ? values[index]! : null);
 	const estimateAt = (index: number) => ({ estimate: at(index), lower: at(index + 1), upper: at(index + 2) });
 	const measures = MEASURES.map((measure, i) => [measure, estimateAt(3 + 3 * i)] as const);
-	const groups = Array.from({ length: CURVE_GROUPS }, (_, group) => FIRST_GROUP + 5 * group);
+	const groups = Array.from({ length: MAX_GROUPS }, (_, group) => FIRST_GROUP + 5 * group);
 	return {
 		records: values[0]!,
 		...(setting.hasPersons && { persons: values[1]! }),

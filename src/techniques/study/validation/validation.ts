@@ -13,10 +13,10 @@ import { exclusionWarnings } from "../siteFits/exclusions.ts";
 import { ownResultsLength } from "../siteFits/ownResults.ts";
 import { type SiteModel, siteModelOf } from "../siteFits/siteModel.ts";
 import { type Admission, admitSites } from "./admission.ts";
-import { meanLogHazard } from "./baseline.ts";
 import { testExternally } from "./externalTest.ts";
+import { meanLogHazard } from "./followUp.ts";
 import type { ValidationSpec } from "./keys.ts";
-import { boundScoreSums, measureScores } from "./performance.ts";
+import { performanceLimits, performanceOf } from "./performance.ts";
 import { onlySites, type Predictor, type Scoring, scoredView } from "./scores.ts";
 import { PERFORMANCE_VALUES, sitePerformances } from "./sitePerformance.ts";
 
@@ -37,14 +37,13 @@ export function exactValidation(spec: ValidationSpec, setting: StudySetting): Ex
 	const foldFitter = siteModelOf({ ...spec, errors: "model" }, setting).analysis;
 	const folds = spec.crossValidation === false ? 0 : setting.organizations.length;
 	const advice = createFinding("study.advice/unvalidated_fit", { analysis: pooledFitText(spec, model.type) });
-	const limits = boundScoreSums(scoring);
+	const limits = performanceLimits(scoring);
 	return {
 		// Computations in shared sums wait while others count.
-		maxSums: model.analysis.maxSums + 2 * limits.maxSums + 2 * MAX_GUARD_SUMS,
+		maxSums: model.analysis.maxSums + limits.maxSums + 2 * MAX_GUARD_SUMS,
 		maxLength: Math.max(
 			(1 + folds) * model.analysis.maxLength,
-			limits.maxLength,
-			ownResultsLength(PERFORMANCE_VALUES, setting),
+			2 * limits.maxLength + ownResultsLength(PERFORMANCE_VALUES, setting),
 		),
 		steps: () => stepsOf(scoring, model.analysis, folds > 0 ? foldFitter : undefined, advice),
 	};
@@ -97,7 +96,7 @@ function* stepsOf(
 		kind: "validation",
 		formula: fit.formula,
 		model: scoring.type,
-		metrics: "pooled",
+		...(scoring.type !== "cox" && { metrics: "pooled" as const }),
 		...(fit.eventLevel !== undefined && { eventLevel: fit.eventLevel }),
 		records,
 		dropped: fit.dropped,
@@ -169,15 +168,17 @@ function* measureAll(
 	const measureAt = (site: number) => {
 		if (external.includes(site))
 			return testExternally(scoring, whole.fit, scoredView(scoring, new Map([[site, whole]])));
-		return predictors.has(site) ? overView(measureScores(scoring, false), foreign) : undefined;
+		return predictors.has(site) ? overView(performanceOf(scoring, false), foreign) : undefined;
 	};
 
-	// The sums of a Cox model are long, so the two sets of predictions do not share their rounds.
-	const apparent = yield* overView(measureScores(scoring, true), own);
-	const crossValidated =
-		predictors.size > 0 ? yield* overView(measureScores(scoring, true), foreign) : undefined;
-	const bySite = predictors.size + external.length > 0 ? yield* sitePerformances(scoring, measureAt) : [];
-	return { apparent, crossValidated, bySite };
+	const pooled = (predictors.size > 0 ? [own, foreign] : [own]).map((view) =>
+		overView(performanceOf(scoring, true), view),
+	);
+	const atSites = predictors.size + external.length > 0 ? [sitePerformances(scoring, measureAt)] : [];
+	const results = yield* together<unknown>([...pooled, ...atSites], "performance ");
+
+	const [apparent, crossValidated] = results.slice(0, pooled.length) as [Performance, Performance?];
+	return { apparent, crossValidated, bySite: (results[pooled.length] ?? []) as (Performance | undefined)[] };
 }
 
 function exclusionAdvice({ sites, external, failures }: Admission, pooledFit: Finding): Finding[] {

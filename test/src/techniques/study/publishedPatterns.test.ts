@@ -99,7 +99,7 @@ describe("a published pattern", { tags: "slow" }, () => {
 
 	it("Cox model that leaves out one site", () => {
 		const performance = atFirstSite({ formula: "Surv(dtime, death) ~ age + nodes", horizon: 1825 });
-		expect(performance!.concordance!.estimate).toBeCloseTo(R.concordance, 3);
+		expect(performance!.concordance!.estimate).toBeCloseTo(R.concordance, 6);
 	});
 
 	it("logistic model with its AUC", () =>

@@ -41,7 +41,7 @@ test("an excluded site is not counted as a contributor", () => {
 
 test("the methods say what is approximate and what was revealed", () => {
 	const [computed, revealed] = [result.methods!.slice(0, -1).join(" "), result.methods!.at(-1)];
-	expect(computed).toMatch(/separately at 3 of 3 organizations.*REML.*narrow bins.*leaving out each of 3/);
+	expect(computed).toMatch(/separately at 3 of 3 organizations.*REML.*approximated.*leaving out each of 3/);
 	expect(revealed).toMatch(/own counts, estimates and standard errors.*own totals and performance/);
 	expect(JSON.stringify(disclosureOf(job))).toMatch(/by subtraction its own counts/);
 });

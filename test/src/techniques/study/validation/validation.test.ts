@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { jsonSchemaOf, keyRows } from "#scripts/reference/keys.ts";
 import type { Estimate, Performance, Validation } from "#src/techniques/study/contract/answer.ts";
+import { BINS } from "#src/techniques/study/validation/histogram.ts";
 import type { ValidationSpec } from "#src/techniques/study/validation/keys.ts";
 import { validationKeys } from "#src/techniques/study/validation/keys.ts";
-import { validationKind } from "#src/techniques/study/validation/kind.ts";
+import { PERFORMANCE_VALUES } from "#src/techniques/study/validation/sitePerformance.ts";
 import { exactValidation } from "#src/techniques/study/validation/validation.ts";
 import { type ExactRun, runExact, splitStudy } from "../harness.ts";
 import {
@@ -35,11 +36,15 @@ function ownPerformances({ sites }: Validation) {
 	return sites.map((one) => ("performance" in one ? one.performance : undefined));
 }
 
-/** The tolerance allows for the bins, and for the factor n / (n - 1) in a variance. */
-function expectMeasures(performance: Performance, expected: Numbers) {
+function expectMeasures(
+	performance: Performance,
+	expected: Numbers,
+	{ tolerance = 1e-3, isStreamed = false } = {},
+) {
 	for (const [measure, values] of Object.entries(expected)) {
 		const own = performance[measure as keyof Performance] as Estimate;
-		expectNear([own.estimate, own.lower, own.upper], values, 1e-3);
+		if (measure === "concordance" && isStreamed) expect(own).toBeUndefined();
+		else expectNear([own.estimate, own.lower, own.upper], values, tolerance);
 	}
 }
 
@@ -50,9 +55,13 @@ describe.each([
 	test.each(Object.keys(CASES))("the %s model agrees with R", placement, (name) => {
 		const result = run(CASES[name]!, periods(), options);
 		const expected = references.validation[name]!;
-		expectMeasures(result.apparent, expected.apparent);
-		expectMeasures(result.crossValidated!, expected.crossValidated);
-		for (const [site, own] of ownPerformances(result).entries()) expectMeasures(own!, expected.sites[site]!);
+		const isStreamed = "blockUnits" in options;
+		// The wider tolerance allows for the bins, and for the factor n / (n - 1) in a variance.
+		const tolerance = name === "cox" ? 1e-6 : 1e-3;
+		expectMeasures(result.apparent, expected.apparent, { tolerance, isStreamed });
+		expectMeasures(result.crossValidated!, expected.crossValidated, { tolerance, isStreamed });
+		for (const [site, own] of ownPerformances(result).entries())
+			expectMeasures(own!, expected.sites[site]!, { tolerance, isStreamed });
 		expect(result.warnings).toEqual([]);
 	});
 });
@@ -72,28 +81,40 @@ test("the curves hold the records in the order of their predictions", () => {
 		[0, 0],
 		[1, 1],
 	]);
-	expect(Math.abs(area - apparent.auc!.estimate!)).toBeLessThan(0.01);
+	expect(area).toBeCloseTo(apparent.auc!.estimate!, 2);
 });
 
 describe("the smallest cell", () => {
-	/** Returns the revealed units in each bin that has any, if `atLow` persons have the lower of two predictions. */
-	function listBinSizes(atLow: number, rowsPerPerson: number) {
-		const persons = sequence(100 * rowsPerPerson, (row) => Math.floor(row / rowsPerPerson));
-		const x = persons.map((person) => (person < atLow ? 0 : 1 + (person % 2)));
-		const y = persons.map((person) => Number(person % 7 < 1 + 2 * x[person * rowsPerPerson]!));
-		const study = splitStudy([numeric("x", 2, x), numeric("y", 1, y)], { siteOf: () => 0, persons });
-		let sizes: number[] = [];
+	/** Returns the revealed numbers of events by bin, if all are at two values of the only term. */
+	function eventPeaks(atLow: number, rowsPerPerson = 1) {
+		const rows = sequence(100 * rowsPerPerson, (row) => Math.floor(row / rowsPerPerson));
+		const columns = [
+			numeric(
+				"x",
+				1,
+				rows.map((person) => person % 2),
+			),
+			numeric(
+				"y",
+				1,
+				rows.map((person) => Number(person < (person % 2 === 1 ? 60 : 2 * atLow))),
+			),
+		];
+		let counts: number[] = [];
 		const onSum = (name: string, totals: Float64Array) => {
-			if (name.includes("by outcome"))
-				sizes = sequence(totals.length / 2, (bin) => totals[2 * bin]! + totals[2 * bin + 1]!);
+			if (name.startsWith("scores")) counts = [...totals.subarray(BINS, 2 * BINS)];
 		};
-		run({ formula: "y ~ x", crossValidation: false }, study, { onSum });
-		return sizes.filter((size) => size > 0).map(Math.round);
+		run(
+			{ formula: "y ~ x", crossValidation: false },
+			splitStudy(columns, { siteOf: () => 0, persons: rows }),
+			{ onSum },
+		);
+		return counts.filter((count, bin) => count > 0.1 && count > counts[bin - 1]! && count > counts[bin + 1]!);
 	}
 
-	test.each([1, 3])("holds for each bin whose outcomes are summed, with %i rows a person", (rows) => {
-		expect(listBinSizes(10, rows)).toEqual([10, 45, 45]);
-		expect(listBinSizes(9, rows)).toEqual([54, 46]);
+	test.each([1, 3])("hides a smaller peak in the histogram, with %i rows a person", (rows) => {
+		expect(eventPeaks(10, rows)).toEqual([expect.closeTo(10 * rows, 6), expect.closeTo(30 * rows, 6)]);
+		expect(eventPeaks(9, rows)).toHaveLength(1);
 	});
 
 	test("holds for each outcome in every calibration group", () => {
@@ -104,7 +125,7 @@ describe("the smallest cell", () => {
 		const rarer = groups.map(({ records, observed }) =>
 			Math.round(records * Math.min(observed.estimate!, 1 - observed.estimate!)),
 		);
-		expect(Math.min(...rarer.filter((count) => count > 0))).toBeGreaterThanOrEqual(40);
+		expect(Math.min(...rarer)).toBeGreaterThanOrEqual(40);
 	});
 });
 
@@ -122,7 +143,8 @@ describe("a site", () => {
 			const all: Float64Array[] = [];
 			return {
 				result: run(BY_SIZE, study, {
-					onSum: (name, total) => name !== "site performance" && all.push(total),
+					onSum: (name, total) =>
+						all.push(name.startsWith("scored") ? total.slice(0, -4 * 4 * PERFORMANCE_VALUES) : total),
 				}),
 				all,
 			};
@@ -179,11 +201,24 @@ test("with repeated records, the intervals are clustered by person", () => {
 	});
 });
 
-test("a Cox model states that it reveals times, and lists them for the local trial", () => {
-	const { setting } = periods();
-	const spec = { kind: "validation", ...CASES.cox! } as const;
-	expect(validationKind.reveals(spec, setting).join()).toContain("a cell often holds one record");
-	expect(validationKind.summed(spec, setting)[0]!.quantities[0]!.listed).toBeDefined();
+test("with repeated records, a Cox model has an interval only for its slope", () => {
+	const { apparent } = run({ ...CASES.cox!, crossValidation: false }, periods({ persons: PERSONS }));
+	expect(apparent.concordance).toMatchObject({ lower: null, upper: null });
+	expect(apparent.slope!.lower).toBeLessThan(1);
+});
+
+test("a single calibration group does not coarsen the AUC or the slope", () => {
+	const x = sequence(600, (row) => row / 600);
+	const y = x.map((_, row) => Number(row >= 90 && row % (row < 450 ? 60 : 15) === 7));
+	const study = splitStudy([numeric("x", 1, x), numeric("y", 1, y)], { siteOf: () => 0 });
+	const { calibration, auc, slope } = run({ formula: "y ~ x", crossValidation: false }, study).apparent;
+
+	const [cases, controls] = [1, 0].map((one) => x.filter((_, row) => y[row] === one)) as [number[], number[]];
+	const ordered = cases.flatMap((own) => controls.filter((other) => other < own)).length;
+	expect(calibration).toHaveLength(1);
+	expect(auc!.estimate).toBeCloseTo(ordered / (cases.length * controls.length), 2);
+	expect(auc!.upper! - auc!.lower!).toBeGreaterThan(0.15);
+	expect(slope!.estimate).toBeCloseTo(1, 3);
 });
 
 test.each([

@@ -1,4 +1,4 @@
-/** The baseline hazard at the horizon, which each site derives from its own times. */
+/** What a site derives from its own times up to the horizon: its baseline hazard, and weights that undo censoring. */
 import { exp, log } from "#src/statistics/elementary.ts";
 import { addTerm } from "#src/statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
@@ -52,4 +52,23 @@ export function* meanLogHazard(horizon: number, allEvents: number): Steps<ExactS
 		...valuesFrom(scans),
 	};
 	return mean;
+}
+
+/**
+ * Returns each row's inverse probability of being uncensored, by the site's Kaplan-Meier estimate. A record that is
+ * censored before the horizon gets 0. The site's weighted share of events equals its Kaplan-Meier risk.
+ */
+export function* censoringWeights(horizon: number): Scans<(block: StudyTable) => Float64Array> {
+	const { events, atRisk } = yield* riskSets(horizon, () => 1);
+	const weights = new Float64Array(events.length).fill(1);
+	// A cell's events come before its censorings.
+	for (let cell = 1; cell < weights.length && atRisk[cell]! > 0; cell++)
+		weights[cell] = (weights[cell - 1]! * (atRisk[cell - 1]! - events[cell - 1]!)) / atRisk[cell]!;
+
+	return (block) => {
+		const outcome = block.values("outcome");
+		return cellsOf(block, horizon).map((cell, row) =>
+			outcome[row] === 1 || cell === TIME_CELLS ? weights[cell]! : 0,
+		);
+	};
 }
