@@ -1,6 +1,7 @@
 /** Finds an earlier proposal of the same file, which a repeated command must not pay for again. */
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
+import { isCurrentProposal } from "#protocols/agreement/index.ts";
 import { columnsOf } from "#src/data/features/featureColumns.ts";
 import { overriding } from "#src/data/formats/statedFormats.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
@@ -62,13 +63,21 @@ export async function findEarlierRun(
 	for (const { run, dataset } of alike) {
 		if (await hasChangedFiles(parts, dataset)) continue;
 
-		const { state = "aborted" } = (await findJobStatus(parts, run.training ?? run.measurement!)) ?? {};
-		const isAlive = run.problem === undefined && (state === "completed" || !isFinal(state));
+		const isAlive = run.problem === undefined && (await mayComplete(parts, run.training ?? run.measurement!));
 		if (isAlive && isSameValue({ format: "onnx", ...run.proposal!.choices }, choices))
 			return { dataset: dataset.name, earlier: "same" };
 		if (run.isMeasured && !run.isExact) return { dataset: dataset.name, earlier: "measured" };
 	}
 	return undefined;
+}
+
+/** Whether a job has completed, or still can. One that an upgrade has ended is `failed`, but cannot be resumed. */
+async function mayComplete(parts: JointParts, id: string): Promise<boolean> {
+	const { state = "aborted" } = (await findJobStatus(parts, id)) ?? {};
+	if (isFinal(state)) return state === "completed";
+
+	const job = await parts.jobs.runtimeOf(id);
+	return job !== undefined && isCurrentProposal(job.proposal);
 }
 
 function hasSameColumns(
