@@ -51,8 +51,11 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	workerTasks: async (cache) => (await import("./workerTasks.ts")).studyWorkerTasks(cache),
 };
 
+/** A job file's revision is a minimum, and the manual of 0.5.0 advised this one. */
+const MIN_REVISION = 4;
+
 function requireCurrentRevision({ revision = REVISION }: StudyJob, where: string): void {
-	if (revision === REVISION) return;
+	if (revision >= MIN_REVISION) return;
 	throw new AlthingError(
 		"job.invalid",
 		`${where}: revision ${revision} of studies no longer exists. Remove \`revision\`, and the study uses the current computations.`,

@@ -91,9 +91,9 @@ export const studyJobSchema = z.strictObject({
 	revision: z
 		.literal([1, 2, 3, 4, REVISION])
 		.optional()
-		.describe("The version of the study's computations, which the node fills in. There is only one.")
+		.describe("The minimum version of the study's computations. The node always uses 5.")
 		// Stored studies have these values, and `requireCurrentRevision` refuses them in a new one.
-		.meta({ refusedValues: [1, 2, 3, 4] }),
+		.meta({ refusedValues: [1, 2, 3] }),
 	partOf: z
 		.strictObject({
 			job: z

@@ -16,11 +16,11 @@ const FILE = {
 const signed = jobOf(FILE.analyses);
 const own = { description: signed.data.description } as Parameters<typeof studies.unfit>[1];
 
-it.each([{}, { revision: 5 }])("signs a job file that has %j with revision 5", (keys) => {
+it.each([{}, { revision: 4 }, { revision: 5 }])("signs a job file that has %j with revision 5", (keys) => {
 	expect(asProposed(checkAnyJob({ ...FILE, ...keys }))).toMatchObject({ revision: 5 });
 });
 
-it.each([1, 2, 3, 4])("refuses a job file with revision %i by name", (revision) => {
+it.each([1, 2, 3])("refuses a job file with revision %i by name", (revision) => {
 	expect(() => checkAnyJob({ ...FILE, revision })).toThrow(
 		`revision ${revision} of studies no longer exists. Remove \`revision\``,
 	);
