@@ -63,7 +63,7 @@ export function answering(trainer: Trainer, { train, heldOut }: SplitDataset): A
 			}
 			case "evaluate": {
 				const { lossSum, correct } = await trainer.evaluate(parameters, batch, facts.bound as number);
-				return { facts: { lossSum, correct }, arrays: {} };
+				return { facts: { lossSum, correct, evaluated: batch.rows }, arrays: {} };
 			}
 			default:
 				throw new Error(`nobody should ask for ${facts.kind} here`);
