@@ -27,7 +27,13 @@ export const BUGS: Readonly<Record<string, PlantedBug>> = {
 			scenario.members > 2 && hasInOrder(scenario, (step) => step.kind === "cut" && !("forMs" in step), JOBS),
 	},
 	"two-of-three": {
-		edits: [{ file: "node/jobs/admission/sumProtection.ts", right: "mayHaveTwo ? {} : ", wrong: "" }],
+		edits: [
+			{
+				file: "node/jobs/admission/sumProtection.ts",
+				right: "runsSumsOfTwo(spec, charter) && traitsOf(spec).alignment === undefined",
+				wrong: "false",
+			},
+		],
 		canShow: (scenario) =>
 			scenario.members === 3 && scenario.charter === "sumsOfTwo" && hasPermanent(scenario, OUTAGES),
 	},
