@@ -4,6 +4,7 @@ import type { AdvisoryView } from "../../node/api/operations/advisories.ts";
 import type { ReleasedCommit } from "./commits.ts";
 import { waitFor } from "./expectations.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
+import { runCommand } from "./presentation/commandLine.ts";
 
 const NORTH = "north-clinic";
 const LONG = { timeout: 300_000 };
@@ -36,6 +37,8 @@ it.each<[ReleasedCommit, string]>([
 		if (state !== "completed") continue;
 		expect(results, name).toContainEqual(expect.objectContaining({ kind: "job", id: job }));
 		expect((await client.call("job.show", { job })).notices?.join(), name).toContain(notice);
+		const watch = ["--data-dir", organizations.path(NORTH, "node"), "job", "watch", job];
+		expect(await runCommand(watch), name).toContain(notice);
 		const { base64 } = await client.call("job.report", { job, format: "html" });
 		expect(Buffer.from(base64, "base64").toString(), name).toContain(notice);
 	}

@@ -197,6 +197,12 @@ class Progress {
 		for (const { code, message } of job.codedNotices ?? [])
 			if (code === JOB_TRAINER_ERROR_EVENT) this.#trainerError({ message });
 		if (job.held !== undefined) this.#noteHeld(job.held.message);
+		// Such a job has ended, so this is its only record.
+		const earlier = job.codedNotices?.find(({ code }) => code === "job.earlier_version");
+		if (earlier !== undefined)
+			this.#out.line({ type: earlier.code, data: { message: earlier.message } }, () =>
+				printable(earlier.message),
+			);
 		const end = this.#enter(job.state, job.reason);
 		if (job.state === "running") this.#progress(job.progress);
 		return end;

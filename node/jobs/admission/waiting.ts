@@ -64,7 +64,7 @@ export function requireWaitable(
 	const messages = outdated.map(({ message }) => message).join(" ");
 	throw new AlthingError(
 		"job.upgrade_needed",
-		`The job would wait for a member on another version. ${messages} To run the job before the upgrade, ${CHANGE_WAIT_FOR}.`,
+		`The job would wait for a member on another version. ${messages} Submit the job after the upgrade. If the federation's rules let it run without that member, you can instead ${CHANGE_WAIT_FOR}.`,
 		{ key: "waitFor", peers: outdated.map(({ peer }) => peer) },
 	);
 }

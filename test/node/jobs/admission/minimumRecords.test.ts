@@ -14,6 +14,7 @@ import {
 import { openStore, type Store } from "#node/store/index.ts";
 import { stateDisclosure } from "#src/catalog/disclosureText.ts";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed } from "#src/catalog/techniques.ts";
 import { charterOf } from "../oneNode.ts";
 import { QUERY, STUDY, schema, TRAINING } from "../runs/wardJobs.ts";
 
@@ -146,7 +147,12 @@ it.each([0, 800])("uses the stated count of an app whose public size is %d", (tr
 it("checks the dataset again in each round of a job without noise", () => {
 	const checkRound = (job: object, minimumRecords: number) => () =>
 		requireCurrentFit(
-			{ spec: resolveJob(job, "rows"), submitter: "", plan: {}, minimumRecords },
+			{
+				spec: resolveSpecification(asProposed(resolveJob(job, "rows"))),
+				submitter: "",
+				plan: {},
+				minimumRecords,
+			},
 			datasets.require("rows"),
 			"",
 		);

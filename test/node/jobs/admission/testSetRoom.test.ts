@@ -27,7 +27,7 @@ it("refuses a test set that could wrap the final evaluation, and accepts it with
 	const roomy = exact({ testRecordsPerSite: ROOM + 1 });
 	expect(await answer(ROOM + 1, roomy)).toEqual({ decision: "accept" });
 	expect(await answer(ROOM + 2, roomy)).toMatchObject({ code: CODE });
-	expect(planJob(roomy, WHO).planned).toMatchObject({ final: { scale: 512 } });
+	expect(planJob(roomy, WHO).planned).toMatchObject({ final: { scale: 1 } });
 });
 
 it("checks a dataset again during the job, by its rounded size", () => {

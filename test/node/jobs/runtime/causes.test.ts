@@ -107,8 +107,8 @@ test("a member's remedy is given although another is not connected", async () =>
 });
 
 // Spec: RND-13
-test("a job for version 0.4.0 says why it needs the third member", async () => {
+test("a job whose rounds need a roster of three says that it needs the third member", async () => {
 	const status = await findStatus({ terms: { ...TWO_OF_THREE, minimumRoster: 3 }, away: ["c"] });
 	expect(status?.cause).toEqual({ code: "members_unreachable", members: ["c"], needed: 3 });
-	expect(status?.message).toContain("submitted for version 0.4.0");
+	expect(status?.message).toContain("all are needed");
 });
