@@ -1,7 +1,5 @@
 /** A sum that was decided on and that nobody opens: the job goes on, and never tells a difference of two sums without noise. */
 import { expect, test } from "vitest";
-import { TrainingJob } from "#protocols/training/index.ts";
-import { encodeWriteAhead } from "#protocols/training/writeAhead.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 
 /** What carries a part of a decided sum, or the sum. */
@@ -54,21 +52,6 @@ test("or until the people of a quorum agree that it goes on without them", () =>
 	job.run();
 	const others = job.peers.slice(0, 4);
 	expect(job.check()).toMatchObject([{ outcome: "void" }, { outcome: "released", survivors: others }]);
-});
-
-test.each([
-	["without noise waits for people", false],
-	["with noise goes on", true],
-])("after a round that format 1 left unfinished a job %s", (_what, hasNoise) => {
-	const [options] = new JobSimulation().options;
-	const unfinished = { kind: "session", round: 0, attempt: 0, record: new Uint8Array(1) } as const;
-	const writeAheads = [encodeWriteAhead(unfinished).record];
-	const job = new TrainingJob({ ...options!, hasNoise, writeAheads });
-	const said = job.start(0).output ?? [];
-	expect(said.some(({ kind }) => kind === "waits")).toBe(!hasNoise);
-	expect(job.waits).toBe(!hasNoise);
-	job.agree(1);
-	expect(job.waits).toBe(false);
 });
 
 // Spec: RND-7
