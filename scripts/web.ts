@@ -16,7 +16,9 @@ export async function bundleWeb(directory: string): Promise<string[]> {
 		platform: "browser",
 		input: { app: "web/main.tsx" },
 		// A page may import one function of a file in src/ without the libraries that the file's other functions need.
-		treeshake: { moduleSideEffects: (id) => !id.startsWith(join(root, "src")) },
+		treeshake: {
+			moduleSideEffects: (id) => !id.startsWith(join(root, "src")) && !id.includes("/node_modules/d3-"),
+		},
 		output: { dir: directory, format: "esm", minify: true, codeSplitting: false },
 	});
 	const sheets = STYLES.flatMap((pattern) => globSync(pattern, { cwd: root }).sort());

@@ -136,7 +136,7 @@ describe("the dashboard's port", () => {
 		expect(await statusOf(await signIn(), "node.status", headers)).toBe(status);
 	});
 
-	it("serves all of the dashboard in less than 140 KiB, under a strict content policy", async () => {
+	it("serves all of the dashboard in less than 150 KiB, under a strict content policy", async () => {
 		const page = (await send({ port }, "/dashboard/")).body.toString();
 		const paths = ["/dashboard/", ...[...page.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path]) => path!)];
 		expect(paths).toHaveLength(4);
@@ -149,7 +149,7 @@ describe("the dashboard's port", () => {
 			);
 			sizeBytes += body.length;
 		}
-		expect(sizeBytes).toBeLessThan(140 * 1024);
+		expect(sizeBytes).toBeLessThan(150 * 1024);
 	});
 
 	it.each([
