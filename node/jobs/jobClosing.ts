@@ -97,10 +97,19 @@ export class JobClosing {
 		return this.#parts.known.get(jobId)?.spec ?? specOf((await this.#read(jobId)).proposal);
 	}
 
-	/** Returns what a job proposes, without opening it or keeping it open. @throws AlthingError as {@link open} */
-	async proposed(jobId: string): Promise<Pick<JobRuntime, "jobId" | "spec" | "proposal"> | undefined> {
+	/**
+	 * Returns what a job proposes if this organization submitted or accepted it, without opening it or keeping it open. Any
+	 * other job must not be served, because a member could name one of this node's own models or programs in it.
+	 * @throws AlthingError as {@link open}
+	 */
+	async findEndorsed(jobId: string): Promise<Pick<JobRuntime, "jobId" | "spec" | "proposal"> | undefined> {
+		const { peer } = this.#options.self;
 		const job = this.#parts.known.get(jobId);
-		if (job !== undefined || !this.isClosed(jobId)) return job;
+		if (job !== undefined)
+			return job.proposal.submitter === peer || job.agreement.ownResponse?.accept ? job : undefined;
+
+		const summary = this.#parts.closed.get(jobId)?.summary;
+		if (summary?.proposer !== peer && summary?.decision !== "accepted") return undefined;
 
 		const { proposal } = await this.#membersInTurn(() => this.#read(jobId));
 		return { jobId, proposal, spec: specOf(proposal) };

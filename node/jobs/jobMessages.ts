@@ -103,8 +103,8 @@ export function routeMessages({ network, log, store }: JobsOptions, parts: Parts
 				if (parts.states.of(jobId) === "completed" && !shutdown.hasBegun) wakeFor(jobId, from);
 			}),
 		),
-		starting.serve((jobId) => closing.proposed(jobId)),
-		code.serve((jobId) => closing.proposed(jobId)),
+		starting.serve((jobId) => closing.findEndorsed(jobId)),
+		code.serve((jobId) => closing.findEndorsed(jobId)),
 		waits.serve(jobOf),
 		parts.trainerErrors.serve(jobOf),
 		absences.serve(async (jobId, asker) => {

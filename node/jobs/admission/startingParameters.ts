@@ -1,6 +1,6 @@
 /**
  * Distributes the model that a job starts from or validates. A member fetches it before it accepts the job,
- * and then serves it to other members.
+ * and serves it to other members once it has accepted.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
@@ -40,7 +40,7 @@ export class StartingParameters {
 	}
 
 	/**
-	 * Serves the starting models of known jobs.
+	 * Serves the starting models of the jobs that `jobOf` returns.
 	 * @returns a function that stops serving
 	 */
 	serve(jobOf: (jobId: string) => StartedFrom | undefined | Promise<StartedFrom | undefined>): () => void {

@@ -2,6 +2,8 @@
 import { afterEach, expect, it, vi } from "vitest";
 import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { newestOf } from "#node/api/jobs/jobList.ts";
+import { StartingParameters } from "#node/jobs/admission/startingParameters.ts";
+import { TravelingCode } from "#node/jobs/admission/travelingCode.ts";
 import { MAX_LEASES_PER_PEER } from "#node/jobs/peerLeases.ts";
 import { COLLECTIONS } from "#node/store/collection.ts";
 import { roundKey } from "#node/store/roundKeys.ts";
@@ -181,6 +183,31 @@ it("tells only participants that a closed job has failed, and opens it for no re
 	for (const method of ["starting-model", "bundle"])
 		expect(await ask(participant, method, { jobId: job })).toEqual({ found: false });
 	expect(openIds(site)).toEqual([]);
+});
+
+it("serves a job's model and code only if it submitted or accepted the job, whether that is open or closed", async () => {
+	const servers = [
+		vi.spyOn(StartingParameters.prototype, "serve"),
+		vi.spyOn(TravelingCode.prototype, "serve"),
+	];
+	const [site, participant, third, outsider] = await startMembers(4);
+	const withoutData = { datasets: { ...site.options.datasets, forAdmission: () => undefined } as never };
+	await restart(outsider!, withoutData);
+	const job = await completed([site, participant, third]);
+	await outsider!.until(job, "rejected");
+
+	const listServed = () =>
+		Promise.all(servers.map(async ({ mock }) => (await mock.lastCall![0](job)) !== undefined));
+	for (const [member, isServed] of [
+		[site, true],
+		[participant, true],
+		[outsider!, false],
+	] as const) {
+		await restart(member);
+		expect(await listServed()).toEqual([isServed, isServed]);
+		await closeAll(member);
+		expect(await listServed()).toEqual([isServed, isServed]);
+	}
 });
 
 it("keeps few ended jobs open for one member, and serves the next a minute later", async () => {
