@@ -22,7 +22,6 @@ import { RoundHistory } from "../jobs/state/roundHistory.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
 import { findModelSpec } from "../models/families.ts";
 import { evaluatesFinalModel } from "../models/recordedModels.ts";
-import { removedJobs } from "../models/removedJobs.ts";
 import { appOutcome, readLog } from "../trainers/apps.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
@@ -57,7 +56,7 @@ export async function openOwnJobs(
 	federatedJobs: () => Jobs | undefined,
 ): Promise<Part & { jobs: AllJobs }> {
 	const own = await openJobs(node, local, ownScope(node));
-	const jobs = new AllJobs(own, federatedJobs, local.data.formerJobs, removedJobs(local.store));
+	const jobs = new AllJobs(own, federatedJobs, local.data.formerJobs, local.store);
 	node.later.jobs = jobs;
 	return { jobs, stop: () => own.stop() };
 }

@@ -11,8 +11,9 @@ import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobPlan, JobPlanRequest, JobSummary } from "../api/jobs/jobs.ts";
 import type { LocalTrial } from "../api/operations/inbox.ts";
 import { textWithPeerIds } from "../federation/namesInJobFiles.ts";
-import type { Removal } from "../models/removedJobs.ts";
-import type { Collection } from "../store/index.ts";
+import { type Removal, removedJobs } from "../models/removedJobs.ts";
+import { findJobVersion } from "../store/auditLog/jobVersion.ts";
+import type { Collection, Store } from "../store/index.ts";
 import { type FormerJobs, noSuchJob } from "./formerJobs.ts";
 import type { Jobs } from "./jobs.ts";
 import { type CompletedJob, completedJobOf, type OpenProposal } from "./knownJobs.ts";
@@ -29,14 +30,16 @@ export class AllJobs implements JobService {
 	readonly #federated: () => Jobs | undefined;
 	readonly #former: FormerJobs;
 	readonly #removed: Collection<Removal>;
+	readonly #audit: Store["audit"];
 
 	constructor(
 		own: Jobs,
 		federated: () => Jobs | undefined,
 		former: FormerJobs,
-		removed: Collection<Removal>,
+		store: Pick<Store, "collection" | "audit">,
 	) {
-		this.#removed = removed;
+		this.#removed = removedJobs(store);
+		this.#audit = store.audit;
 		this.#former = former;
 		this.#own = own;
 		this.#federated = federated;
@@ -179,7 +182,9 @@ export class AllJobs implements JobService {
 	}
 
 	async status(params: { job: string }, context?: CallContext): Promise<JobStatus> {
-		return this.#showing(params).status(params, context);
+		const status = await this.#showing(params).status(params, context);
+		const earlierVersion = await findJobVersion(this.#audit, status.id, status.createdAt);
+		return { ...status, ...(earlierVersion && { earlierVersion }) };
 	}
 
 	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {

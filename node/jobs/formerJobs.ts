@@ -164,7 +164,7 @@ export class FormerJobs {
 	/** @throws AlthingError `job.not_found`, `job.unreadable` */
 	async show({ job }: Named): Promise<JobDetail> {
 		const detail = await this.#detailOf(this.#find(job));
-		return withRecordedStatement(detail, await recordedStatement(this.#store.audit, detail.id));
+		return withRecordedStatement(detail, await recordedStatement(this.#store.audit, detail));
 	}
 
 	async #detailOf({ detail, summary }: Known): Promise<JobDetail> {

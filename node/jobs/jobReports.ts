@@ -10,6 +10,7 @@ import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobState, JobSummary } from "../api/jobs/jobs.ts";
 import { spentNotices } from "../data/deliveries/selection.ts";
+import { findJobVersion } from "../store/auditLog/jobVersion.ts";
 import { outdatedMembers } from "./admission/upgrades.ts";
 import type { JobDecisions } from "./decisions/index.ts";
 import type { JobProgress } from "./jobProgress.ts";
@@ -80,7 +81,7 @@ export class JobReports {
 		if (isUndecided || job.arrivedMs !== undefined) return detail;
 
 		const recorded =
-			this.#statements.get(job) ?? (await recordedStatement(this.#options.store.audit, job.jobId));
+			this.#statements.get(job) ?? (await recordedStatement(this.#options.store.audit, detail));
 		// A decision's entry is durable a moment after the decision.
 		if (this.#parts.states.hasEnded(job.jobId)) this.#statements.set(job, recorded);
 		return withRecordedStatement(detail, recorded);
@@ -171,7 +172,12 @@ export class JobReports {
 			answers: await this.#parts.answers.of(job),
 			peers: this.#options.network.peers(),
 			earlier: this.#shownEarlier(job),
+			earlierVersion: await this.#findVersion(job),
 		};
+	}
+
+	#findVersion({ jobId, proposal }: JobRuntime): Promise<string | undefined> {
+		return findJobVersion(this.#options.store.audit, jobId, proposal.createdAt);
 	}
 
 	/** Returns the places, in this job, of the analyses that its study's first part has shown or may still show. */
@@ -256,6 +262,7 @@ export class JobReports {
 		const rounds = splitRounds(
 			spec,
 			stored.map((round) => withKnownEpsilon(job, round)),
+			await this.#findVersion(job),
 		);
 		return { ...rounds, ownFigures: traitsOf(spec).localMetrics === true };
 	}

@@ -37,7 +37,7 @@ import type { LoadedModel } from "./recordedModels.ts";
 import { factsOf, shownMetrics } from "./records.ts";
 
 /** What a card says of the members, and of the statement that they approved. It is unknown once the node has left the job's federation. */
-export type JobMembers = Pick<JobDetail, "coverage" | "assumedCorrupt" | "disclosure" | "earlierVersion"> & {
+export type JobMembers = Pick<JobDetail, "coverage" | "assumedCorrupt" | "disclosure"> & {
 	/** The members, as they answered the proposal from which the job's dataset was made. */
 	readonly proposedTo?: JobDetail["participants"] | undefined;
 };
@@ -47,14 +47,14 @@ export const UNCERTIFIED =
 
 /** Returns the facts for a card that is not accompanied by exported files. */
 export function cardFacts(
-	{ job, spec, record, isBest = false }: LoadedModel & { readonly isBest?: boolean },
+	{ job, spec, record, earlierVersion, isBest = false }: LoadedModel & { readonly isBest?: boolean },
 	cost: ModelCost,
-	{ coverage, assumedCorrupt, disclosure, earlierVersion, proposedTo = [] }: JobMembers = {},
+	{ coverage, assumedCorrupt, disclosure, proposedTo = [] }: JobMembers = {},
 	schemaSources?: SchemaSources,
 ): ModelCardFacts {
 	const facts = factsOf(record);
 	const { description } = spec.data;
-	const shown = informative(shownMetrics(facts, spec));
+	const shown = informative(shownMetrics(facts, { spec, earlierVersion }));
 	const isSingleOrganization = facts.participants === 1;
 	const family = findFamily(spec);
 	const { modelKind, task, isBinned } = family.describe(spec);
@@ -90,8 +90,8 @@ export function cardFacts(
 		writtenBy: SOFTWARE,
 		...cardMetrics(spec, shown),
 		metricNotes: [...metricNotes(spec, shown, record.round), ...choiceNotes(spec, shown, isBest)],
+		versionWarning: describeEarlierVersion(earlierVersion),
 		limits: [
-			...(earlierVersion ? [describeEarlierVersion(earlierVersion)] : []),
 			...(isRehearsalSchema(description) ? [REHEARSAL_MODEL_WARNING] : []),
 			...(facts.uncertified === undefined ? [] : [UNCERTIFIED]),
 			...(hasUncoveredFields ? [`Epsilon does not cover ${exactFields}.`] : []),

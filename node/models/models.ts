@@ -8,6 +8,7 @@ import { disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
 import type { Figure } from "../../src/charts/figure.ts";
 import { featureComputation } from "../../src/data/derivation/modelInputs.ts";
 import { disclose, mayDisclose } from "../../src/jobs/disclose.ts";
+import { describeEarlierVersion } from "../../src/jobs/stored/release.ts";
 import type { ModelCost } from "../../src/learning/formats/modelCost.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
@@ -206,6 +207,7 @@ export class Models implements ModelService {
 			...(qualityWarnings.length > 0 && { qualityWarnings }),
 			...(keepsModels(spec) && { checkpoints: (await this.#kept.list(record.jobId)).map(checkpointOf) }),
 			...(unfinishedWarning && { unfinishedWarning }),
+			...(facts.versionWarning && { versionWarning: facts.versionWarning }),
 			...signed,
 			...(personal === undefined ? {} : { personal }),
 		};
@@ -248,7 +250,8 @@ export class Models implements ModelService {
 		if (await this.#hasCompletedSince(loaded, known)) return await this.progress({ job });
 
 		const unfinishedWarning = unfinishedWarningOf(loaded.record, known);
-		return { id, job: jobId, ...(unfinishedWarning && { unfinishedWarning }) };
+		const versionWarning = describeEarlierVersion(loaded.earlierVersion);
+		return { id, job: jobId, versionWarning, ...(unfinishedWarning && { unfinishedWarning }) };
 	}
 
 	/** Whether the job has completed with a later model, so that this one would pass for the final one. */
@@ -500,9 +503,10 @@ function keepsModels({ training }: LoadedModel["spec"]): boolean {
 	return "keep" in training || "patience" in training;
 }
 
-function checkpointOf({ record, spec, isBest }: KeptModel): NonNullable<ModelDetail["checkpoints"]>[number] {
+function checkpointOf(kept: KeptModel): NonNullable<ModelDetail["checkpoints"]>[number] {
+	const { record, isBest } = kept;
 	const facts = factsOf(record);
-	const { evaluatedRounds, ...metrics } = shownMetrics(facts, spec);
+	const { evaluatedRounds, ...metrics } = shownMetrics(facts, kept);
 	return {
 		id: record.id,
 		round: record.round,
@@ -512,7 +516,7 @@ function checkpointOf({ record, spec, isBest }: KeptModel): NonNullable<ModelDet
 	};
 }
 
-function summaryOf({ record, job, spec }: LoadedModel, cost: ModelCost): ModelSummary {
+function summaryOf({ record, job, spec, earlierVersion }: LoadedModel, cost: ModelCost): ModelSummary {
 	const { promise } = traitsOf(spec);
 	const facts = factsOf(record);
 	const { parameterCount: parameters, canonicalHash } = facts;
@@ -524,7 +528,7 @@ function summaryOf({ record, job, spec }: LoadedModel, cost: ModelCost): ModelSu
 		parameterCount: parameters,
 		hash: canonicalHash,
 		createdAt: record.createdAt,
-		...shownMetrics(facts, spec),
+		...shownMetrics(facts, { spec, earlierVersion }),
 		...(cost.status === "known" && { epsilon: cost.epsilon, delta: cost.delta }),
 		...(promise && unitOf(promise)),
 		cost,

@@ -10,6 +10,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { checkSignedJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { isFinalEvaluation } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
+import { findJobVersion } from "../store/auditLog/jobVersion.ts";
 import { defineCollection } from "../store/collection.ts";
 import type { Collection, Model, Store } from "../store/index.ts";
 import { Checkpoints } from "./checkpoints.ts";
@@ -60,7 +61,7 @@ export interface FinishedRound {
 }
 
 export interface RecordedModelsOptions {
-	readonly store: Pick<Store, "models" | "blobs" | "collection">;
+	readonly store: Pick<Store, "models" | "blobs" | "collection" | "audit">;
 	/** Returns the state with this hex hash, if a job still has it in memory. */
 	readonly held?: (hash: string) => Uint8Array | undefined;
 	/** Has the jobs whose ids have this prefix record their newest models, which a running job may hold back. */
@@ -75,6 +76,8 @@ export interface LoadedModel {
 	readonly job: ModelJob;
 	readonly spec: ModelSpec;
 	readonly model: JobModel;
+	/** The version that trained it, unless that is this release. */
+	readonly earlierVersion?: string | undefined;
 }
 
 /** The minimum length of a job id prefix, as in RPC parameters. */
@@ -285,16 +288,17 @@ export class RecordedModels {
 			);
 		}
 		const spec = resolveSpecification(checkSignedJob(job.spec)) as ModelSpec;
-		return this.withRecord({ job, spec }, record);
+		const earlierVersion = await findJobVersion(this.#store.audit, record.jobId);
+		return this.withRecord({ job, spec, earlierVersion }, record);
 	}
 
 	/** Returns another model of a job that is loaded. */
 	withRecord(
-		{ job, spec }: Pick<LoadedModel, "job" | "spec">,
+		{ job, spec, earlierVersion }: Pick<LoadedModel, "job" | "spec" | "earlierVersion">,
 		record: Model,
 		state = () => this.state(record.parametersHash),
 	): LoadedModel {
-		return { record, job, spec, model: this.#modelOf({ jobId: record.jobId, spec, state }) };
+		return { record, job, spec, earlierVersion, model: this.#modelOf({ jobId: record.jobId, spec, state }) };
 	}
 
 	/** Returns a copy of a newly written state, from memory if the job still has it. */

@@ -5,7 +5,7 @@ import type { RoundMetrics } from "../../src/techniques/training/evaluation/metr
 import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 import type { Model } from "../store/index.ts";
 import { evaluationView } from "./evaluationView.ts";
-import { selectStoredMetrics } from "./storedMetrics.ts";
+import { type MeasuredJob, selectStoredMetrics } from "./storedMetrics.ts";
 
 const hash = z.string().regex(/^[0-9a-f]{64}$/);
 const count = z.int().nonnegative();
@@ -94,11 +94,11 @@ export type ModelMetrics = HeldOutMetrics & { readonly evaluatedRounds?: number 
  * Returns the metrics that the RPC shows for a model. Older versions also stored the untrained model's
  * metrics, which are omitted, and clamped a noisy negative loss to 0, which is flagged.
  */
-export function shownMetrics(facts: ModelFacts, spec: object): ModelMetrics {
+export function shownMetrics(facts: ModelFacts, job: MeasuredJob): ModelMetrics {
 	const { evaluatedRounds, full, ...basic } = evaluationFactsSchema.parse(facts);
 	if (evaluatedRounds === undefined || evaluatedRounds === 0) return {};
 	const isClamped = facts.loss === 0 && facts.epsilonSpent !== undefined;
-	const metrics = selectStoredMetrics(spec, full ?? basic);
+	const metrics = selectStoredMetrics(job, full ?? basic);
 	return { ...evaluationView(metrics), ...(isClamped && { lossTooNoisy: true }), evaluatedRounds };
 }
 

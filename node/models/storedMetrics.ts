@@ -13,20 +13,25 @@ import { evaluationView } from "./evaluationView.ts";
 
 type Metrics = Readonly<Record<string, number | undefined>>;
 
-/** @param spec the job's resolved specification */
-export function selectStoredMetrics(spec: object, metrics: Metrics): Metrics {
+export interface MeasuredJob {
+	/** The job's resolved specification. */
+	readonly spec: object;
+	readonly earlierVersion?: string | undefined;
+}
+
+export function selectStoredMetrics({ spec, earlierVersion }: MeasuredJob, metrics: Metrics): Metrics {
 	// A selection marks a trainer's loss with its cap. It must not be repeated, because it may have used the trainer's statement.
 	if (metrics.loss === undefined || metrics.lossCap !== undefined) return metrics;
-	if (!hasCappedMetrics(spec as Parameters<typeof hasCappedMetrics>[0])) return metrics;
+	if (!hasCappedMetrics(spec as Parameters<typeof hasCappedMetrics>[0], earlierVersion)) return metrics;
 
 	const present = Object.entries(metrics).filter(([, value]) => value !== undefined);
 	return selectReportable(spec as ReportingJob, Object.fromEntries(present) as Record<string, number>);
 }
 
 /** Like {@link selectStoredMetrics}, for a round of the history, which is stored under the RPC's field names. */
-export function selectStoredRound(spec: object, round: RoundView): RoundView {
+export function selectStoredRound(job: MeasuredJob, round: RoundView): RoundView {
 	const stored = readBasicMetrics(round);
-	const selected = selectStoredMetrics(spec, stored);
+	const selected = selectStoredMetrics(job, stored);
 	if (selected === stored) return round;
 
 	const replaced = evaluationView(stored);

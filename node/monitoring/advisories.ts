@@ -37,14 +37,15 @@ async function listEarlierResults(
 	const proposed = new Map<string, EarlierResult | undefined>();
 	const results = new Set<EarlierResult>();
 	let version: string | undefined;
-	let predatesLog = false;
+	/** When the log began, if the node had run before. */
+	let began: string | undefined;
 
 	for await (const entry of audit.entries({ types })) {
 		const { job: id = `entry ${entry.index}`, dataset } = entry;
-		if (entry.type === "log.began") predatesLog = entry.facts.earlierRecords > 0;
+		if (entry.type === "log.began") began = entry.facts.earlierRecords > 0 ? entry.time : undefined;
 		else if (entry.type === "node.started") version = findEarlierVersion(entry.facts.software, VERSION);
 		else if (entry.type === "job.proposed")
-			proposed.set(
+			proposed.getOrInsert(
 				id,
 				version === undefined ? undefined : { kind: "job", id, name: entry.facts.name, version },
 			);
@@ -57,7 +58,9 @@ async function listEarlierResults(
 		}
 	}
 
-	const unlogged = predatesLog ? (await listJobs(jobs)).filter(({ id }) => !proposed.has(id)) : [];
+	const unlogged = began
+		? (await listJobs(jobs)).filter(({ id, createdAt }) => !proposed.has(id) && createdAt < began)
+		: [];
 	const oldest = unlogged
 		.filter(({ round }) => round > 0)
 		.map(({ id, name }): EarlierResult => ({ kind: "job", id, name, version: BEFORE_AUDIT_LOG }));

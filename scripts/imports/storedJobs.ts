@@ -9,8 +9,11 @@ const MIGRATION = under("node/", "store/ backup/ jobs/state/jobStates");
 
 /** The code that shows or exports a finished result. */
 const DISPLAY = [
-	...under("node/", "jobs/status/ jobs/reporting/ jobs/state/memberAnswers monitoring/advisories"),
-	...under("node/models/", "card cost/fileTrainings fits/fitCard storedMetrics trainedReport/development"),
+	...under(
+		"node/",
+		"cli/jobs/jobText jobs/status/ jobs/reporting/ jobs/state/memberAnswers monitoring/advisories",
+	),
+	...under("node/models/", "card cost/fileTrainings fits/ models storedMetrics trainedReport/development"),
 	"src/techniques/psi/disclosure.ts",
 	...under(
 		"src/techniques/study/",

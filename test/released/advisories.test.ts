@@ -37,13 +37,22 @@ it.each<[ReleasedCommit, string]>([
 		if (state !== "completed") continue;
 		expect(results, name).toContainEqual(expect.objectContaining({ kind: "job", id: job }));
 		expect((await client.call("job.show", { job })).notices?.join(), name).toContain(notice);
-		const watch = ["--data-dir", organizations.path(NORTH, "node"), "job", "watch", job];
-		expect(await runCommand(watch), name).toContain(notice);
+		for (const command of ["watch", "status"]) {
+			const given = ["--data-dir", organizations.path(NORTH, "node"), "job", command, job];
+			expect(await runCommand(given), name).toContain(notice);
+		}
+		expect((await client.call("job.report", { job, format: "csv" })).warning, name).toContain(notice);
 		const { base64 } = await client.call("job.report", { job, format: "html" });
 		expect(Buffer.from(base64, "base64").toString(), name).toContain(notice);
 	}
-	for (const { id: job, name } of (await client.call("model.list", {})).models)
-		expect((await client.call("model.show", { job })).card, name).toContain(notice);
+	for (const { id: job, name } of (await client.call("model.list", {})).models) {
+		const { card, versionWarning, formats } = await client.call("model.show", { job });
+		expect(card.slice(0, card.indexOf("## Methods")), name).toContain(notice);
+		expect(versionWarning, name).toContain(notice);
+		// Predictions and evaluations get their warnings in the same way.
+		const exported = await client.call("model.export", { job, format: formats[0]! });
+		expect(exported.versionWarning, name).toContain(notice);
+	}
 });
 
 it(
@@ -88,4 +97,8 @@ it("neither a job that never started nor a new one is listed", LONG, async () =>
 	const shown = await (await organizations.client(NORTH)).call("job.show", { job });
 	expect(shown.earlierVersion).toBeUndefined();
 	expect(shown.codedNotices).toBeUndefined();
+	expect(shown.spec).not.toHaveProperty("edition");
+	expect(await (await organizations.client(NORTH)).call("model.show", { job })).not.toHaveProperty(
+		"versionWarning",
+	);
 });

@@ -58,4 +58,7 @@ it.each(RELEASED_COMMITS)("restores a backup of %s", { timeout: 600_000 }, async
 	expect(await (await organizations.client(NORTH)).call("job.show", { job: interrupted })).toMatchObject({
 		state: "failed",
 	});
+	const client = await organizations.client(NORTH);
+	for (const { id: job, name } of (await client.call("model.list", {})).models)
+		expect((await client.call("model.show", { job })).card, name).toContain("was computed by Althing");
 });

@@ -13,7 +13,7 @@ import { factsOf, shownMetrics } from "../../models/records.ts";
 /** @throws AlthingError `rpc.forbidden` if the request needs the records, or the job released no metrics with intervals */
 export function releasedEvaluation(
 	request: LocalEvaluationRequest,
-	{ record, spec }: Pick<LoadedModel, "record" | "spec">,
+	{ record, spec, earlierVersion }: Pick<LoadedModel, "record" | "spec" | "earlierVersion">,
 	role: Role,
 ): LocalEvaluation {
 	const { set, description } = spec.data;
@@ -32,7 +32,7 @@ export function releasedEvaluation(
 		);
 	}
 
-	const metrics = shownMetrics(factsOf(record), spec);
+	const metrics = shownMetrics(factsOf(record), { spec, earlierVersion });
 	if (metrics.testRecords === undefined || metrics.tooNoisy) {
 		throw new AlthingError(
 			"rpc.forbidden",

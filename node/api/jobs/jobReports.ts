@@ -22,7 +22,9 @@ export const jobReportFile = z.object({
 	warning: z
 		.string()
 		.optional()
-		.describe("Present if a PDF, or a figure for Word, cannot show some characters."),
+		.describe(
+			"Present if a PDF, or a figure for Word, cannot show some characters, or if a CSV file has the result of an earlier version.",
+		),
 });
 
 export const reportFormat = z

@@ -41,6 +41,7 @@ export const jobStatus = jobSummary.extend({
 	/** The pairs of the job's members that have no direct link. Absent if there are none. */
 	brokenLinks: z.array(brokenLink).optional(),
 	held: jobDetail.shape.held,
+	earlierVersion: jobDetail.shape.earlierVersion,
 });
 
 export const jobCheck = z.object({

@@ -91,6 +91,10 @@ export const modelDetail = modelSummary.extend({
 		.array(z.string())
 		.optional()
 		.describe("The card's warnings, such as that the model does not clearly beat chance."),
+	versionWarning: z
+		.string()
+		.optional()
+		.describe("Present if an earlier version of Althing computed the model."),
 	unfinishedWarning: z
 		.string()
 		.optional()
@@ -120,7 +124,11 @@ export const modelDetail = modelSummary.extend({
 });
 
 /** What a user of a model must know about it. */
-export const modelWarnings = modelDetail.pick({ erasureWarning: true, unfinishedWarning: true });
+export const modelWarnings = modelDetail.pick({
+	erasureWarning: true,
+	unfinishedWarning: true,
+	versionWarning: true,
+});
 
 export const importedModel = z.object({
 	/** The hash by which a job file refers to the model. */
@@ -250,7 +258,9 @@ export interface ModelService {
 	/** Returns the epsilon and delta that were typed or approved here for the training with this whole job ID, if any were. */
 	findLimit(jobId: string): Promise<{ epsilon: number; delta: number } | undefined>;
 	/** Returns the part of {@link show} that says whether the model's job has completed, without building the card. */
-	progress(params: { job: string }): Promise<Pick<ModelDetail, "id" | "job" | "unfinishedWarning">>;
+	progress(params: {
+		job: string;
+	}): Promise<Pick<ModelDetail, "id" | "job" | "unfinishedWarning" | "versionWarning">>;
 	/**
 	 * Returns all files of a format, main file first (for tfjs: model.json, then weights.bin). `model` is a
 	 * model ID, optionally followed by `-personal` or `-own-names`, or by horizons as in `-at-365_1825`.

@@ -140,10 +140,13 @@ function csvOf({ rows }: BudgetReport): string {
 	return csvText([COLUMNS, ...rows.map((row) => COLUMNS.map((column) => row[column]))]);
 }
 
+const WITHOUT_OUTCOME =
+	"A charge without an outcome is for a round that has not finished, because its job is still running or has stopped, for example at an upgrade. It counts as spent.";
+
 /** @param surplus how many more charges than executions there are */
 function explainSurplus(surplus: number): string {
 	if (surplus <= 0) return "";
-	return ` Charges without an execution: ${surplus}. This is expected if a charge is open, refunded or wasted, or if it covers work that a restored node has no record of.`;
+	return ` Charges without an execution: ${surplus}. This is expected if a charge was refunded or wasted, if it has no outcome, or if it covers work that a restored node has no record of.`;
 }
 
 function auditText({
@@ -160,7 +163,7 @@ function auditText({
 		["released", charges.released],
 		["refunded", charges.refunded],
 		["wasted", charges.wasted],
-		["open", charges.open],
+		["without an outcome", charges.open],
 		["certified releases", releases],
 		["dead attempts", deadAttempts],
 		["executions", executions],
@@ -170,5 +173,6 @@ function auditText({
 			? `Every execution and release has a matching charge.${explainSurplus(charges.total - executions)}`
 			: differences.map(({ code, message }) => printable(`${code}: ${message}`)).join("\n");
 	const overdraft = overdrawn.length === 0 ? [] : [printable(`Over their limits: ${overdrawn.join(", ")}.`)];
-	return [counts, verdict, ...overdraft, ...notices.map((notice) => printable(notice))].join("\n\n");
+	const open = charges.open === 0 ? [] : [WITHOUT_OUTCOME];
+	return [counts, verdict, ...open, ...overdraft, ...notices.map((notice) => printable(notice))].join("\n\n");
 }

@@ -5,6 +5,7 @@ import { EXACT_TEXT } from "#src/audit/statedDisclosure.ts";
 import { awaitedText } from "#src/jobs/awaitedText.ts";
 import { describeProgress } from "#src/jobs/progress.ts";
 import { inWords } from "#src/jobs/results/presentation.ts";
+import { warnOfEarlierVersion } from "#src/jobs/stored/release.ts";
 import { listCostFacts } from "#src/learning/formats/modelCost.ts";
 import { unitText } from "#src/privacy/budget/unitText.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
@@ -68,7 +69,7 @@ export function waitsText(jobs: readonly JobStatus[]): string[] {
 }
 
 export function jobStatusText(job: JobStatus, out: Output): string {
-	if (job.now === undefined) return jobLine(job);
+	if (job.now === undefined) return [jobLine(job), warnOfEarlierVersion(job) ?? []].flat().join("\n\n");
 	const { members, coordinator } = job.now;
 	const rows = members.map(({ peer, part, connected, awaited }) => [
 		distinctName(members, peer),

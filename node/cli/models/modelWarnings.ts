@@ -3,8 +3,14 @@ import type { ModelWarnings } from "../../api/jobs/models.ts";
 import type { Output } from "../common/output.ts";
 import { printable } from "../common/text.ts";
 
-export function modelWarnings({ erasureWarning, unfinishedWarning }: ModelWarnings): string[] {
-	return [erasureWarning, unfinishedWarning].filter((warning) => warning !== undefined).map(printable);
+export function modelWarnings({
+	versionWarning,
+	erasureWarning,
+	unfinishedWarning,
+}: ModelWarnings): string[] {
+	return [versionWarning, erasureWarning, unfinishedWarning]
+		.filter((warning) => warning !== undefined)
+		.map(printable);
 }
 
 /** @param subject tells the model apart from another that the command uses */

@@ -95,7 +95,7 @@ export async function verifyReport(
 	if (!allowsOtherText)
 		throw new AlthingError(
 			"compliance.other_release",
-			`The node logged this file, but this build writes another text. Either its build has other words, or it altered the text. Verify it with the build that made it, or pass --output FILE and read the report that is regenerated there.`,
+			`The node logged this report, but regenerating it gives a different text. Either the node's version words its reports differently, or the node altered the text. Verify the report with the version that made it, or pass --output FILE and read the regenerated report.`,
 		);
 	return { recipe, log, recomputed: resultsSha256 === undefined ? "root" : "results", regenerated };
 }

@@ -61,7 +61,7 @@ export async function* scannedBytes(text: PackedText, encoding: Encoding): Async
 		if ((error as NodeJS.ErrnoException).code !== "ERR_ENCODING_INVALID_ENCODED_DATA") throw error;
 		throw new AlthingError(
 			"data.malformed",
-			`Data file ${text.path} has bytes that are not ${encodingTitle(encoding)}. Name its encoding with --encoding, or save the whole file in UTF-8.`,
+			`Data file ${text.path} has bytes that are not ${encodingTitle(encoding)}. Specify its encoding with --encoding, or save the whole file in UTF-8.`,
 			{ path: text.path },
 		);
 	}

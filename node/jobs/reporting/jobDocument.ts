@@ -92,7 +92,8 @@ export function jobDocument(job: JobDetail, figures: readonly Figure[]): Documen
 }
 
 function warnOfEarlierVersion({ earlierVersion }: JobDetail): Block[] {
-	return earlierVersion ? [paragraph({ text: describeEarlierVersion(earlierVersion), tone: "gap" })] : [];
+	const text = describeEarlierVersion(earlierVersion);
+	return text ? [paragraph({ text, tone: "gap" })] : [];
 }
 
 /** The methods restate the job's own guarantee, which is not that of a model with further parts. */

@@ -10,6 +10,7 @@ import { type CsvValue, csvLine } from "#src/csv.ts";
 import type { Document } from "#src/documents/blocks.ts";
 import { htmlOf } from "#src/documents/html.ts";
 import { REPORT_MEDIA_TYPES } from "#src/jobs/results/reportFormats.ts";
+import { describeEarlierVersion } from "#src/jobs/stored/release.ts";
 import { labelOfJob } from "#src/techniques/training/evaluation/qualityText.ts";
 import type { CallContext } from "../../api/call.ts";
 import type {
@@ -75,9 +76,11 @@ export class JobReports implements JobReportService {
 				`Only a completed job has a report, and the state of this one is ${job.state}. See \`althing job status ${job.id}\`.`,
 				{ job: job.id, state: job.state },
 			);
+		// A line for the notice would break the programs that read a CSV file.
+		const warning = describeEarlierVersion(job.earlierVersion);
 		const content =
 			format === "csv"
-				? writeCsv(await listJobRows(job))
+				? { ...writeCsv(await listJobRows(job)), ...(warning && { warning }) }
 				: await this.#render(await this.#buildDocument(job, context), format, context);
 		return packFile(`${job.name}-${job.id.slice(0, 8)}`, format, content);
 	}

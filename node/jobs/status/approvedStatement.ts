@@ -3,15 +3,10 @@
  * computed the job. The audit log is the only record of both: a statement that is computed again changes with the software.
  */
 import type { StatedDisclosure } from "#src/audit/statedDisclosure.ts";
-import {
-	BEFORE_AUDIT_LOG,
-	describeEarlierVersion,
-	EARLIER_VERSION_CODE,
-	findEarlierVersion,
-} from "#src/jobs/stored/release.ts";
+import { EARLIER_VERSION_CODE, warnOfEarlierVersion } from "#src/jobs/stored/release.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
-import { VERSION } from "../../version.ts";
+import { findJobVersion } from "../../store/auditLog/jobVersion.ts";
 
 const NOT_RECORDED =
 	"This node has no record of the disclosure statement under which the job was approved or rejected. The one shown was computed later.";
@@ -25,29 +20,14 @@ export interface RecordedStatement {
 
 export async function recordedStatement(
 	audit: Pick<AuditLog, "latest">,
-	job: string,
+	{ id: job, createdAt }: Pick<JobDetail, "id" | "createdAt">,
 ): Promise<RecordedStatement> {
-	const types = ["job.proposed", "job.accepted", "job.refused"] as const;
-	const entries = await audit.latest(2, { types, job });
-	const proposed = entries.find((entry) => entry.type === "job.proposed");
-	const decided = entries.find((entry) => entry.type !== "job.proposed");
+	const [proposed] = await audit.latest(1, { types: ["job.proposed"], job });
+	const [decided] = await audit.latest(1, { types: ["job.accepted", "job.refused"], job });
 	return {
 		disclosure: decided?.facts.disclosure ?? proposed?.facts.disclosure,
-		earlierVersion: await findVersionAt(audit, proposed?.index),
+		earlierVersion: await findJobVersion(audit, job, createdAt),
 	};
-}
-
-/** @param index of the job's proposal; undefined if the log lacks it */
-async function findVersionAt(
-	audit: Pick<AuditLog, "latest">,
-	index: number | undefined,
-): Promise<string | undefined> {
-	if (index === undefined) {
-		const [began] = await audit.latest(1, { types: ["log.began"], to: 1 });
-		return began?.facts.earlierRecords ? BEFORE_AUDIT_LOG : undefined;
-	}
-	const [started] = await audit.latest(1, { types: ["node.started"], to: index });
-	return started && findEarlierVersion(started.facts.software, VERSION);
 }
 
 /** Replaces the statement in a job's details with the recorded one, and adds the notice of an earlier version. */
@@ -56,9 +36,8 @@ export function withRecordedStatement(
 	{ disclosure, earlierVersion }: RecordedStatement,
 ): JobDetail {
 	const shown = { ...detail, ...(earlierVersion && { earlierVersion }) };
-	const hasResult = detail.round > 0 || detail.state === "completed" || detail.partialAnswer !== undefined;
-	if (earlierVersion !== undefined && hasResult) {
-		const message = describeEarlierVersion(earlierVersion);
+	const message = warnOfEarlierVersion(shown);
+	if (message !== undefined) {
 		// The details of a job from before a restore may have the notice already.
 		const others = (detail.codedNotices ?? []).filter(({ code }) => code !== EARLIER_VERSION_CODE);
 		shown.codedNotices = [{ code: EARLIER_VERSION_CODE, message }, ...others];

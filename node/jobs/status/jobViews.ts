@@ -12,7 +12,7 @@ import { warningsField, warningsIn } from "#src/jobs/results/answerWarnings.ts";
 import { coverageSummary, coverageWarnings, coveredMembers } from "#src/jobs/results/coverage.ts";
 import type { ResultPart } from "#src/jobs/results/presentation.ts";
 import { warnOfSmallCounts } from "#src/jobs/stored/studies.ts";
-import { hasPlannedRing } from "#src/jobs/stored/trainings.ts";
+import { isComputedAs040 } from "#src/jobs/stored/trainings.ts";
 import { unitOf } from "#src/privacy/budget/units.ts";
 import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
 import { partOf } from "#src/techniques/study/held/studyPart.ts";
@@ -98,12 +98,13 @@ interface Known {
 	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
 	readonly peers: readonly PeerState[];
 	readonly hasEnded: boolean;
+	readonly earlierVersion: string | undefined;
 }
 
 type Detail = Omit<JobDetail, keyof JobSummary>;
 
 /** Returns the details that `job show` adds to the summary, apart from the result. */
-export function detailOf(job: JobRuntime, { history, answers, peers }: Known): Detail {
+export function detailOf(job: JobRuntime, { history, answers, peers, earlierVersion }: Known): Detail {
 	const upgrades = new Map(peers.map(({ peer, upgrade }) => [peer, upgrade]));
 	const { promise, model, localMetrics } = traitsOf(job.spec);
 	return {
@@ -145,9 +146,10 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 				...(upgrade === undefined ? {} : { upgrade }),
 			};
 		}),
-		...splitRounds(job.spec, history),
+		...splitRounds(job.spec, history, earlierVersion),
 		secureSum: job.participation && cohortSecurityOf(job.spec, job.participation),
-		...(job.ring && hasPlannedRing(job.spec) && { ring: job.ring }),
+		// Today's plan describes a narrow ring, which older jobs did not have.
+		...(job.ring && !isComputedAs040(job.spec, earlierVersion) && { ring: job.ring }),
 		...(model !== undefined &&
 			history.some((one) => !model.isFinalOnly || one.stoppedEarly) && { model: job.jobId }),
 	};
@@ -245,9 +247,10 @@ function withCoverageShown(detail: Detail): Detail {
 export function splitRounds(
 	spec: ResolvedSpecification,
 	stored: readonly RoundView[],
+	earlierVersion: string | undefined,
 ): Pick<JobDetail, "history" | "finalEvaluation"> {
 	const { rounds } = traitsOf(spec);
-	const all = stored.map((round) => selectStoredRound(spec, round));
+	const all = stored.map((round) => selectStoredRound({ spec, earlierVersion }, round));
 	const finalEvaluation = all.find(({ round, stoppedEarly }) => round === rounds || stoppedEarly);
 	return { history: all.filter(({ round }) => round < rounds), ...(finalEvaluation && { finalEvaluation }) };
 }

@@ -149,8 +149,8 @@ function listFacts(fit: FoundFit, model: FitModel, outputs: FitOutputs): Omit<Mo
 		writtenBy: SOFTWARE,
 		metrics: {},
 		metricNotes: [APPARENT],
+		versionWarning: describeEarlierVersion(earlierVersion),
 		limits: [
-			...(earlierVersion ? [describeEarlierVersion(earlierVersion)] : []),
 			...(isRehearsalSchema(job.data.description) ? [REHEARSAL_MODEL_WARNING] : []),
 			...(job.privacy.mechanism === "none"
 				? []

@@ -70,12 +70,15 @@ export function describeFitFor(
 /** @throws AlthingError `model.cannot_predict` */
 export function showFit(fit: FoundFit, validations: readonly JobDetail[] = []): ModelDetail {
 	const model = buildFitModel(fit);
+	const description = describeFitFor("card", fit, validations);
+	const { versionWarning } = description.card;
 	return {
 		...summarizeFit(fit),
+		...(versionWarning && { versionWarning }),
 		architecture: fit.job.analyses[fit.index] as unknown as JsonObject,
 		records: JSON.parse(JSON.stringify(model.schema)),
 		task: findTask(model),
-		card: writeCard(describeFitFor("card", fit, validations)),
+		card: writeCard(description),
 		formats: ["onnx"],
 	};
 }

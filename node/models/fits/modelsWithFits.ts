@@ -5,6 +5,7 @@
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "#crypto/error.ts";
 import { sha256 } from "#crypto/primitives/hash.ts";
+import { describeEarlierVersion } from "#src/jobs/stored/release.ts";
 import { findObstacle } from "#src/techniques/study/models/listFits.ts";
 import type { CallContext } from "../../api/call.ts";
 import { splitAnalysis } from "../../api/jobs/fitNames.ts";
@@ -127,7 +128,11 @@ export class ModelsWithFits implements ModelService {
 		return this.#route(
 			params.job,
 			() => this.#trained.progress(params),
-			async (fit) => ({ id: fit.id, job: fit.detail.id }),
+			async ({ id, detail }) => ({
+				id,
+				job: detail.id,
+				versionWarning: describeEarlierVersion(detail.earlierVersion),
+			}),
 		);
 	}
 

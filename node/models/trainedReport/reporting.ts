@@ -24,7 +24,7 @@ import { describeDevelopment } from "./development.ts";
 
 export interface Evidence {
 	/** The training job, if the node still knows it. */
-	readonly job?: Partial<Pick<JobDetail, "participants" | "earlierVersion">> | undefined;
+	readonly job?: Partial<Pick<JobDetail, "participants">> | undefined;
 	readonly validations: readonly JobDetail[];
 }
 
@@ -36,7 +36,7 @@ export async function buildReporting(
 ): Promise<CardReporting> {
 	const { spec, record } = loaded;
 	const stored = factsOf(record);
-	const metrics = informative(shownMetrics(stored, spec));
+	const metrics = informative(shownMetrics(stored, loaded));
 	const hasNoise = spec.privacy.mechanism !== "none";
 	const answer = await readSplineAnswer(loaded);
 	const nameOf = (peer: string) =>
@@ -49,7 +49,7 @@ export async function buildReporting(
 		presentTestMetrics(facts, metrics, label);
 	const { evaluations, omitted } = presentValidations(validations, facts.cost!, audience);
 	return {
-		...describeDevelopment(spec, stored.participants, job?.earlierVersion),
+		...describeDevelopment(spec, stored.participants, loaded.earlierVersion),
 		size: describeSize(metrics, hasNoise, answer, positiveClass, reports),
 		evaluations: [...own, ...evaluations],
 		omitted,

@@ -14,11 +14,15 @@ export async function pinModel(
 	{ models, registers }: Pick<Services, "models" | "registers">,
 	isPersonal = false,
 ): Promise<{ job: string; warnings: ModelWarnings }> {
-	const { id, job: jobId, unfinishedWarning } = await models.progress({ job: name });
+	const { id, job: jobId, unfinishedWarning, versionWarning } = await models.progress({ job: name });
 	const erasureWarning = (await registers.erasureWarnings()).get(jobId);
 	return {
 		job: unfinishedWarning === undefined || isPersonal ? name : id,
-		warnings: { ...(erasureWarning && { erasureWarning }), ...(unfinishedWarning && { unfinishedWarning }) },
+		warnings: {
+			...(erasureWarning && { erasureWarning }),
+			...(unfinishedWarning && { unfinishedWarning }),
+			...(versionWarning && { versionWarning }),
+		},
 	};
 }
 

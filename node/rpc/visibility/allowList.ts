@@ -79,7 +79,7 @@ const MODEL = `id job name analysis{ number name kind formula } round parameterC
 const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ index *settings } measure score scoreInterval reason`;
 
 const ESTIMATE = "{ value interval }";
-const WARNINGS = "erasureWarning unfinishedWarning";
+const WARNINGS = "erasureWarning unfinishedWarning versionWarning";
 const MEASURED = "{ value interval standardError }";
 const MEASURES = `measures{ ${MEASURE_NAMES.map((name) => name + MEASURED).join(" ")} }`;
 const CURVE = `events ${MEASURES} calibration{ records predicted observed${MEASURED} }`;
@@ -235,7 +235,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"job.figures": "figures{ title caption svg section }",
 	"job.report": "name mediaType base64 warning",
 	"job.status": `${JOB} ${HELD} now{ step message cause{ code members needed } round seconds coordinator
-		members{ ${MEMBER} connected awaited part } } brokenLinks{ ${BROKEN_LINK} }`,
+		members{ ${MEMBER} connected awaited part } } brokenLinks{ ${BROKEN_LINK} } earlierVersion`,
 	"job.rounds": `${ROUNDS} ownFigures`,
 	"job.abort": JOB,
 	"job.resume": JOB,
@@ -247,11 +247,10 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"model.list": `models{ ${MODEL} }`,
 	// A personal model has `rounds` only if the test set has a record.
 	"model.show": `${MODEL} *architecture *records task card ${SIGNATURE} formats qualityWarnings unfinishedWarning
-		checkpoints{ id round hash best ${METRICS} }
+		versionWarning checkpoints{ id round hash best ${METRICS} }
 		personal{ id -rounds -records -personal -common -measured }`,
-	"model.export":
-		"model format files{ name mediaType sizeBytes sha256 path } erasureWarning unfinishedWarning",
-	"model.predict": `names outputs horizons unpredicted classes outsideCohort warning erasureWarning unfinishedWarning
+	"model.export": `model format files{ name mediaType sizeBytes sha256 path } ${WARNINGS}`,
+	"model.predict": `names outputs horizons unpredicted classes outsideCohort warning ${WARNINGS}
 		inputGaps{ column unknown unreadable missing learned } inputWarning`,
 	"model.proposeEvaluation": JOB,
 	"model.proposeValidation": `${JOB} -warnings`,

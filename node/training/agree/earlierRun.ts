@@ -1,15 +1,11 @@
 /** Finds an earlier proposal of the same file, which a repeated command must not pay for again. */
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
-import { isCurrentProposal } from "#protocols/agreement/index.ts";
-import { columnsOf } from "#src/data/features/featureColumns.ts";
 import { overriding } from "#src/data/formats/statedFormats.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { isFinal } from "../../api/jobs/jobEnds.ts";
-import type { RegisteredDataset } from "../../data/registered.ts";
 import type { FileRequest } from "../run.ts";
 import { findJobStatus, hasChangedFiles, type JointParts } from "../runs/parts.ts";
-import type { JointRun } from "../runs/runs.ts";
 import { buildChoices } from "./allowed.ts";
 
 export interface EarlierRun {
@@ -51,11 +47,12 @@ export async function findEarlierRun(
 ): Promise<EarlierRun | undefined> {
 	const { runs, datasets } = parts;
 	const choices = buildChoices(request);
+	const columnFlags = digestColumnFlags(request);
 	const alike = runs
 		.all()
 		.flatMap((run) => {
 			const dataset = datasets.get(run.dataset);
-			const isAlike = dataset?.path === request.file.path && hasSameColumns(run, dataset, request);
+			const isAlike = dataset?.path === request.file.path && run.proposal?.columnFlags === columnFlags;
 			return isAlike && run.measurement !== undefined ? { run, dataset } : [];
 		})
 		.sort((a, b) => b.dataset.addedAt.localeCompare(a.dataset.addedAt));
@@ -63,43 +60,15 @@ export async function findEarlierRun(
 	for (const { run, dataset } of alike) {
 		if (await hasChangedFiles(parts, dataset)) continue;
 
-		const isAlive = run.problem === undefined && (await mayComplete(parts, run.training ?? run.measurement!));
+		const { state = "aborted", earlierVersion } =
+			(await findJobStatus(parts, run.training ?? run.measurement!)) ?? {};
+		// The results of an earlier version advise running them again, and its measurement is one of them.
+		if (earlierVersion !== undefined) continue;
+
+		const isAlive = run.problem === undefined && (state === "completed" || !isFinal(state));
 		if (isAlive && isSameValue({ format: "onnx", ...run.proposal!.choices }, choices))
 			return { dataset: dataset.name, earlier: "same" };
 		if (run.isMeasured && !run.isExact) return { dataset: dataset.name, earlier: "measured" };
 	}
 	return undefined;
-}
-
-/** Whether a job has completed, or still can. One that an upgrade has ended is `failed`, but cannot be resumed. */
-async function mayComplete(parts: JointParts, id: string): Promise<boolean> {
-	const { state = "aborted" } = (await findJobStatus(parts, id)) ?? {};
-	if (isFinal(state)) return state === "completed";
-
-	const job = await parts.jobs.runtimeOf(id);
-	return job !== undefined && isCurrentProposal(job.proposal);
-}
-
-function hasSameColumns(
-	{ proposal }: JointRun,
-	{ description }: RegisteredDataset,
-	request: FileRequest,
-): boolean {
-	if (proposal === undefined) return false;
-	if (proposal.columnFlags !== undefined) return proposal.columnFlags === digestColumnFlags(request);
-
-	// Version 0.4.0 stored no flags, so the request is compared with the schema that they led to.
-	const { label, features, exact, file } = request;
-	const columns = columnsOf(description.features);
-	const names = columns.map(({ name }) => name);
-	const isDeclared = (text: string) =>
-		columns.some((one) => text.startsWith(`${one.name}=`) && !("hashed" in one && one.hashed));
-	return (
-		!exact &&
-		proposal.choices.label === label &&
-		description.person === file.person &&
-		(features === undefined || isSameValue(features.toSorted(), names.slice(0, -1).toSorted())) &&
-		!file.ignore?.some((name) => names.includes(name)) &&
-		[...(file.bounds ?? []), ...(file.categories ?? [])].every(isDeclared)
-	);
 }

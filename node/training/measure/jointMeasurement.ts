@@ -1,7 +1,7 @@
 /** The step "measure" in a federation: takes the members' joint measurement, and gives this node's dataset its schema. */
 
 import { AlthingError } from "#crypto/error.ts";
-import type { JobAgreement } from "#protocols/agreement/index.ts";
+import { isCurrentProposal, type JobAgreement, type JobProposal } from "#protocols/agreement/index.ts";
 import { stampRefinedSchema } from "#src/data/fieldSources.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { MAX_NAMED } from "#src/jobs/keys/waitingKeys.ts";
@@ -23,7 +23,11 @@ import type { Training } from "../train/trainingJob.ts";
 import { countPresent, listSettledColumns, settleSchema } from "./settledSchema.ts";
 
 interface Measured {
-	readonly job: Follower & { readonly spec: Measuring; readonly agreement: JobAgreement };
+	readonly job: Follower & {
+		readonly spec: Measuring;
+		readonly agreement: JobAgreement;
+		readonly proposal: JobProposal;
+	};
 	readonly answer: ColumnsAnswer;
 	readonly detail: JobDetail;
 }
@@ -92,6 +96,14 @@ async function adoptSchema(
 	{ job, answer }: Measured,
 	context: CallContext,
 ): Promise<void> {
+	// The members that have already settled the schema did so by that version's rules.
+	if (!isCurrentProposal(job.proposal))
+		throw new AlthingError(
+			"train.failed",
+			"The columns were measured before this node was upgraded, and this version cannot use that measurement. Propose the training again.",
+			{ job: job.jobId },
+		);
+
 	const { runs, datasets } = parts;
 	const { data, followedBy } = job.spec;
 	const schema = settleSchema(data.description, followedBy, answer);

@@ -43,6 +43,12 @@ class TestWarnings(unittest.TestCase):
                 use()
             self.assertEqual((caught.warning.code, caught.filename), ("model.unfinished", __file__))
 
+    def test_warns_of_a_result_of_an_earlier_version(self) -> None:
+        notice = {"code": "job.earlier_version", "message": "Run it again."}
+        for result in ({"codedNotices": [notice]}, {"versionWarning": notice["message"]}):
+            with self.assertWarnsRegex(althing.AnswerWarning, r"Run it again. \(job.earlier_version\)"):
+                shown(result)
+
     def test_warns_of_erased_records_in_a_compared_model(self) -> None:
         with self.assertWarnsRegex(althing.AnswerWarning, r"against: Retrain it. \(model.erased_records\)"):
             shown({"against": {"erasureWarning": "Retrain it."}})

@@ -17,6 +17,7 @@ warn_about <- function(result) {
   if (is.list(answer) && !is.null(answer[["analyses"]]) && is_text(result[["id"]])) {
     assign(result$id, vapply(unclass(answer[["warnings"]]), `[[`, "", "code"), envir = RAISED_CODES)
   }
+  if (is.list(result)) warn_of_version(result)
   warn_about_model(result)
   if (is.list(result)) warn_about_model(result[["against"]], "against: ")
   result
@@ -40,8 +41,13 @@ without_raised <- function(value, codes) {
   })
 }
 
+warn_of_version <- function(job) {
+  for (one in job[["codedNotices"]]) if (one$code == "job.earlier_version") warning(coded_caution(one))
+}
+
 warn_about_model <- function(model, prefix = NULL) {
   codes <- c(
+    versionWarning = "job.earlier_version",
     erasureWarning = "model.erased_records", unfinishedWarning = "model.unfinished", inputWarning = "model.input_gaps"
   )
   for (field in intersect(names(codes), names(model))) {

@@ -17,6 +17,7 @@ study_of <- function(detail) {
   labels <- ifelse(is.na(named), vapply(answer$analyses, `[[`, "", "kind"), named)
   labels[order(is.na(named))] <- make.unique(labels[order(is.na(named))], "_")
   names(results) <- labels
+  warn_of_version(detail)
   # These are the warnings about the whole job. The answer's own list also repeats those of each analysis.
   for (one in detail$presentation$result[["warnings"]]) warning(coded_caution(one))
   warn_of_analyses(results)

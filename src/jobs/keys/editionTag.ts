@@ -1,16 +1,7 @@
-/**
- * The key `edition` is a tag that selects no behavior. It is part of stored jobs' hashes, and src/jobs/stored reads from it
- * how their metrics were measured.
- */
+/** Version 0.5.0 tagged its jobs with the key `edition`. It is part of their hashes, and selects no behavior. */
 import { z } from "zod";
-
-const EDITION = 5;
 
 // A default in the schema would change the hash of stored jobs.
 export const editionField = {
-	edition: z.literal(EDITION).optional().meta({ readOnly: true, description: "Set by the submitting node." }),
+	edition: z.literal(5).optional().meta({ readOnly: true, description: "Has no effect." }),
 };
-
-export function addEditionTag<Spec extends object>(spec: Spec): Spec {
-	return { ...spec, edition: EDITION };
-}

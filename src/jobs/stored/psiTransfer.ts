@@ -3,8 +3,8 @@
 export const TRANSFER_STATUS = {
 	status: "experimental",
 	statusReason:
-		"A known weakness: a modified receiver can test keys without limit, unnoticed and outside the key quota.",
+		"This protocol has a known weakness. If the organization that receives the result modifies its software, it can check any number of identifiers against the other's records. Nobody would notice, and the key quota would not count these checks.",
 } as const;
 
 export const NO_MODIFIED_TRANSFER =
-	"no modified node: it can make the other party's result wrong, and test keys that the key quota does not count, as the receiver without limit; as the sender it learns the hash bins of common keys, which reveal something of the receiver's other keys";
+	"no modified node: it can make the other party's result wrong, and can check identifiers without being counted by the key quota. A modified receiver can check any number of them. A modified sender learns where the shared identifiers lie in the receiver's hash table, which reveals something about the receiver's other identifiers";

@@ -17,6 +17,19 @@ export const EARLIER_VERSION_CODE = "job.earlier_version";
 
 export const EARLIER_VERSION_REMEDY = "Run it again before you rely on it.";
 
-export function describeEarlierVersion(version: string): string {
+/** Returns the notice, or undefined for a result of this release. */
+export function describeEarlierVersion(version: string | undefined): string | undefined {
+	if (version === undefined) return undefined;
 	return `This result was computed by Althing ${version}. Faults that were fixed later may have made it wrong, or revealed more than its disclosure statement says. ${EARLIER_VERSION_REMEDY}`;
+}
+
+/** Returns the notice for a job, unless it has computed nothing. */
+export function warnOfEarlierVersion(job: {
+	readonly earlierVersion?: string | undefined;
+	readonly state: string;
+	readonly round: number;
+	readonly partialAnswer?: unknown;
+}): string | undefined {
+	const hasResult = job.round > 0 || job.state === "completed" || job.partialAnswer !== undefined;
+	return hasResult ? describeEarlierVersion(job.earlierVersion) : undefined;
 }

@@ -23,7 +23,7 @@ export function describeEarlierStudy({ revision = 1, privacy }: StoredStudy) {
 /** Returns the notice for a study whose stored answer holds small counts, which only its tables hide. */
 export function warnOfSmallCounts(study: StoredStudy): string | undefined {
 	if (!describeEarlierStudy(study)?.showedFewMissing) return undefined;
-	return "This study's answer can reveal counts below the smallest cell, such as those of missing values or of a small organization.";
+	return "This study's tables hide small counts, but its stored data (the field `answer`) can still reveal them, for example the number of missing values or the size of a small organization.";
 }
 
 /** The fields of an analysis's result that show which method computed it. */

@@ -116,6 +116,8 @@ export interface ModelCardFacts {
 	readonly backend: string;
 	/** The software and version that wrote the card. An earlier version may have trained the model. */
 	readonly writtenBy?: string;
+	/** Present if it did. */
+	readonly versionWarning?: string | undefined;
 	readonly metrics: Readonly<Record<string, number>>;
 	/** The 95 % intervals of the metrics, by the same names. The notes say what they cover. */
 	readonly intervals?: Readonly<Record<string, readonly [low: number, high: number]>>;

@@ -9,7 +9,6 @@ import { sourceColumnsOf } from "../../data/derivation/derivationText.ts";
 import { registeredSchemaOf } from "../../data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
-import { addEditionTag } from "../../jobs/keys/editionTag.ts";
 import { inWords, modelSetting } from "../../jobs/results/presentation.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
@@ -37,7 +36,7 @@ export const boostedSplines: Technique<SplineJob, ResolvedSplineJob, SplinePlan>
 		throw new AlthingError("job.invalid", `${where}: ${contradiction}`, { where });
 	},
 	proposed: (spec, smallestCell) => ({
-		...addEditionTag(spec),
+		...spec,
 		...(smallestCell !== undefined && { smallestCell: spec.smallestCell ?? smallestCell }),
 	}),
 	resolved(spec, own) {

@@ -58,7 +58,7 @@ function requireCurrentRevision({ revision = REVISION }: StudyJob, where: string
 	if (revision >= MIN_REVISION) return;
 	throw new AlthingError(
 		"job.invalid",
-		`${where}: revision ${revision} of studies no longer exists. Remove \`revision\`, and the study uses the current computations.`,
+		`${where}: revision ${revision} of studies no longer exists. Remove \`revision\` to use the current computations.`,
 		{ where, key: "revision" },
 	);
 }
@@ -82,7 +82,7 @@ function findInvalid(job: ResolvedStudyJob): Unfit | undefined {
 	if (job.revision !== REVISION)
 		return {
 			code: "job.invalid",
-			reason: `the study was not signed with revision ${REVISION}. Submit it again`,
+			reason: `the submitter's node did not mark the study as using the current computations (revision ${REVISION}). Submit it again`,
 		};
 	const oversize = explainOversize(studyOf(job));
 	return oversize === undefined ? undefined : { code: "job.invalid", reason: oversize };

@@ -7,7 +7,6 @@ import { AlthingError } from "#crypto/error.ts";
 import { packedSize } from "#crypto/masking/ringPacking.ts";
 import type { JobPlan } from "../../jobs/jobPlan.ts";
 import { schemaMismatch } from "../../jobs/keys/describedRecords.ts";
-import { addEditionTag } from "../../jobs/keys/editionTag.ts";
 import { recordCap } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { Participation } from "../../jobs/participation.ts";
@@ -71,7 +70,7 @@ export const training: TrainingTechnique = {
 	validated,
 	refuseRemovedOptions,
 	proposed: (spec) => {
-		const evaluated = withSingleMomentum(withFinalEvaluation(addEditionTag(spec)));
+		const evaluated = withSingleMomentum(withFinalEvaluation(spec));
 		return withErrorReports(withDefaultCalibration(evaluated));
 	},
 	resolved: resolveJobSpec,

@@ -9,7 +9,6 @@ import { AlthingError } from "#crypto/error.ts";
 import { packedSize } from "#crypto/masking/ringPacking.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
-import { addEditionTag } from "../../jobs/keys/editionTag.ts";
 import { MAX_RECORD_CAP } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
@@ -67,7 +66,7 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 	tracked: true,
 	schema: withUntunedTrees(treeJobSchema),
 	validated: validatedTreeJob,
-	proposed: (spec) => withFinalEvaluation(addEditionTag(spec)),
+	proposed: (spec) => withFinalEvaluation(spec),
 	resolved(spec, own) {
 		const resolved = described(spec, own);
 		const { length } = largestStep(tableOf(resolved));

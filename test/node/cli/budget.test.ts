@@ -138,6 +138,14 @@ describe("althing budget", () => {
 		expect(JSON.parse((await here("report", "--json")).stdout)).toMatchObject({ rows: [{ charges: 3 }] });
 	});
 
+	it("says that a charge without an outcome is spent, also if its job has stopped", async () => {
+		const { budgetAudit } = harness.fakes;
+		expect((await here("audit")).stdout).not.toContain("counts as spent");
+		harness.fakes.budgetAudit = { ...budgetAudit, charges: { ...budgetAudit.charges, open: 2 } };
+		expect((await here("audit")).stdout).toMatch(/without an outcome:? +2[\s\S]*has stopped.*counts as spent/);
+		harness.fakes.budgetAudit = budgetAudit;
+	});
+
 	it("says why an audit can find more charges than executions", async () => {
 		const { budgetAudit } = harness.fakes;
 		const auditWith = async (surplus: number) => {

@@ -7,7 +7,6 @@ import { surveyDisk } from "#node/disk/survey.ts";
 import { AllJobs } from "#node/jobs/allJobs.ts";
 import { LOCAL_STATES } from "#node/jobs/tasks/localStates.ts";
 import { Models, type ModelsOptions } from "#node/models/models.ts";
-import { removedJobs } from "#node/models/removedJobs.ts";
 import type { Store } from "#node/store/index.ts";
 import { faults } from "../jobs/containment/faultyTechnique.ts";
 import { type Member, startMembers } from "../jobs/containment/member.ts";
@@ -24,7 +23,7 @@ function listParts({ jobs, options: { store } }: Member): RemovalParts {
 		directory: store.directory,
 		store,
 		models: new Models({ store } as unknown as ModelsOptions).stored,
-		jobs: new AllJobs(jobs, () => undefined, { has: () => false } as never, removedJobs(store)),
+		jobs: new AllJobs(jobs, () => undefined, { has: () => false } as never, store),
 		curves: { remove: async () => {} },
 		listJobs: () => jobs.list(),
 		schedules: async () => [],

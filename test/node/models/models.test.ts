@@ -211,13 +211,22 @@ test("an uncertified round is never released, and gives way to the certified one
 test("the card of an earlier version's model says so, and has the statement that was approved", async () => {
 	const now = stateDisclosure(classes, { nameOf: (peer) => peer });
 	const disclosure = { ...now, items: [{ ...now.items[0]!, what: "the approved wording" }] };
-	const job = async () => ({ state: "completed" as const, rounds: 3, disclosure, earlierVersion: "0.4.0" });
+	const job = async () => ({ state: "completed" as const, rounds: 3, disclosure });
+	const entries = { "job.proposed": { index: 1 }, "node.started": { facts: { software: "althing 0.4.0" } } };
+	const latest = async (_: number, { types }: { types: [keyof typeof entries] }) =>
+		[entries[types[0]] ?? []].flat();
+	vi.spyOn(store.audit, "latest").mockImplementation(latest as never);
 	models = new Models({ ...noTrees, store, predict, own, job });
 	await finish(2);
 
 	const { card } = await models.show({ job: jobId });
 	expect(card).toMatch(/the approved wording/i);
-	expect(card).toContain("computed by Althing 0.4.0");
+	expect(card).toMatch(/## Summary\s+.*computed by Althing 0.4.0/);
+
+	// A node that has left its federation no longer knows the job.
+	models = new Models({ ...noTrees, store, predict, own });
+	expect((await models.show({ job: jobId })).card).toContain("computed by Althing 0.4.0");
+	expect((await models.progress({ job: jobId })).versionWarning).toContain("computed by Althing 0.4.0");
 });
 
 test("a model warns of its unfinished job, also as a starting model, and has no empty metrics table", async () => {

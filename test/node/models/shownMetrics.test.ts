@@ -31,14 +31,23 @@ describe("stored metrics", { tags: ["core"] }, () => {
 		],
 		["uncapped sums", { ...job, edition: 5 }, { loss: 90, error: 99 }, { evaluationLoss: 90, meanError: 99 }],
 	])("are shown alike for a round and a model with %s", (_, spec, metrics, shown) => {
-		expect(evaluationView(selectStoredMetrics(spec, metrics))).toEqual(shown);
-		expect(selectStoredRound(spec, { ...place, ...evaluationView(metrics) })).toEqual({ ...place, ...shown });
+		const stored = { spec, earlierVersion: "0.5.0" };
+		expect(evaluationView(selectStoredMetrics(stored, metrics))).toEqual(shown);
+		expect(selectStoredRound(stored, { ...place, ...evaluationView(metrics) })).toEqual({
+			...place,
+			...shown,
+		});
 	});
 
 	it("lose a named metric that lies on its bound", () => {
 		const round = { ...place, evaluationLoss: 1, namedMetrics: [{ name: "deviance", value: 5 }] };
 		const shown = { ...place, evaluationLoss: 1, lossCap: 8, notMeasured: ["deviance"] };
-		expect(selectStoredRound(job, round)).toEqual(shown);
+		expect(selectStoredRound({ spec: job, earlierVersion: "0.4.0" }, round)).toEqual(shown);
+	});
+
+	it("are not taken for capped ones in a job of this release, whatever its submitter has signed", () => {
+		const round = { ...place, evaluationLoss: 90, meanError: 99 };
+		expect(selectStoredRound({ spec: job }, round)).toEqual(round);
 	});
 });
 

@@ -1,42 +1,56 @@
-/** A repeated `althing train --federation` follows the earlier run only while its job can still give a model. */
+/** A repeated `althing train --federation` follows the earlier run only if this release computes it. */
 import { expect, it } from "vitest";
 import { buildChoices } from "#node/training/agree/allowed.ts";
 import { digestColumnFlags, findEarlierRun } from "#node/training/agree/earlierRun.ts";
+import { measureTogether } from "#node/training/measure/jointMeasurement.ts";
 import type { FileRequest } from "#node/training/run.ts";
 import type { JointParts } from "#node/training/runs/parts.ts";
-import { PROTOCOL_VERSION } from "#protocols/version.ts";
 
 const request = { label: "died", epsilon: 1, delta: 1e-6, file: { path: "/visits.csv" } } as FileRequest;
 
 interface Earlier {
 	readonly state: string;
-	readonly protocolVersion?: number;
-	readonly isExact?: boolean;
+	readonly earlierVersion?: string;
 }
 
-function buildParts({ state, protocolVersion, isExact }: Earlier): JointParts {
+function buildParts(status: Earlier): JointParts {
 	const proposal = { choices: buildChoices(request), columnFlags: digestColumnFlags(request) };
-	const run = { dataset: "died", measurement: "m", training: "t", isMeasured: true, isExact, proposal };
+	const run = { dataset: "died", measurement: "m", training: "t", isMeasured: true, proposal };
 	return {
 		runs: { all: () => [run] },
 		datasets: { get: () => ({ name: "died", path: request.file.path }), requireUnchanged: async () => {} },
-		jobs: { status: async () => ({ state }), runtimeOf: async () => ({ proposal: { protocolVersion } }) },
+		jobs: { status: async () => status },
 	} as unknown as JointParts;
 }
 
 it.each<[string, Earlier, string | undefined]>([
+	["follows a failed training that can be resumed", { state: "failed" }, "same"],
+	["follows a completed training", { state: "completed" }, "same"],
+	["reuses only the measurement of an aborted training", { state: "aborted" }, "measured"],
 	[
-		"follows a failed training that can be resumed",
-		{ state: "failed", protocolVersion: PROTOCOL_VERSION },
-		"same",
+		"reuses nothing of a training that completed before an upgrade",
+		{ state: "completed", earlierVersion: "0.5.0" },
+		undefined,
 	],
-	["follows a training that completed before an upgrade", { state: "completed" }, "same"],
-	["reuses only the measurement of a training that an upgrade ended", { state: "failed" }, "measured"],
 	[
-		"reuses nothing of an exact training that an upgrade ended",
-		{ state: "failed", isExact: true },
+		"reuses nothing of a training that an upgrade ended",
+		{ state: "failed", earlierVersion: "0.5.0" },
 		undefined,
 	],
 ])("%s", async (_, earlier, expected) => {
 	expect((await findEarlierRun(buildParts(earlier), request))?.earlier).toBe(expected);
+});
+
+it("settles no schema from a measurement of another protocol version", async () => {
+	const jobs = {
+		status: async () => ({ state: "completed", decision: "accepted" }),
+		show: async () => ({ answer: {} }),
+		runtimeOf: async () => ({ jobId: "m", proposal: {} }),
+	};
+	const measured = measureTogether(
+		{ jobs } as never,
+		{ dataset: "died", measurement: "m" } as never,
+		{} as never,
+	);
+	await expect(measured).rejects.toThrow("Propose the training again");
 });

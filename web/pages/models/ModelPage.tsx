@@ -61,6 +61,7 @@ function Views({
 	}));
 	return (
 		<>
+			{model.versionWarning && <Notice tone="warning">{model.versionWarning}</Notice>}
 			{model.erasureWarning && <Notice tone="warning">{model.erasureWarning}</Notice>}
 			{tabs.length > 1 && <Tabs label="Model" tabs={tabs} />}
 			{tabs.length === 1 && task !== undefined && (

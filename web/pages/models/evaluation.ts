@@ -56,11 +56,11 @@ async function evaluateTestSet(params: ParamsOf<"model.evaluate">) {
 	return { performance, comparison, warnings, notes: found.testedFit ? [...notes, TESTED_FIT_NOTE] : notes };
 }
 
-/** The page already shows the model's own warning of an erasure. */
+/** The page already shows the model's own warnings of an earlier version and of an erasure. */
 function listModelWarnings({
 	unfinishedWarning,
 	against,
 }: Pick<Validation, "unfinishedWarning" | "against">) {
-	const ofOther = [against?.unfinishedWarning, against?.erasureWarning];
+	const ofOther = [against?.versionWarning, against?.unfinishedWarning, against?.erasureWarning];
 	return [unfinishedWarning, ...ofOther.map((text) => text && `For the other model: ${text}`)];
 }

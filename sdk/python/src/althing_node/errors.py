@@ -49,6 +49,9 @@ def warn_about(result: Any) -> None:
     """Issues an `AnswerWarning` for each warning in the `answer` of a job or query, or about a trained model."""
     if not isinstance(result, dict):
         return
+    for notice in result.get("codedNotices", []):
+        if notice["code"] == "job.earlier_version":
+            warn(notice["message"], notice["code"])
     _warn_about_model(result)
     if isinstance(result.get("against"), dict):
         _warn_about_model(result["against"], "against: ")
@@ -62,6 +65,7 @@ def warn_about(result: Any) -> None:
 
 def _warn_about_model(model: dict[str, Any], prefix: str = "") -> None:
     for field, code in (
+        ("versionWarning", "job.earlier_version"),
         ("erasureWarning", "model.erased_records"),
         ("unfinishedWarning", "model.unfinished"),
         ("inputWarning", "model.input_gaps"),

@@ -89,6 +89,12 @@ test_that("a model warns of its unfinished job and of erased records", {
   expect_silent(warn_about(answer_of('{"outputs":[[0.5]],"against":{}}')))
 })
 
+test_that("a job and a model warn that an earlier version computed them", {
+  job <- answer_of('{"codedNotices":[{"code":"job.earlier_version","message":"Run it again."}]}')
+  expect_warning(warn_about(job), "Run it again", class = "job.earlier_version")
+  expect_warning(warn_about(answer_of('{"versionWarning":"Run it again."}')), class = "job.earlier_version")
+})
+
 test_that("printed answers keep the digits that tell an interval's ends apart", {
   mean <- answer_of('{"answer":{"estimate":{"value":50.00001,"interval":[49.99968,50.00032]}}}')
   expect_output(print(mean), "49.99968 50.00032", fixed = TRUE)

@@ -23,6 +23,8 @@ export interface ExactSum extends LocalValues {
 	readonly span: "counts" | number | Float64Array;
 	/** Whether every disclosure guard of the analysis has passed, so that the cohort flow may share the round. */
 	readonly isPastGuards?: boolean;
+	/** Whether the analysis can do without the total. If no span holds it, it is then NaN, and nothing is refused. */
+	readonly isDispensable?: boolean;
 	/** Is called before the total is returned, with the factor that `preciseRounding` takes. A wider span raises it. */
 	widened?(factor: number): void;
 }

@@ -9,7 +9,7 @@ import type { CoxSpec } from "../survival/survivalKeys.ts";
 const NOT_STORED =
 	"An earlier version computed this study, without a baseline hazard. To get absolute risks, run the study again.";
 const NOT_ESTIMATED =
-	"The study could not estimate a baseline hazard. To get absolute risks, use fewer strata or imputed copies, give the time variable a finite upper bound, set a `horizon`, or set `baseline: common` with a `step`.";
+	"The study could not estimate a baseline hazard. To get absolute risks, check that any offset is on the log scale, use fewer strata or imputed copies, give the time variable a finite upper bound, set a `horizon`, or set `baseline: common` with a `step`.";
 const STRATA =
 	"Each stratum has its own baseline hazard. If a stratum has shorter follow-up than the others, its baseline hazard is extrapolated.";
 const LATE_ENTRY =

@@ -112,7 +112,7 @@ export function studyOf(job: ResolvedStudyJob, organizations: readonly string[] 
 export function explainOversize({ analyses }: Study): string | undefined {
 	const values = analyses.reduce((sum, { analysis }) => sum + analysis.maxLength, 0);
 	if (values <= MAX_VALUES) return undefined;
-	return `The analyses need to sum ${values} values in one round, and the limit is ${MAX_VALUES}. Use fewer analyses, terms or time intervals.`;
+	return `The study is too large. Its analyses would need each organization to send ${values} summary statistics at once, and the limit is ${MAX_VALUES}. Use fewer analyses, terms or time intervals.`;
 }
 
 function built(job: ResolvedStudyJob, index: number, setting: StudySetting): BuiltAnalysis {

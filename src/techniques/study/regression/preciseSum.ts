@@ -9,7 +9,7 @@ export interface PreciseTotal {
 
 /** Requests a sum, and bounds its rounding error. */
 export function* preciseSum(
-	sum: Pick<ExactSum, "name" | "length" | "span" | "local" | "scans">,
+	sum: Pick<ExactSum, "name" | "length" | "span" | "local" | "scans" | "isDispensable">,
 	organizations: number,
 ): Steps<ExactSum, PreciseTotal> {
 	let widening = 1;

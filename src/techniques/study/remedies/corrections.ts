@@ -56,7 +56,8 @@ export async function correctStudy(
 	refusal: AlthingError,
 	check: Check,
 ): Promise<NextStep | undefined> {
-	if (!isStudy(written)) return undefined;
+	// The refusal of a revision already says what to do.
+	if (!isStudy(written) || refusal.facts.key === "revision") return undefined;
 
 	let checks = 0;
 	let last: Attempt = { job: written, originals: written.analyses, changes: [], refusal };

@@ -57,7 +57,8 @@ function* summed(
 		if (coarsening !== 1) sum.widened?.(coarsening);
 		return { totals: new Float64Array(sum.length).map((_, i) => grid.totalOf(words, i)), repetitions };
 	}
-	throw createRefusal("study.overflow/sum");
+	if (!sum.isDispensable) throw createRefusal("study.overflow/sum");
+	return { totals: new Float64Array(sum.length).fill(Number.NaN), repetitions: maxRepetitions };
 }
 
 function requestOf(sum: ExactSum, grid: Grid, factor: number): Request {

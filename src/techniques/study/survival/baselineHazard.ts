@@ -124,7 +124,7 @@ export function* sumHazards(
 		return sums;
 	};
 	const span = SPAN * pool.records;
-	const sum = { name: "baseline hazard", length, span, local };
+	const sum = { name: "baseline hazard", length, span, local, isDispensable: true };
 	const { total, rounding } = yield* preciseSum(sum, pool.organizations);
 
 	const isImprecise = (value: number, at: number) =>

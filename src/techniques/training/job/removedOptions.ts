@@ -31,14 +31,14 @@ function findRemovedMode({ robustness, compression }: JobSpec): Removal | undefi
 		return {
 			key: "robustness.mode",
 			value: "bucketed",
-			remedy: `It revealed the sums of small groups. Use robustness: {mode: secret_sharing, rule: trimmed_mean, attackers: ${robustness.attackers}}, or {mode: norm_bound} for large models.`,
+			remedy: `It revealed the summed model updates of small groups of organizations. Use robustness: {mode: secret_sharing, rule: trimmed_mean, attackers: ${robustness.attackers}}. For a large model, use robustness: {mode: norm_bound}.`,
 		};
 	if (robustness?.mode === "strict")
 		return {
 			key: "robustness.mode",
 			value: "strict",
 			remedy:
-				"It revealed the angles between updates. Use reputation, or robustness: {mode: norm_bound} for small models.",
+				"It revealed how similar the organizations' model updates were to each other. Use robustness: {mode: reputation}. For a small model, use robustness: {mode: norm_bound}.",
 		};
 	if (compression?.sketch === undefined) return undefined;
 
@@ -46,7 +46,7 @@ function findRemovedMode({ robustness, compression }: JobSpec): Removal | undefi
 	return {
 		key: "compression.sketch",
 		value: `of ${rows} x ${columns}`,
-		remedy: `Use compression: {coordinates: random, count: ${rows * columns}, errorFeedback: true}, which sends as many values.`,
+		remedy: `Use compression: {coordinates: random, count: ${rows * columns}, errorFeedback: true}, which sends the same number of values.`,
 	};
 }
 
@@ -57,16 +57,25 @@ function findRemovedSetting({ model, privacy }: JobSpec): Removal | undefined {
 			key: "privacy.clippingNorm",
 			value: `below ${MIN_CLIPPING_NORM}`,
 			remedy:
-				"Float32 rounding could exceed such a bound, and epsilon would not hold. Use a larger norm, and a lower learning rate for smaller steps.",
+				"With so small a norm, rounding errors could give a record more influence than the stated epsilon allows. Use a larger norm. To keep the steps small, lower the learning rate.",
 		};
 	if (privacy.mechanism === "site_gaussian") return undefined;
 
 	if (model.kind === "additive" && model.neutralGaps === false)
-		return describeSwitch("model.neutralGaps", "Rare missing values always get their column's mean effect.");
+		return describeSwitch(
+			"model.neutralGaps",
+			"If a column was rarely missing in training, a missing value always gets the column's mean effect.",
+		);
 	if (privacy.tightNoise === false)
-		return describeSwitch("privacy.tightNoise", "It only added more noise than epsilon needs.");
+		return describeSwitch(
+			"privacy.tightNoise",
+			"Its only effect was to add more noise than the job's epsilon requires.",
+		);
 	if (privacy.fillVoidRounds === false && privacy.correlation === "tree")
-		return describeSwitch("privacy.fillVoidRounds", "A void round always counts as a zero update.");
+		return describeSwitch(
+			"privacy.fillVoidRounds",
+			"A round that produces no result always counts as an update of zero.",
+		);
 	return undefined;
 }
 

@@ -2,7 +2,8 @@
 import { afterEach, expect, it, vi } from "vitest";
 import type { JobDetail } from "#node/api/jobs/jobs.ts";
 import { FormerJobs, keepFormerJobs } from "#node/jobs/formerJobs.ts";
-import { withRecordedStatement } from "#node/jobs/status/approvedStatement.ts";
+import { recordedStatement, withRecordedStatement } from "#node/jobs/status/approvedStatement.ts";
+import { VERSION } from "#node/version.ts";
 import type { StatedDisclosure, StatedItem } from "#src/audit/statedDisclosure.ts";
 import { findEarlierVersion } from "#src/jobs/stored/release.ts";
 import { tally } from "./faultyTechnique.ts";
@@ -90,6 +91,28 @@ it("replaces the last paragraph of a technique's own methods, and says if no sta
 		"The following was revealed to all (exact): the sum.",
 	]);
 	expect(show(undefined).notices).toEqual([expect.stringContaining("no record")]);
+});
+
+const started = (version: string) => ({ type: "node.started", facts: { software: `althing ${version}` } });
+const logged = (type: string) => ({ type, job: "a", facts: { disclosure: STATED } });
+const [PROPOSED, ACCEPTED] = [logged("job.proposed"), logged("job.accepted")];
+const BEGAN = { type: "log.began", time: "2026-06-01", facts: { earlierRecords: 9 } };
+
+it.each([
+	["an old job that was accepted twice", [BEGAN, started("0.4.0"), PROPOSED, ACCEPTED, ACCEPTED], "0.4.0"],
+	["a new job that was accepted twice", [BEGAN, started(VERSION), PROPOSED, ACCEPTED, ACCEPTED], undefined],
+	["a job that was logged again later", [started("0.4.0"), PROPOSED, started(VERSION), PROPOSED], "0.4.0"],
+	["a job from before the log", [{ ...BEGAN, time: "2026-12-01" }, started(VERSION)], "0.1.0"],
+	["a job that a restored node has missed", [BEGAN, started(VERSION)], undefined],
+])("finds the version of %s", async (_, log, expected) => {
+	const latest = async (limit: number, { types, to }: { types: string[]; to?: number }) =>
+		log
+			.map((entry, index) => ({ ...entry, index }))
+			.slice(0, to)
+			.filter(({ type }) => types.includes(type))
+			.slice(-limit);
+	const recorded = await recordedStatement({ latest } as never, { id: "a", createdAt: "2026-09-01" });
+	expect(recorded.earlierVersion).toBe(expected);
 });
 
 it.each([

@@ -33,7 +33,7 @@ it.each([{}, { revision: 2 }, { revision: 4 }])(
 		const stored = resolveSpecification(checkSignedJob({ ...rest, ...keys })) as ResolvedStudyJob;
 
 		expect(stored).toEqual({ ...rest, ...keys });
-		expect(studies.unfit(stored, own)?.reason).toContain("not signed with revision 5");
+		expect(studies.unfit(stored, own)?.reason).toContain("current computations (revision 5)");
 		expect(studies.unfit(signed, own)?.code).not.toBe("job.invalid");
 	},
 );

@@ -210,6 +210,13 @@ describe("a refusal that no small change avoids ends with a command", { tags: "s
 	});
 });
 
+it("a refused revision gets no hint about the dataset", async () => {
+	const job = writeJob([glm("died ~ age")], { revision: 3 });
+	const error = await judge(job).catch((thrown: unknown) => thrown);
+	expect(await addStepToError(error, job, judge)).toBe(error);
+	expect(await check(job)).toEqual([expect.not.objectContaining({ nextStep: expect.anything() })]);
+});
+
 it("a submission's error ends with the line, and other jobs get none", async () => {
 	const job = writeJob([glm("died ~ aeg")]);
 	const error = await judge(job).catch((thrown: unknown) => thrown);

@@ -147,10 +147,11 @@ describe("a Cox model of streamed records", { tags: "slow" }, () => {
 	});
 
 	test("takes risks beyond the range of a double, and refuses a term that is constant at each site", () => {
-		const { setting, tables } = withColumn("x", 1e4, (row) => 1000.1 * organizationOf(row));
+		const study = withColumn("x", 1e4, (row) => 1000.1 * organizationOf(row));
+		const fit = cox(study, { formula: `${tied} + offset(x)` }, streamed);
+		expectAsInR(fit, "ties", true);
 		// No pooled baseline hazard fits such risks.
-		const study = { setting: { ...setting, skipsBaselineHazard: true }, tables };
-		expectAsInR(cox(study, { formula: `${tied} + offset(x)` }, streamed), "ties", true);
+		expect(fit).not.toHaveProperty("baselineHazard");
 		expect(() => cox(study, { formula: `${tied} + x` }, streamed)).toThrow(/"x" is constant/);
 	});
 

@@ -95,7 +95,7 @@ it("refuses a share that leaves adaptive noise no curve, and any in gossip", () 
 	const gossip = { rounds: ROUNDS, algorithm: "fedavg", schedule: "gossip" };
 	const privacy = { mechanism: "none" };
 	const written = jobOf({ training: gossip, privacy });
-	expect(asProposed(written)).toEqual({ ...written, edition: 5 });
+	expect(asProposed(written)).toEqual(written);
 	expect(() => jobOf({ training: { ...gossip, finalEvaluationShare: 0.8 }, privacy })).toThrow(
 		/global model/,
 	);

@@ -6,7 +6,6 @@ import { evaluationView } from "#node/models/evaluationView.ts";
 import { evaluationFacts, recordedFacts, shownMetrics } from "#node/models/records.ts";
 import { prepare } from "#src/data/schema.ts";
 import { splitHeldOut } from "#src/data/split/partition.ts";
-import { addEditionTag } from "#src/jobs/keys/editionTag.ts";
 import { NO_LOSS_CAP } from "#src/learning/loss.ts";
 import { createTrainer } from "#src/learning/trainer.ts";
 import { Noise } from "#src/privacy/kernel/noise.ts";
@@ -230,7 +229,7 @@ it("stores a negative loss and the marks with a model", () => {
 		...evaluationFacts({ loss: -3, ...{ "nan:value": 1 } }, 2),
 		...{ participants: 3, parameterCount: 3, canonicalHash: hash, resultHash: hash },
 	});
-	expect(shownMetrics(facts as never, addEditionTag(regressionJob()))).toEqual({
+	expect(shownMetrics(facts as never, { spec: regressionJob() })).toEqual({
 		evaluationLoss: -3,
 		notFinite: ["value"],
 		evaluatedRounds: 2,

@@ -71,5 +71,5 @@ it("gives no model a metric that a FLARE script computed after training at any o
 		hash,
 	}));
 	expect(best?.round).toBe(1);
-	expect(shownMetrics(factsOf(best!), spec).namedMetrics).toEqual([{ name: "before", value: 1 }]);
+	expect(shownMetrics(factsOf(best!), { spec }).namedMetrics).toEqual([{ name: "before", value: 1 }]);
 });
