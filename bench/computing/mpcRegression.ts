@@ -30,7 +30,7 @@ export async function trainRegression(delayMs: number): Promise<Readonly<Record<
 	});
 	const stage = new StageCircuit("p127", { parties: PARTIES, contributors: SITES, isPrivate: false });
 	// The choice names all features, so no schema is needed.
-	for (const write of logisticRegression.stages(choice, {} as DatasetSchema)) write(stage);
+	logisticRegression.write(stage, choice, {} as DatasetSchema);
 	const inputs = Array.from({ length: PARTIES }, (_, party) => (party < SITES ? records(party) : {}));
 	const { prepared, cost } = await computeInOneProcess(stage.build(), inputs, delayMs);
 	return {

@@ -4,12 +4,7 @@ import { thresholdAmong } from "../../crypto/mpc/fields/setKeys.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { Circuit } from "../../src/techniques/mpc/circuit.ts";
 import type { Exchange } from "../../src/techniques/mpc/execution/openings.ts";
-import {
-	type Computed,
-	Party,
-	ringFor,
-	type SharedVector,
-} from "../../src/techniques/mpc/execution/party.ts";
+import { type Computed, Party, ringFor } from "../../src/techniques/mpc/execution/party.ts";
 
 export interface Cost {
 	/** The CPU time of all parties together, excluding process start-up. */
@@ -31,7 +26,6 @@ export async function computeInOneProcess(
 	circuit: Circuit,
 	inputs: readonly Inputs[],
 	delayMs = 0,
-	kept: readonly Readonly<Record<string, SharedVector>>[] = [],
 ): Promise<{ readonly computed: readonly Computed[]; readonly prepared: Cost; readonly cost: Cost }> {
 	const threshold = thresholdAmong(circuit.parties);
 	const context = randomBytes(32);
@@ -39,7 +33,7 @@ export async function computeInOneProcess(
 	const ring = await ringFor([circuit]);
 	const parties = Array.from(
 		{ length: circuit.parties },
-		(_, party) => new Party({ circuit, party, threshold, context, kept: kept[party] ?? {}, ring }),
+		(_, party) => new Party({ circuit, party, threshold, context, ring }),
 	);
 	const { cost: prepared } = await together(
 		parties.map((party) => party.prepare()),

@@ -191,7 +191,7 @@ async function carriedOut(
 	dataset: Awaited<ReturnType<typeof loadCatalogDataset>>,
 ): Promise<Effort> {
 	const spec = resolveSpecification(checkAnyJob(job)) as ResolvedMpcJob;
-	const { parties, threshold, stages } = planMpc(spec, {
+	const { parties, threshold } = planMpc(spec, {
 		participants,
 		corruption: 0,
 		minimumSurvivors: participants,
@@ -215,5 +215,5 @@ async function carriedOut(
 	const hosts = await Promise.all(
 		places.map((party) => partyHost({ spec, parties, participants, party, threshold })),
 	);
-	return rehearse(hosts, stages.length, inputs);
+	return rehearse(hosts, inputs);
 }

@@ -34,8 +34,6 @@ export type Instruction =
 			readonly name: string;
 			readonly range?: readonly [string, string];
 	  }
-	/** A shared vector kept by the previous stage. */
-	| { readonly op: "carried"; readonly name: string }
 	/** Public values, in decimal because the canonical encoding has no integers this large. */
 	| { readonly op: "constant"; readonly values: readonly string[] }
 	/** A linear combination of registers plus a constant. Factors and constant are signed decimals. */
@@ -127,8 +125,6 @@ export interface Circuit {
 	readonly instructions: readonly Instruction[];
 	/** The number of elements in each register. */
 	readonly lengths: readonly number[];
-	/** The vectors that stay secret-shared for the next stage, by name. */
-	readonly kept: Readonly<Record<string, Register>>;
 	/** The vectors that are opened at the end, by name. */
 	readonly outputs: Readonly<Record<string, Output>>;
 }

@@ -42,7 +42,6 @@ export class CircuitBuilder {
 	readonly parties: number;
 	readonly #instructions: Instruction[] = [];
 	readonly #lengths: number[] = [];
-	readonly #kept: Record<string, Register> = {};
 	readonly #outputs: Record<string, Output> = {};
 
 	constructor(field: FieldName, parties: number) {
@@ -70,10 +69,6 @@ export class CircuitBuilder {
 	/** An input that is validated to be 0s and 1s. */
 	inputBits(party: number, name: string, length: number): Vector {
 		return this.input(party, name, length, { least: 0n, largest: 1n });
-	}
-
-	carried(name: string, length: number): Vector {
-		return this.#add({ op: "carried", name }, length, false);
 	}
 
 	constant(values: readonly bigint[]): Vector {
@@ -239,11 +234,6 @@ export class CircuitBuilder {
 		return this.#add({ op: "shiftRight", from: from.register, shift }, from.length, true);
 	}
 
-	/** Keeps a vector secret-shared for the next stage, which reads it with {@link carried}. */
-	keep(name: string, from: Vector): void {
-		this.#kept[name] = from.register;
-	}
-
 	/** @param to indices of the recipients; all parties if absent */
 	output(name: string, from: Vector, to?: readonly number[]): void {
 		this.#outputs[name] = { from: from.register, ...(to === undefined ? {} : { to }) };
@@ -261,7 +251,6 @@ export class CircuitBuilder {
 			parties: this.parties,
 			instructions: this.#instructions,
 			lengths: this.#lengths,
-			kept: this.#kept,
 			outputs: this.#outputs,
 		};
 	}

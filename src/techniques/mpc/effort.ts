@@ -17,7 +17,7 @@ import { GarbledHost } from "./garbled/execution/host.ts";
 import { writtenCircuit } from "./garbled/plan.ts";
 import { type PartyCount, ProgramCircuit, type WrittenCircuit } from "./garbled/programCircuit.ts";
 import { bytesByTurn } from "./garbled/traffic.ts";
-import { circuitsOf, planMpc } from "./plan.ts";
+import { planMpc, writeStage } from "./plan.ts";
 import { sizedJob } from "./recordCaps.ts";
 import { rehearse } from "./rehearsal.ts";
 import type { ResolvedMpcJob } from "./specification.ts";
@@ -31,35 +31,31 @@ export async function mpcEffort(agreed: ResolvedMpcJob, who: Participation): Pro
 	const spec = sizedJob(agreed, who);
 	if (spec.protocol === "garbled_circuits") return garbledEffort(writtenCircuit(spec, who.participants));
 	const { parties, contributors, threshold } = planMpc(spec, who);
-	return sharedEffort(
-		circuitsOf(spec, { parties, contributors }).map(({ circuit }) => circuit),
-		threshold,
-	);
+	return sharedEffort(writeStage(spec, { parties, contributors }).circuit, threshold);
 }
 
-async function sharedEffort(circuits: readonly Circuit[], threshold: number): Promise<Effort> {
-	const parties = circuits[0]?.parties as number;
-	const works = circuits.map(workOf);
-	const elements = works.reduce((sum, work) => sum + work.elements, 0);
+async function sharedEffort(circuit: Circuit, threshold: number): Promise<Effort> {
+	const { parties } = circuit;
+	const { elements, rounds } = workOf(circuit);
 	// Input clients do almost no work.
-	const isSmall = elements * parties <= MAX_REHEARSED.elements && parties >= contributorsOf(circuits);
-	if (isSmall) return onShares(circuits, threshold);
+	const isSmall = elements * parties <= MAX_REHEARSED.elements && parties >= contributorsOf(circuit);
+	if (isSmall) return onShares(circuit, threshold);
 	const { each, ...once } = await measured(sharedSample(parties, threshold));
 	return {
-		cpuSeconds: once.cpuSeconds * circuits.length + each.cpuSeconds * elements,
-		bytes: once.bytes * circuits.length + each.bytes * elements,
-		rounds: works.reduce((sum, work) => sum + once.rounds + work.rounds, 0),
+		cpuSeconds: once.cpuSeconds + each.cpuSeconds * elements,
+		bytes: once.bytes + each.bytes * elements,
+		rounds: once.rounds + rounds,
 	};
 }
 
-async function onShares(circuits: readonly Circuit[], threshold: number): Promise<Effort> {
-	const parties = circuits[0]?.parties as number;
-	const ring = await ringFor(circuits);
+async function onShares(circuit: Circuit, threshold: number): Promise<Effort> {
+	const { parties } = circuit;
+	const ring = await ringFor([circuit]);
 	const hosts = Array.from(
 		{ length: parties },
-		(_, party) => new PartyHost(circuits, party, threshold, parties, ring),
+		(_, party) => new PartyHost([circuit], party, threshold, parties, ring),
 	);
-	return rehearse(hosts, circuits.length);
+	return rehearse(hosts);
 }
 
 /**
@@ -82,10 +78,8 @@ function workOf(circuit: Circuit): { readonly elements: number; readonly rounds:
 	};
 }
 
-function contributorsOf(circuits: readonly Circuit[]): number {
-	const places = circuits.flatMap(({ instructions }) =>
-		instructions.map((instruction) => (instruction.op === "input" ? instruction.party : 0)),
-	);
+function contributorsOf({ instructions }: Circuit): number {
+	const places = instructions.map((instruction) => (instruction.op === "input" ? instruction.party : 0));
 	return 1 + places.reduce((most, place) => Math.max(most, place), 0);
 }
 
@@ -107,8 +101,8 @@ function sharedSample(parties: number, threshold: number): Sample<Linear> {
 		take: async () => {
 			const circuits = [1, Math.max(16, Math.ceil(1000 / parties))].map(compared) as [Circuit, Circuit];
 			const [small, large] = circuits.map(workOf) as [ReturnType<typeof workOf>, ReturnType<typeof workOf>];
-			const few = await onShares([circuits[0]], threshold);
-			const many = await onShares([circuits[1]], threshold);
+			const few = await onShares(circuits[0], threshold);
+			const many = await onShares(circuits[1], threshold);
 			return linear(few, many, small.elements, large.elements, small.rounds);
 		},
 	};
@@ -128,10 +122,7 @@ async function garbledEffort(written: WrittenCircuit): Promise<Effort> {
 }
 
 function asCircuit(written: WrittenCircuit): Promise<Effort> {
-	return rehearse(
-		Array.from({ length: written.parties }, (_, party) => new GarbledHost(written, party)),
-		1,
-	);
+	return rehearse(Array.from({ length: written.parties }, (_, party) => new GarbledHost(written, party)));
 }
 
 function garbledSample(parties: PartyCount): Sample<Linear> {

@@ -26,7 +26,7 @@ interface Sources {
 }
 
 /** @throws AlthingError `mpc.malformed_program` naming the rule that the circuit breaks */
-export function requireSafeOpenings({ instructions, kept }: Circuit): void {
+export function requireSafeOpenings({ instructions }: Circuit): void {
 	const verdicts = new Set(instructions.flatMap((one) => (one.op === "require" ? [one.zeros] : [])));
 	const sources: Sources[] = [];
 	const usedMasks = new Set<Register>();
@@ -56,15 +56,12 @@ export function requireSafeOpenings({ instructions, kept }: Circuit): void {
 				"open a value that depends on records before its stage ends, without a mask; make it an output",
 			);
 	}
-	if (Object.values(kept).some((register) => (sources[register] as Sources).isUnvalidated))
-		throw unsafe("keep an unvalidated input for its next stage; give the input a range");
 }
 
 function sourcesOf(instruction: Instruction, earlier: readonly Sources[]): Sources {
 	const { op } = instruction;
 	if (op === "input")
 		return { owner: instruction.party, isUnvalidated: instruction.range === undefined, isRandom: false };
-	if (op === "carried") return { owner: "several", isUnvalidated: false, isRandom: false };
 	if (op === "require") {
 		const checked = earlier[instruction.from] as Sources;
 		const isBounded = instruction.bounds === true && checked.owner === instruction.party;

@@ -1,4 +1,4 @@
-/** Plans an MPC job: the computing parties, the circuit of each stage, and the noise for its outputs. */
+/** Plans an MPC job: the computing parties, the circuit, and the noise for its outputs. */
 
 import { AlthingError } from "#crypto/error.ts";
 import { thresholdAmong } from "#crypto/mpc/fields/setKeys.ts";
@@ -45,9 +45,9 @@ function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 			participants,
 		});
 	const contributors = spec.data.from?.length ?? participants;
-	const all = circuitsOf(spec, { parties: participants, contributors });
+	const all = writeStage(spec, { parties: participants, contributors });
 	const committee =
-		participants > MAX_PARTIES_WITH_INTEGERS && all.some(({ circuit }) => takesBits(circuit))
+		participants > MAX_PARTIES_WITH_INTEGERS && takesBits(all.circuit)
 			? committeeSize(participants, corruption)
 			: undefined;
 	if (committee !== undefined && spec.data.from !== undefined)
@@ -65,10 +65,10 @@ function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 			`The charter assumes up to ${corruption} corrupt members, but secret sharing among ${parties} parties tolerates ${withstood}.${parties === 2 ? " Let a third organization take part; it needs no records." : ""} ${howToAmend("assumedCorruptFraction")}`,
 			{ corruption, threshold: withstood },
 		);
-	const stages = committee === undefined ? all : circuitsOf(spec, { parties, contributors });
-	if (parties > MAX_PARTIES_WITH_INTEGERS) requireMemory(stages, who, parties);
-	for (const { circuit } of stages) requireSafeOpenings(circuit);
-	if (spec.privacy.mechanism !== "none") requireNoised(stages);
+	const stage = committee === undefined ? all : writeStage(spec, { parties, contributors });
+	if (parties > MAX_PARTIES_WITH_INTEGERS) requireMemory(stage.circuit, who, parties);
+	requireSafeOpenings(stage.circuit);
+	if (spec.privacy.mechanism !== "none") requireNoised(stage.circuit, stage.noised);
 	// Only the computing parties draw noise, and only their honest majority is relied on.
 	const drawing = {
 		participants: parties,
@@ -79,7 +79,7 @@ function planShared(spec: ResolvedMpcJob, who: Participation): MpcPlan {
 		parties,
 		contributors,
 		threshold,
-		stages: withNoise(spec, drawing, stages),
+		stage: withNoise(spec, drawing, stage),
 	};
 }
 
@@ -120,12 +120,8 @@ const MAX_ELEMENTS = 2 ** 24;
  * regression.
  * @throws AlthingError `job.too_many_parties`
  */
-function requireMemory(
-	stages: readonly WrittenStage[],
-	{ participants, corruption }: Participation,
-	parties: number,
-): void {
-	const elements = Math.max(...stages.map(({ circuit }) => elementsOf(circuit)));
+function requireMemory(circuit: Circuit, { participants, corruption }: Participation, parties: number): void {
+	const elements = elementsOf(circuit);
 	if (elements <= MAX_ELEMENTS) return;
 	throw new AlthingError(
 		"job.too_many_parties",
@@ -167,27 +163,25 @@ const ELEMENT_BYTES = 16;
 const LIBRARY_BYTES = 300 * 2 ** 20;
 
 /**
- * Builds the circuit of each stage. Every party does this independently.
+ * Builds the program's circuit. Every party does this independently.
  * @param isPrivate whether to build the form that adds noise
  * @throws AlthingError `mpc.*`
  */
-export function circuitsOf(
+export function writeStage(
 	spec: ResolvedMpcJob,
 	of: Pick<MpcPlan, "parties" | "contributors">,
 	isPrivate = spec.privacy.mechanism !== "none",
-): readonly WrittenStage[] {
+): WrittenStage {
 	const isExact = spec.privacy.mechanism === "none";
 	const program = programOf(spec);
-	return program.stages(choiceOf(spec), spec.data.description).map((write) => {
-		const stage = new StageCircuit(program.field, {
-			...of,
-			isPrivate,
-			isExact,
-			joinedRecords: spec.data.records,
-		});
-		write(stage);
-		return { circuit: stage.build(), noised: stage.noisedRegisters, vectors: stage.noisedVectors };
+	const stage = new StageCircuit(program.field, {
+		...of,
+		isPrivate,
+		isExact,
+		joinedRecords: spec.data.records,
 	});
+	program.write(stage, choiceOf(spec), spec.data.description);
+	return { circuit: stage.build(), noised: stage.noisedRegisters, vectors: stage.noisedVectors };
 }
 
 /** Two-party preprocessing sends messages that are larger than the products themselves. */
@@ -201,25 +195,20 @@ function betweenTwo(circuit: Circuit): Pick<PlannedStage, "largestTurn" | "libra
 }
 
 /**
- * Plans the stages, with noise calibrated to the job's privacy guarantee.
+ * Plans the stage, with noise calibrated to the job's privacy guarantee.
  * @throws AlthingError `privacy.*`
  */
 export function withNoise(
 	spec: ResolvedMpcJob,
 	who: Participation,
-	stages: readonly WrittenStage[],
-): PlannedStage[] {
-	const noise = plannedNoise(
-		spec.privacy,
-		who,
-		stages.map(({ vectors }) => vectors),
-	);
-	return stages.map(({ circuit }, stage) => ({
+	{ circuit, vectors }: WrittenStage,
+): PlannedStage {
+	return {
 		hash: circuitHash(circuit),
-		...noise[stage]!,
+		...plannedNoise(spec.privacy, who, vectors),
 		elements: elementsOf(circuit) + inputCheckElements(circuit),
 		...(circuit.parties === 2 ? betweenTwo(circuit) : { largestTurn: largestTurnOf(circuit) }),
-	}));
+	};
 }
 
 /**
@@ -236,14 +225,14 @@ export async function partyHost(of: {
 	const { spec, parties, participants, party, threshold } = of;
 	if (spec.protocol === "garbled_circuits") return new GarbledHost(writtenCircuit(spec, parties), party);
 	const contributors = spec.data.from?.length ?? participants;
-	const circuits = circuitsOf(spec, { parties, contributors }).map(({ circuit }) => circuit);
+	const circuits = [writeStage(spec, { parties, contributors }).circuit];
 	return new PartyHost(circuits, party, threshold, participants, await ringFor(circuits));
 }
 
 /**
  * Builds the result for users.
  * @param places peer IDs by party index
- * @param learned the result of `ComputingHost.open` for each stage
+ * @param learned the result of `ComputingHost.open` for each stage, of which a program has one
  * @param header the feature names in this organization's file, if any; the job may give only their number
  */
 export function resultOf(
@@ -254,7 +243,7 @@ export function resultOf(
 	header: readonly string[] = [],
 ): object {
 	const spec = sizedJob(agreed, plan);
-	const { parties, contributors, stages } = plan;
+	const { parties, contributors, stage } = plan;
 	const outputs = Object.assign({}, ...learned.map(readResult)) as Record<string, bigint[]>;
 	const { description, records } = spec.data;
 	// Vertically partitioned data has no shared schema.
@@ -264,13 +253,12 @@ export function resultOf(
 		const told = { outputs, contributors: places.slice(0, contributors) };
 		return withCaveats(garbledProgramOf(spec).result(spec.program, told), spec, schema);
 	}
-	const noise = stages.flatMap((stage) => stage.noise);
 	const opened: Opened = {
 		outputs,
 		contributors,
 		organizations: places.slice(0, contributors),
 		deviation: (name) => {
-			const share = noise.find((one) => one.name === name);
+			const share = stage.noise.find((one) => one.name === name);
 			return share === undefined ? 0 : share.sigmaLocal * Math.sqrt(parties);
 		},
 	};

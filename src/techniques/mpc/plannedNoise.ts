@@ -3,8 +3,8 @@
  *
  * A program declares its noised vectors and their L2 sensitivities. With K such vectors, each gets noise of z
  * sqrt(K) times its sensitivity, where z is the noise multiplier for the job's epsilon and delta. Together
- * they cost as much as one Gaussian mechanism with multiplier z, and each stage is charged its part. Every
- * result includes all parties' inputs, so the honest parties' noise is always present.
+ * they cost as much as one Gaussian mechanism with multiplier z. Every result includes
+ * all parties' inputs, so the honest parties' noise is always present.
  */
 import { AlthingError } from "#crypto/error.ts";
 import { countNorms } from "../../data/persons/contributions.ts";
@@ -25,17 +25,16 @@ const NO_NOISE: StageNoise = { noise: [], event: undefined, extraDelta: 0 };
 const MAX_SIGMA = 2 ** 47;
 
 /**
- * Returns the noise and the privacy cost of each stage.
- * @param stages the vectors that each stage noises
+ * Returns the noise and the privacy cost of a program's outputs.
+ * @param vectors those that the program noises
  * @throws AlthingError `privacy.*`, `mpc.number_too_large`
  */
 export function plannedNoise(
 	privacy: MpcJob["privacy"],
 	who: Participation,
-	stages: readonly (readonly NoisedVector[])[],
-): StageNoise[] {
-	const count = stages.flat().length;
-	if (privacy.mechanism === "none" || count === 0) return stages.map(() => NO_NOISE);
+	vectors: readonly NoisedVector[],
+): StageNoise {
+	if (privacy.mechanism === "none" || vectors.length === 0) return NO_NOISE;
 	const { epsilon, delta } = privacy;
 	const noiseMultiplier = calibrateNoiseMultiplier({
 		epsilon,
@@ -44,27 +43,24 @@ export function plannedNoise(
 		steps: 1,
 	});
 	const records = recordsPerUnit(privacy);
-	return stages.map((vectors) => {
-		if (vectors.length === 0) return NO_NOISE;
-		const noise = vectors.map((vector) =>
-			shareOf(
-				{ ...vector, sensitivity: vector.sensitivity * records },
-				noiseMultiplier * Math.sqrt(count),
-				who,
-			),
-		);
-		return {
-			noise,
-			event: gaussian(noiseMultiplier * Math.sqrt(count / vectors.length)),
-			extraDelta: slackDelta({
-				sigmaLocal: Math.min(...noise.map(({ sigmaLocal }) => sigmaLocal)),
-				length: noise.reduce((sum, { length }) => sum + length, 0),
-				maximumContributors: who.participants,
-				samplerDistance: MAX_SAMPLER_DISTANCE,
-				epsilon: slackEpsilon(epsilon),
-			}),
-		};
-	});
+	const noise = vectors.map((vector) =>
+		shareOf(
+			{ ...vector, sensitivity: vector.sensitivity * records },
+			noiseMultiplier * Math.sqrt(vectors.length),
+			who,
+		),
+	);
+	return {
+		noise,
+		event: gaussian(noiseMultiplier),
+		extraDelta: slackDelta({
+			sigmaLocal: Math.min(...noise.map(({ sigmaLocal }) => sigmaLocal)),
+			length: noise.reduce((sum, { length }) => sum + length, 0),
+			maximumContributors: who.participants,
+			samplerDistance: MAX_SAMPLER_DISTANCE,
+			epsilon: slackEpsilon(epsilon),
+		}),
+	};
 }
 
 /**

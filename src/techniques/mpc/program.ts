@@ -1,5 +1,5 @@
 /**
- * The interface of a program that runs under secret sharing. A program builds circuits, derives an
+ * The interface of a program that runs under secret sharing. A program builds a circuit, derives an
  * organization's inputs from its records, and turns the opened values into a result. Programs are listed in
  * allPrograms.ts.
  *
@@ -27,19 +27,15 @@ export interface Program<Choice extends ProgramChoice = ProgramChoice> {
 	readonly schema: z.ZodType<Choice>;
 	readonly field: FieldName;
 	/**
-	 * Returns one circuit builder per stage. Circuits may depend only on the job's keys, the public schema and
-	 * the number of parties, so that every party derives the same ones. Kept vectors stay secret-shared between
-	 * stages, and a crash repeats one stage.
+	 * Writes the circuit. It may depend only on the job's keys, the public schema and the number of parties, so that
+	 * every party derives the same one.
 	 * @throws AlthingError `job.invalid` for keys that the schema or the number of parties cannot support
 	 */
-	stages(
-		choice: Choice & PersonKeys,
-		description: DatasetSchema,
-	): readonly ((circuit: StageCircuit) => void)[];
+	write(circuit: StageCircuit, choice: Choice & PersonKeys, description: DatasetSchema): void;
 	/**
 	 * Returns this organization's inputs by name: integers below 2^53 in magnitude, with the lengths that the
 	 * circuit declares. A program with noise must respect `rowLimits`, as `countedRows` does.
-	 * @param inputs the names requested in one stage
+	 * @param inputs the names that the circuit requests
 	 * @throws AlthingError `query.*`, about columns and never about a record; `mpc.many_records`
 	 *   (recordCaps.ts)
 	 */
@@ -50,15 +46,15 @@ export interface Program<Choice extends ProgramChoice = ProgramChoice> {
 		description: DatasetSchema,
 	): Readonly<Record<string, Float64Array>>;
 	/**
-	 * Everything that the circuits open about records, for the job's disclosure statement.
-	 * @param isPrivate whether the circuits are written in the form that takes noise
+	 * Everything that the circuit opens about records, for the job's disclosure statement.
+	 * @param isPrivate whether the circuit is written in the form that takes noise
 	 */
 	revealed(choice: Choice, isPrivate: boolean): readonly Revealed[];
 	/** Returns the result for users, as plain data. */
 	result(choice: Choice & PersonKeys, opened: Opened, description: DatasetSchema): object;
 }
 
-/** The outputs of all stages. */
+/** The outputs of the circuit. */
 export interface Opened {
 	/** Signed integers, by output name. */
 	readonly outputs: Readonly<Record<string, readonly bigint[]>>;

@@ -9,7 +9,6 @@ import type { ComputingHost, Turn } from "./execution/host.ts";
  */
 export async function rehearse(
 	hosts: readonly ComputingHost[],
-	stages: number,
 	inputs: readonly Readonly<Record<string, Float64Array>>[] = [],
 ): Promise<Effort> {
 	const total = { cpuSeconds: 0, bytes: 0, rounds: 0 };
@@ -28,30 +27,26 @@ export async function rehearse(
 		total.bytes += Math.max(...bytes);
 		return messages;
 	};
-	let states: readonly (Uint8Array | undefined)[] = hosts.map(() => undefined);
-	for (let stage = 0; stage < stages; stage++) {
-		const context = randomBytes(32);
-		let turns: Turn[] = await all((host, place) => host.begin(stage, context, states[place]));
-		while (turns.some(({ kind }) => kind !== "computed")) {
-			if (turns.every((turn) => turn.kind === "inputs")) {
-				const wanted = turns.map((turn) => turn.wanted);
-				turns = await all((host, place) => host.share({ ...zeros(wanted[place]!), ...inputs[place] }));
-				continue;
-			}
-			const messages = sent(turns.map((turn) => ("messages" in turn ? turn.messages : [])));
-			turns = await all((host, to) => host.hear(messages.map((some) => some[to] ?? new Uint8Array())));
+	const context = randomBytes(32);
+	let turns: Turn[] = await all((host) => host.begin(0, context));
+	while (turns.some(({ kind }) => kind !== "computed")) {
+		if (turns.every((turn) => turn.kind === "inputs")) {
+			const wanted = turns.map((turn) => turn.wanted);
+			turns = await all((host, place) => host.share({ ...zeros(wanted[place]!), ...inputs[place] }));
+			continue;
 		}
-		const ended = turns.map((turn) => (turn.kind === "computed" ? turn.state : new Uint8Array()));
-		const disclosed = sent(await all((host, place) => host.disclose(stage, ended[place]!)));
-		await all((host, to) =>
-			host.open(
-				stage,
-				ended[to],
-				disclosed.map((some) => some[to]!),
-			),
-		);
-		states = ended;
+		const messages = sent(turns.map((turn) => ("messages" in turn ? turn.messages : [])));
+		turns = await all((host, to) => host.hear(messages.map((some) => some[to] ?? new Uint8Array())));
 	}
+	const ended = turns.map((turn) => (turn.kind === "computed" ? turn.state : new Uint8Array()));
+	const disclosed = sent(await all((host, place) => host.disclose(0, ended[place]!)));
+	await all((host, to) =>
+		host.open(
+			0,
+			ended[to],
+			disclosed.map((some) => some[to]!),
+		),
+	);
 	return total;
 }
 

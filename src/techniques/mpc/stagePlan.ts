@@ -1,4 +1,4 @@
-/** The plan of an MPC job under either protocol: its parties, and the circuit, noise and cost of each stage. */
+/** The plan of an MPC job under either protocol: its parties, and the circuit, noise and cost of its only stage. */
 import type { PrivacyEvent } from "../../privacy/accounting/events.ts";
 import type { NoisedVector } from "./stageCircuit.ts";
 
@@ -30,7 +30,7 @@ export interface MpcPlan {
 	readonly contributors: number;
 	/** The largest coalition that learns nothing. Its cheating is detected, unless there are only two parties. */
 	readonly threshold: number;
-	readonly stages: readonly PlannedStage[];
+	readonly stage: PlannedStage;
 	/** The largest public size among the participants. It is the default for record caps (recordCaps.ts). */
 	readonly largestSize?: number | undefined;
 }

@@ -55,8 +55,7 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 		const { privacy, program, data } = spec;
 		return {
 			...PLAIN_ROUNDS,
-			rounds:
-				spec.protocol === "garbled_circuits" ? 1 : programOf(spec).stages(program, data.description).length,
+			rounds: 1,
 			run: "mpc",
 			sums: "none",
 			hidesInputs: true,
@@ -126,46 +125,34 @@ function otherRecords(
 const BYTES_PER_ELEMENT = 16 * 8;
 
 function jobPlan(spec: ResolvedMpcJob, who: Participation, plan: MpcPlan): JobPlan {
-	const { stages, threshold } = plan;
-	const largest = Math.max(
-		...stages.map(({ elements, libraryBytes = 0 }) => elements * BYTES_PER_ELEMENT + libraryBytes),
-	);
+	const { hash, noise, event, extraDelta, elements, libraryBytes = 0, largestTurn } = plan.stage;
+	const total = event === undefined ? [] : PARTITIONS.map((partition) => ({ partition, event }));
 	return {
-		rounds: stages.length,
+		rounds: 1,
 		hash: hashFields(
-			// Nodes on plan 1 truncate their inputs to fit the same circuits, so they must not compute with this
-			// node.
 			"althing/mpc-plan/2",
 			mpcJobHash(spec),
 			encodeCanonical({
 				...hashedParticipation(who),
-				threshold,
-				circuits: stages.map(({ hash }) => hash),
-				sigmas: stages.map(({ noise }) => noise.map(({ sigmaLocal }) => sigmaLocal)),
+				threshold: plan.threshold,
+				circuit: hash,
+				sigmas: noise.map(({ sigmaLocal }) => sigmaLocal),
 			}),
 		),
 		planned: plan,
-		charges: ({ round }) => {
-			const { event, extraDelta = 0 } = stages[round] ?? {};
-			return event === undefined ? [] : PARTITIONS.map((partition) => ({ partition, event, extraDelta }));
-		},
-		total: stages.flatMap(({ event }) =>
-			event === undefined ? [] : PARTITIONS.map((partition) => ({ partition, event })),
-		),
-		slack: stages.reduce((sum, { extraDelta = 0 }) => sum + extraDelta, 0),
+		charges: () => total.map((cost) => ({ ...cost, extraDelta })),
+		total,
+		slack: extraDelta,
 		footprintBytes: ({ rows, columns }) =>
 			rows * columns * Float64Array.BYTES_PER_ELEMENT +
-			largest +
+			elements * BYTES_PER_ELEMENT +
+			libraryBytes +
 			(spec.data.records === undefined ? 0 : comparisonBytes(rows, alignmentOf(spec).maximumRecords)),
-		messageBytes: 16 * Math.max(...stages.map(({ largestTurn }) => largestTurn)),
+		messageBytes: 16 * largestTurn,
 		passes: { kind: "none", because: "an MPC program needs all records in memory" },
-		mechanism: (round) => ({
+		mechanism: () => ({
 			program: spec.program.name,
-			noise: (stages[round]?.noise ?? []).map(({ name, sensitivity, sigmaLocal }) => ({
-				name,
-				sensitivity,
-				sigmaLocal,
-			})),
+			noise: noise.map(({ name, sensitivity, sigmaLocal }) => ({ name, sensitivity, sigmaLocal })),
 			privacyUnit: spec.privacy.unit ?? "record",
 			...contributionBoundsOf(spec.privacy),
 		}),

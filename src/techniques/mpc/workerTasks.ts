@@ -34,7 +34,7 @@ export interface MpcWorkerTasks {
 }
 
 export const mpcWorkerTasks: MpcWorkerTasks = {
-	async contribute(job, { stage, inputs }) {
+	async contribute(job, { inputs }) {
 		const { spec: agreed, plan, description } = job;
 		const records = recordsOf(job);
 		const spec = sizedJob(agreed, plan);
@@ -58,18 +58,17 @@ export const mpcWorkerTasks: MpcWorkerTasks = {
 		const offered =
 			wanted.length === 0 ? {} : programOf(spec).inputs(choiceOf(spec), read, wanted, spec.data.description);
 		const values = Object.fromEntries(Object.entries(offered).filter(([name]) => wanted.includes(name)));
-		return outcome({ ...values, ...noiseOf(plan, stage) });
+		return outcome({ ...values, ...noiseOf(plan) });
 	},
-	drawNoise: async ({ plan }, { stage }) => outcome(noiseOf(plan, stage)),
+	drawNoise: async ({ plan }) => outcome(noiseOf(plan)),
 };
 
 function outcome(result: LocalInputs): LocalOutcome<LocalInputs> {
 	return { result, transfer: Object.values(result).map(({ buffer }) => buffer as ArrayBuffer) };
 }
 
-function noiseOf({ stages }: MpcPlan, stage: number): LocalInputs {
-	const shares = stages[stage]?.noise ?? [];
+function noiseOf({ stage }: MpcPlan): LocalInputs {
 	return Object.fromEntries(
-		shares.map((share) => [`${NOISE}${share.name}`, sampleGaussian(share.sigmaLocal, share.length)]),
+		stage.noise.map((share) => [`${NOISE}${share.name}`, sampleGaussian(share.sigmaLocal, share.length)]),
 	);
 }

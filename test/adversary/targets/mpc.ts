@@ -15,16 +15,17 @@ const attemptsAllowed = (cheaters: readonly number[]) => 1 + 3 * cheaters.length
 
 const inputOf = (index: number) => 3 + 2 * index;
 
-/** The sum of the inputs; then the sum of their squares, which the first stage keeps. */
+/** The sums of the inputs and of their squares; then a stage without inputs. */
 function circuitsOf(participants: number, computing: number): Circuit[] {
 	const first = new CircuitBuilder("p61", computing);
 	const weights = first.constant(Array.from({ length: BITS }, (_, bit) => 2n ** BigInt(bit)));
 	const bits = Array.from({ length: participants }, (_, place) => first.inputBits(place, "bits", BITS));
 	const values = first.matmul(first.join(bits), weights, { rows: participants, inner: BITS, columns: 1 });
 	first.output("sum", first.sums(values));
-	first.keep("squares", first.sums(first.multiply(values, values)));
+	first.output("squares", first.sums(first.multiply(values, values)));
 	const second = new CircuitBuilder("p61", computing);
-	second.output("squares", second.carried("squares", 1));
+	const random = second.random(1);
+	second.output("zero", second.subtract(random, random));
 	return [first.build(), second.build()];
 }
 

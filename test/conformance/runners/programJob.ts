@@ -46,13 +46,9 @@ export async function runProgram<Answer extends object>(
 		};
 		return spec.technique === "secure_mpc" ? partyHost(setting) : encryptingHost(setting);
 	});
-	const learned = await compute(
-		await Promise.all(hosts),
-		plan.stages.length,
-		async (place, stage, inputs) => {
-			const job = { spec, plan, description, records: { kind: "whole", dataset: parts[place] } };
-			return (await mpcWorkerTasks.contribute(job as never, { stage, inputs })).result;
-		},
-	);
+	const learned = await compute(await Promise.all(hosts), 1, async (place, stage, inputs) => {
+		const job = { spec, plan, description, records: { kind: "whole", dataset: parts[place] } };
+		return (await mpcWorkerTasks.contribute(job as never, { stage, inputs })).result;
+	});
 	return resultOf(spec, plan, [...parts.keys()].map(String), learned, parts[0]!.columns) as Answer;
 }

@@ -25,7 +25,7 @@ export async function runProgram(
 	const createHost = spec.technique === "secure_mpc" ? partyHost : encryptingHost;
 	const hosts = await Promise.all(peers.map((_, party) => createHost({ ...setting, party })));
 
-	const learned = await compute(hosts, plan.stages.length, async (place, stage, inputs) => {
+	const learned = await compute(hosts, 1, async (place, stage, inputs) => {
 		const peer = peers[place]!;
 		if (traitsOf(spec).bringsRecords?.(peer) === false && inputs.length === 0) return {};
 		const { job } = parts[PEERS.indexOf(peer)]!;

@@ -1,4 +1,5 @@
 /** Carries out a machine's tasks on a party's host, as the node's worker thread does. */
+import assert from "node:assert/strict";
 import type { MpcTask, MpcTaskResult } from "#protocols/mpc/index.ts";
 import type { PartyHost, Turn } from "#src/techniques/mpc/execution/host.ts";
 
@@ -29,7 +30,9 @@ export class HostedParty {
 		switch (task.kind) {
 			case "begin":
 				this.#hasInputs = false;
-				return this.#spoken(host.begin(task.stage, task.session, task.kept && load(task.kept)), inputs);
+				// An encrypted regression continues from these shares.
+				assert(task.kept === undefined || load(task.kept) !== undefined);
+				return this.#spoken(host.begin(task.stage, task.session), inputs);
 			case "turn":
 				return this.#spoken(host.hear(task.received), inputs);
 			case "disclose":

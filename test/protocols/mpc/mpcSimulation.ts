@@ -41,18 +41,18 @@ export interface MpcSettings {
 	readonly onTurnAfterInputs?: (index: number, received: readonly Uint8Array[]) => void;
 }
 
-/** The product of the first two parties' numbers, plus those of who does not compute, plus noise; then its square. */
+/** The product of the first two parties' numbers, plus those of who does not compute, plus noise; then a stage without inputs. */
 function stages(parties: number, participants: number): Circuit[] {
 	const first = new CircuitBuilder("p61", parties);
 	const outside = Array.from({ length: participants - parties }, (_, i) => first.input(parties + i, "x", 1));
 	const factors = first.multiply(first.input(0, "x", 1), first.input(1, "x", 1));
 	const product = first.combine([factors, ...outside].map((one) => [one, 1n]));
 	const noise = Array.from({ length: parties }, (_, party) => first.input(party, "noise", 1));
-	first.keep("product", product);
+	first.output("product", product);
 	first.output("noised", first.combine([product, ...noise].map((one) => [one, 1n])));
 	const second = new CircuitBuilder("p61", parties);
-	const carried = second.carried("product", 1);
-	second.output("square", second.multiply(carried, carried));
+	const random = second.random(1);
+	second.output("square", second.multiply(random, random));
 	return [first.build(), second.build()];
 }
 
@@ -124,7 +124,8 @@ export class MpcSimulation {
 	checkResults(product = 42n): void {
 		const results = this.peers.map((_, index) => this.learned(index));
 		for (const result of results) assert.deepEqual(result, results[0]);
-		assert.deepEqual(results[0]?.square, [product ** 2n]);
+		assert.deepEqual(results[0]?.product, [product]);
+		assert.equal(results[0]?.square?.length, 1);
 		assert(Number(results[0]?.noised?.[0]) > 1000);
 	}
 

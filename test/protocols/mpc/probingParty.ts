@@ -22,7 +22,7 @@ const choice = survival.schema.parse({
 	event: { column: "outcome", equals: "died" },
 	maximumRecordsPerSite: 100,
 });
-survival.stages(choice, undefined as never)[0]!(stage);
+survival.write(stage, choice, undefined as never);
 const CIRCUIT = stage.build();
 const CELLS = CIRCUIT.lengths[CIRCUIT.instructions.findIndex(({ op }) => op === "input")]!;
 

@@ -5,7 +5,7 @@
 
 import { runMechanism } from "#src/privacy/mechanisms/recording.ts";
 import type { Circuit, Register } from "#src/techniques/mpc/circuit.ts";
-import { circuitsOf } from "#src/techniques/mpc/plan.ts";
+import { writeStage } from "#src/techniques/mpc/plan.ts";
 import { NOISE } from "#src/techniques/mpc/stageCircuit.ts";
 import { mpcWorkerTasks } from "#src/techniques/mpc/workerTasks.ts";
 import type { CountNoise } from "#src/techniques/psi/countNoise.ts";
@@ -23,9 +23,9 @@ function declareCircuitNoise(): void {
 	const { contribute } = mpcWorkerTasks;
 	mpcWorkerTasks.contribute = async (job, task) => {
 		const inputs = { ...(await contribute(job, task)).result };
-		const shares = job.plan.stages[task.stage]?.noise ?? [];
+		const shares = job.plan.stage.noise;
 		if (shares.length === 0) return { result: inputs };
-		const { circuit, noised } = circuitsOf(job.spec, job.plan)[task.stage]!;
+		const { circuit, noised } = writeStage(job.spec, job.plan);
 		for (const [index, { name, sensitivity, sigmaLocal }] of shares.entries()) {
 			const own = ownPart(circuit, [...noised][index]!, inputs);
 			const output = runMechanism(

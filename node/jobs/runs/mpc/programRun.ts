@@ -15,7 +15,7 @@ export function programRuns(site: LocalWork): RunKind {
 	return computationRuns(NAME, site, (job, self) => {
 		const spec = job.spec as ResolvedMpcJob;
 		const plan = job.plan.planned as MpcPlan;
-		const { parties: computing, threshold, stages } = plan;
+		const { parties: computing, threshold, stage } = plan;
 		const parties = placesOf(spec, job.participants, plan, job.seed);
 		return {
 			parties,
@@ -28,9 +28,9 @@ export function programRuns(site: LocalWork): RunKind {
 				threshold,
 			},
 			result: (learned) => resultOf(spec, plan, parties, learned, site.headerOf(spec.data.set)),
-			session: (stage) => ({
+			session: () => ({
 				type: spec.protocol ?? spec.technique,
-				parameters: { parties: computing, threshold, circuit: toHex(stages[stage]?.hash as Uint8Array) },
+				parameters: { parties: computing, threshold, circuit: toHex(stage.hash) },
 			}),
 		};
 	});

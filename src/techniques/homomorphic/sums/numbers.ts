@@ -2,8 +2,6 @@
 import { AlthingError } from "#crypto/error.ts";
 import { integerOf, RESIDUES_PER_INTEGER, residuesOf } from "#crypto/homomorphic/residues.ts";
 
-/** Names this layout in plans and in stored sums. A node that adds up 40-bit digits would decode wrong numbers. */
-export const SUM_ENCODING = "residues";
 /**
  * The bits of one organization's value, including its sign. The sum of 128 such values does not wrap around.
  */

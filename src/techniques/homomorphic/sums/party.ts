@@ -19,22 +19,16 @@ import { AlthingError } from "#crypto/error.ts";
 import type { SecurityBits } from "#crypto/homomorphic/parameters.ts";
 import { KeyPart, openSum, type Proven, PublicKeyOfAll, readFrom } from "#crypto/homomorphic/sharedKey.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
-import { type Circuit, circuitHash } from "../../mpc/circuit.ts";
-import { earlierCircuit } from "../../mpc/execution/earlierCircuit.ts";
+import type { Circuit } from "../../mpc/circuit.ts";
 import type { ComputingHost, Turn } from "../../mpc/execution/host.ts";
-import { SUM_ENCODING, summandsOf, valuesOf } from "./numbers.ts";
+import { summandsOf, valuesOf } from "./numbers.ts";
 import { ownPart } from "./ownPart.ts";
 
 const bytes = z.instanceof(Uint8Array);
 const pieces = z.array(bytes).max(256);
 const proven = z.array(z.strictObject({ content: bytes, proof: bytes })).max(256);
-/** The stored state: the encrypted sums and this party's decryption shares. */
-const stateSchema = z.strictObject({
-	sums: pieces,
-	parts: pieces,
-	encoding: z.string().optional(),
-	circuit: bytes.optional(),
-});
+/** The stored state: the encrypted sums and this party's decryption shares. Earlier versions stored more keys. */
+const stateSchema = z.object({ sums: pieces, parts: pieces });
 
 type Inputs = Readonly<Record<string, Float64Array>>;
 /** Yields broadcasts, is resumed with all parties' messages by index, and returns a result. */
@@ -87,13 +81,7 @@ export class SumParty implements ComputingHost {
 	}
 
 	async open(_stage: number, state: Uint8Array, received: readonly Uint8Array[]): Promise<Uint8Array> {
-		const { sums, encoding, circuit } = readState(state);
-		if (encoding !== SUM_ENCODING)
-			throw new AlthingError(
-				"encryption.old_encoding",
-				"An earlier version encrypted this sum in an encoding that reveals more than the total, so it is not opened. Submit the job again.",
-			);
-		if (circuit === undefined || !equalBytes(circuit, circuitHash(this.#circuit))) throw earlierCircuit();
+		const { sums } = readState(state);
 		const parts = received.map((message, place) =>
 			readFrom(place, () => read(pieces.length(sums.length), message)),
 		);
@@ -147,8 +135,7 @@ export class SumParty implements ComputingHost {
 		const parts = sums.map((sum) => own.decryptPart(sum));
 		this.#erase();
 		const common = hashFields("althing/encrypted-sums/1", this.#session, this.#keyHash, ...sums);
-		const state = { sums, parts, encoding: SUM_ENCODING, circuit: circuitHash(this.#circuit) };
-		return { kind: "computed", state: encodeCanonical(state), common };
+		return { kind: "computed", state: encodeCanonical({ sums, parts }), common };
 	}
 
 	/** Commit and reveal. Returns each party's pieces by index, all chosen before any was known. */

@@ -5,7 +5,7 @@ import { MAX_KEY_PARTS, provenBytes } from "#crypto/homomorphic/sharedKey.ts";
 import type { Participation } from "#src/jobs/participation.ts";
 import type { Circuit } from "../../mpc/circuit.ts";
 import { requireNoised } from "../../mpc/noiseCheck.ts";
-import { circuitsOf, type WrittenStage, withNoise } from "../../mpc/plan.ts";
+import { type WrittenStage, withNoise, writeStage } from "../../mpc/plan.ts";
 import type { MpcPlan } from "../../mpc/stagePlan.ts";
 import { ciphertextCount } from "./numbers.ts";
 import type { ResolvedSumsJob } from "./specification.ts";
@@ -27,12 +27,12 @@ export function planSums(spec: ResolvedSumsJob, who: Participation): SumsPlan {
 	const contributors = spec.data.from?.length ?? participants;
 	if (spec.privacy.mechanism === "none") requireManyOthers(spec, contributors, who.corruption);
 	const written = writtenStage(spec, { parties: participants, contributors });
-	if (spec.privacy.mechanism !== "none") requireNoised([written]);
+	if (spec.privacy.mechanism !== "none") requireNoised(written.circuit, written.noised);
 	return {
 		parties: participants,
 		contributors,
 		threshold: participants - 1,
-		stages: withNoise(spec, { ...who, minimumSurvivors: participants }, [written]),
+		stage: withNoise(spec, { ...who, minimumSurvivors: participants }, written),
 		messageBytes: messageBytesOf(spec, written.circuit),
 	};
 }
@@ -43,7 +43,7 @@ export function writtenStage(
 	of: Pick<MpcPlan, "parties" | "contributors">,
 ): WrittenStage {
 	// Only a program's noised form is purely additive, so it is used even without noise.
-	return circuitsOf(spec, of, true)[0] as WrittenStage;
+	return writeStage(spec, of, true);
 }
 
 /**

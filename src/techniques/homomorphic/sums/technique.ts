@@ -5,7 +5,6 @@ import { hashFields } from "#crypto/primitives/hash.ts";
 import type { Technique } from "#src/jobs/technique.ts";
 import { secureMpc } from "../../mpc/technique.ts";
 import { sumsDisclosure } from "./disclosure.ts";
-import { SUM_ENCODING } from "./numbers.ts";
 import { planSums, type SumsPlan } from "./plan.ts";
 import { type ResolvedSumsJob, requireOpenable, type SumsJob, sumsJobSchema } from "./specification.ts";
 
@@ -25,7 +24,7 @@ export const encryptedSums: Technique<SumsJob, ResolvedSumsJob, SumsPlan> = {
 		const planned = secureMpc.jobPlan(spec, who, plan);
 		return {
 			...planned,
-			hash: hashFields("althing/encrypted-sums-plan/1", planned.hash, SUM_ENCODING),
+			hash: hashFields("althing/encrypted-sums-plan/1", planned.hash),
 			// All parties' messages, both raw and decoded.
 			footprintBytes: ({ rows, columns, participants }) =>
 				Float64Array.BYTES_PER_ELEMENT * rows * columns +

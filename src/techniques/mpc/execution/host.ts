@@ -6,7 +6,6 @@ import { FIELDS, type Field } from "#crypto/mpc/fields/field.ts";
 import type { ProductRing } from "#crypto/mpc/products/encryptedProducts.ts";
 import type { Circuit } from "../circuit.ts";
 import { Client } from "./client.ts";
-import { earlierCircuit } from "./earlierCircuit.ts";
 import { joined } from "./elements.ts";
 import { type Exchange, openedFrom, sharesFrom } from "./openings.ts";
 import { type Computed, Party, type SharedVector } from "./party.ts";
@@ -61,7 +60,8 @@ const vectorsSchema = z.record(
 	z.string(),
 	z.strictObject({ known: z.instanceof(Uint8Array), hidden: z.instanceof(Uint8Array) }),
 );
-const stateSchema = z.strictObject({ kept: vectorsSchema, outputs: vectorsSchema });
+/** Not strict, because the states that earlier versions stored have another key. */
+const stateSchema = z.object({ outputs: vectorsSchema });
 
 export class PartyHost implements ComputingHost {
 	readonly #circuits: readonly Circuit[];
@@ -95,11 +95,8 @@ export class PartyHost implements ComputingHost {
 		this.#ring = ring;
 	}
 
-	/**
-	 * @param state the previous stage's state
-	 * @throws AlthingError `mpc.*`
-	 */
-	begin(stage: number, context: Uint8Array, state?: Uint8Array): Turn {
+	/** @throws AlthingError `mpc.*` */
+	begin(stage: number, context: Uint8Array): Turn {
 		const circuit = this.#circuit(stage);
 		// Free the keys of an abandoned attempt.
 		this.#exchange?.return(undefined);
@@ -109,9 +106,8 @@ export class PartyHost implements ComputingHost {
 				? { kind: "shared", messages: [] }
 				: { kind: "listen", turn: clientsTurnOf(circuit) };
 		}
-		const kept = state === undefined ? {} : vectorsIn(FIELDS[circuit.field], state, "kept");
 		const [party, threshold, ring] = [this.#party, this.#threshold, this.#ring];
-		this.#current = new Party({ circuit, party, threshold, context, kept, ring });
+		this.#current = new Party({ circuit, party, threshold, context, ring });
 		this.#exchange = this.#current.prepare() as Exchange<undefined>;
 		return this.#step(this.#exchange.next());
 	}
@@ -145,7 +141,7 @@ export class PartyHost implements ComputingHost {
 	disclose(stage: number, state: Uint8Array): readonly Uint8Array[] {
 		const circuit = this.#circuit(stage);
 		const field = FIELDS[circuit.field];
-		const outputs = vectorsIn(field, state, "outputs");
+		const outputs = readOutputs(field, state);
 		const isCurrent = areOutputsOf(circuit, outputs);
 		return Array.from({ length: this.#participants }, (_, place) => {
 			if (!isCurrent) return new Uint8Array();
@@ -162,19 +158,16 @@ export class PartyHost implements ComputingHost {
 	 * Reconstructs the outputs that this party learns from a stage.
 	 * @param state the stage's stored state; undefined for an input client
 	 * @param received shares by party index; an empty one counts as wrong
-	 * @throws AlthingError `mpc.wrong_share`, `mpc.malformed`, `mpc.earlier_version`
+	 * @throws AlthingError `mpc.wrong_share`, `mpc.malformed`
 	 */
 	open(stage: number, state: Uint8Array | undefined, received: readonly Uint8Array[]): Uint8Array {
 		const circuit = this.#circuit(stage);
 		const field = FIELDS[circuit.field];
-		const outputs = state === undefined ? undefined : vectorsIn(field, state, "outputs");
+		const outputs = state === undefined ? undefined : readOutputs(field, state);
 		const names = outputsFor(circuit, this.#party);
 		const lengthOf = (name: string) => circuit.lengths[circuit.outputs[name]?.from as number] as number;
 		const length = names.reduce((sum, name) => sum + lengthOf(name), 0);
 		if (length === 0) return encodeCanonical({});
-		const isCurrent =
-			outputs === undefined ? received.some((one) => one.length > 0) : areOutputsOf(circuit, outputs);
-		if (!isCurrent) throw earlierCircuit();
 		const shares = sharesFrom(field, received, length, this.#threshold);
 		const opened = openedFrom(field, shares, this.#threshold);
 		const values =
@@ -227,32 +220,24 @@ function areOutputsOf(
 }
 
 /** Serializes the state in the field's encoding. */
-function encodedState({ kept, outputs }: Computed): Uint8Array {
-	const bytes = (vectors: Readonly<Record<string, SharedVector>>) =>
-		Object.fromEntries(
-			Object.entries(vectors).map(([name, { known, hidden }]) => [
-				name,
-				{ known: new Uint8Array(known.slice().buffer), hidden: new Uint8Array(hidden.slice().buffer) },
-			]),
-		);
-	return encodeCanonical({ kept: bytes(kept), outputs: bytes(outputs) });
+function encodedState({ outputs }: Computed): Uint8Array {
+	const encoded = Object.entries(outputs).map(([name, { known, hidden }]) => [
+		name,
+		{ known: new Uint8Array(known.slice().buffer), hidden: new Uint8Array(hidden.slice().buffer) },
+	]);
+	return encodeCanonical({ outputs: Object.fromEntries(encoded) });
 }
 
 /** @throws AlthingError `mpc.lost_state` if the bytes are not a valid state */
-function vectorsIn(field: Field, state: Uint8Array, part: "kept" | "outputs"): Record<string, SharedVector> {
+function readOutputs(field: Field, state: Uint8Array): Record<string, SharedVector> {
 	try {
 		const read = (bytes: Uint8Array) => field.decode(bytes, bytes.length / (8 * field.words));
-		const vectors = Object.entries(stateSchema.parse(decodeCanonical(state))[part]);
+		const vectors = Object.entries(stateSchema.parse(decodeCanonical(state)).outputs);
 		return Object.fromEntries(
 			vectors.map(([name, { known, hidden }]) => [name, { known: read(known), hidden: read(hidden) }]),
 		);
 	} catch (cause) {
-		throw new AlthingError(
-			"mpc.lost_state",
-			"this party's stored shares from the previous stage are damaged",
-			{},
-			{ cause },
-		);
+		throw new AlthingError("mpc.lost_state", "this party's stored shares are damaged", {}, { cause });
 	}
 }
 

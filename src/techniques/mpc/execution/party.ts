@@ -4,7 +4,7 @@
  * explains why nothing that depends on data is opened unchecked.
  *
  * ```ts
- * const party = new Party({ circuit, party: 0, threshold: 1, context, kept: {} });
+ * const party = new Party({ circuit, party: 0, threshold: 1, context });
  * yield* party.prepare(); // Preprocessing needs no inputs.
  * const computed = yield* party.compute(inputs);
  * ```
@@ -43,8 +43,6 @@ export interface StageRun {
 	 * and never reused.
 	 */
 	readonly context: Uint8Array;
-	/** The vectors kept by the previous stage, by name. */
-	readonly kept: Readonly<Record<string, SharedVector>>;
 	/** For two parties, if {@link ringFor} returns one. */
 	readonly ring?: ProductRing | undefined;
 }
@@ -61,7 +59,6 @@ export async function ringFor(circuits: readonly Circuit[]): Promise<ProductRing
 
 /** A party's state after a stage. */
 export interface Computed {
-	readonly kept: Readonly<Record<string, SharedVector>>;
 	readonly outputs: Readonly<Record<string, SharedVector>>;
 	/** SHA-256 of all known parts. */
 	readonly common: Uint8Array;
@@ -137,14 +134,10 @@ export class Party {
 			}
 			if (opened.length > 0) yield* this.#openLayer(opened);
 		}
-		const { kept, outputs } = this.#run.circuit;
-		const computed = {
-			kept: mapped(kept, (register) => this.#vectors.split(register)),
-			outputs: mapped(outputs, ({ from }) => this.#vectors.split(from)),
-		};
-		const known = [computed.kept, computed.outputs].flatMap((vectors) => Object.values(vectors));
-		const common = hashFields("althing/mpc-common/1", ...known.map((one) => this.#field.encode(one.known)));
-		return { ...computed, common, liars: [...this.#randomness.openings.liars] };
+		const outputs = mapped(this.#run.circuit.outputs, ({ from }) => this.#vectors.split(from));
+		const known = Object.values(outputs).map((one) => this.#field.encode(one.known));
+		const common = hashFields("althing/mpc-common/1", ...known);
+		return { outputs, common, liars: [...this.#randomness.openings.liars] };
 	}
 
 	/** Draws all random hidden parts, in the same order at every party. */
@@ -162,12 +155,6 @@ export class Party {
 					break;
 				case "masks":
 					vectors.set(register, "hidden", this.#integers.integers(length, instruction.bits));
-					break;
-				case "carried": {
-					const { known, hidden } = this.#carried(instruction.name, length);
-					vectors.set(register, "known", known);
-					vectors.set(register, "hidden", hidden);
-				}
 			}
 		}
 		for (const { opened } of this.#schedule.layers)
@@ -190,15 +177,6 @@ export class Party {
 		throw new AlthingError(
 			"mpc.too_many_parties",
 			`${this.#own.parties} parties are too many for fixed-point arithmetic.`,
-		);
-	}
-
-	#carried(name: string, length: number): SharedVector {
-		const shared = this.#run.kept[name];
-		if (shared !== undefined && this.#field.lengthOf(shared.known) === length) return shared;
-		throw new AlthingError(
-			"mpc.malformed_program",
-			`The previous stage has kept no "${name}" of ${length} elements.`,
 		);
 	}
 

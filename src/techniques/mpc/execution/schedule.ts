@@ -10,7 +10,7 @@ import type { Circuit, Instruction, Register } from "../circuit.ts";
 /** The static timing of a register. */
 interface Timing {
 	readonly isPublic: boolean;
-	/** Whether its public part depends only on constants and the previous stage. */
+	/** Whether its public part depends only on constants. */
 	readonly isKnownEarly: boolean;
 	/** The preprocessing round after which its hidden part is available; undefined if it depends on inputs. */
 	readonly preparedAfter: number | undefined;
@@ -129,7 +129,6 @@ function factorsOf(instruction: Instruction): readonly Register[] {
 export function operandsOf(instruction: Instruction): readonly Register[] {
 	switch (instruction.op) {
 		case "input":
-		case "carried":
 		case "constant":
 		case "random":
 		case "coins":

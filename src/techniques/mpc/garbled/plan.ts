@@ -62,16 +62,14 @@ export function planGarbled(spec: GarbledJob, { participants, corruption }: Part
 		parties: participants,
 		contributors,
 		threshold,
-		stages: [
-			{
-				hash: booleanCircuitHash(circuit),
-				noise: [],
-				event: undefined,
-				extraDelta: 0,
-				elements: scheduleOf(circuit).lanes,
-				libraryBytes: circuit.gates.length * BYTES_PER_GATE,
-				largestTurn: Math.ceil(Math.max(...bytesByTurn(written).flat()) / LABEL_BYTES),
-			},
-		],
+		stage: {
+			hash: booleanCircuitHash(circuit),
+			noise: [],
+			event: undefined,
+			extraDelta: 0,
+			elements: scheduleOf(circuit).lanes,
+			libraryBytes: circuit.gates.length * BYTES_PER_GATE,
+			largestTurn: Math.ceil(Math.max(...bytesByTurn(written).flat()) / LABEL_BYTES),
+		},
 	};
 }

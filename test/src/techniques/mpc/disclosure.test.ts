@@ -5,7 +5,7 @@ import { exactItems } from "#src/jobs/disclosure.ts";
 import { SUMMED_PROGRAMS } from "#src/techniques/homomorphic/sums/specification.ts";
 import { ALL_PROGRAMS } from "#src/techniques/mpc/allPrograms.ts";
 import { ALL_GARBLED_PROGRAMS } from "#src/techniques/mpc/garbled/allPrograms.ts";
-import { circuitsOf } from "#src/techniques/mpc/plan.ts";
+import { writeStage } from "#src/techniques/mpc/plan.ts";
 import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
 import { PRIVATE, programJob } from "./programJobs.ts";
 
@@ -32,7 +32,7 @@ describe("exact jobs", () => {
 			const spec = programJob(name, "secret_sharing");
 			const items = itemsOf(spec);
 			expect(Object.keys(items)).toHaveLength(disclosureOf(spec).items.length);
-			const { outputs, instructions } = circuitsOf(spec, { parties: 3, contributors: 3 })[0]!.circuit;
+			const { outputs, instructions } = writeStage(spec, { parties: 3, contributors: 3 }).circuit;
 			for (const output of Object.keys(outputs))
 				expect(items[STATED_BY[output.split("/")[0]!] ?? "result"]?.protection.kind, output).toBe("exact");
 			expect("rounding_trace" in items).toBe(

@@ -2,13 +2,11 @@
 import { describe, expect, it } from "vitest";
 import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { PartyHost } from "#src/techniques/mpc/execution/host.ts";
-import { circuitsOf } from "#src/techniques/mpc/plan.ts";
+import { writeStage } from "#src/techniques/mpc/plan.ts";
 import { readResult } from "#src/techniques/mpc/result.ts";
 import { programJob } from "./programJobs.ts";
 
-const circuits = circuitsOf(programJob("mean", "secret_sharing"), { parties: 3, contributors: 4 }).map(
-	({ circuit }) => circuit,
-);
+const circuits = [writeStage(programJob("mean", "secret_sharing"), { parties: 3, contributors: 4 }).circuit];
 /** The last one only shares inputs and learns the result. */
 const hosts = [0, 1, 2, 3].map((place) => new PartyHost(circuits, place, 1, 4));
 
@@ -34,12 +32,6 @@ describe.each([
 ])("stored outputs with %s", (_, lengths) => {
 	it("are not disclosed, and do not stop a completed job from showing its result", () => {
 		expect(hosts[0]!.disclose(0, stateOf(lengths))).toEqual(hosts.map(() => new Uint8Array()));
-	});
-
-	it.each([0, 3])("end the job with a clear error at place %i", (place) => {
-		expect(() => openedAt(place, stateOf(lengths))).toThrow(
-			expect.objectContaining({ code: "mpc.earlier_version" }),
-		);
 	});
 });
 

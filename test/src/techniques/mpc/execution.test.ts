@@ -103,19 +103,6 @@ describe("parties that compute on shares", () => {
 		);
 	});
 
-	it("take up what a stage kept", () => {
-		const first = new CircuitBuilder("p127", 3);
-		first.keep("x", first.multiply(first.input(0, "x", 2), first.input(1, "x", 2)));
-		const second = new CircuitBuilder("p127", 3);
-		const carried = second.carried("x", 2);
-		second.output("square", second.multiply(carried, carried));
-		const kept = computeTogether(first.build(), [{ x: of(3, -4) }, { x: of(5, 6) }]).map(
-			(party) => party.kept,
-		);
-		expect(opened(second.build(), [], { kept }).square).toEqual([225n, 576n]);
-		expect(() => opened(second.build(), [])).toThrow(/has kept no "x" of 2 elements/);
-	});
-
 	it("add up and multiply exactly among a hundred", { tags: "slow", timeout: 60_000 }, () => {
 		const circuit = new CircuitBuilder("p61", 100);
 		const inputs = Array.from({ length: 100 }, (_, party) => circuit.input(party, "x", 2));

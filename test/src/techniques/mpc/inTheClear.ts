@@ -19,7 +19,6 @@ const HIDING_BITS = 40;
 
 export interface ClearRun {
 	readonly outputs: Readonly<Record<string, readonly bigint[]>>;
-	readonly kept: Readonly<Record<string, readonly bigint[]>>;
 	/** Messages one after another, without the inputs and outputs. */
 	readonly rounds: number;
 	/** Elements that are opened on the way. */
@@ -29,7 +28,6 @@ export interface ClearRun {
 export interface ClearInputs {
 	/** By party and name. */
 	readonly inputs?: readonly Readonly<Record<string, readonly bigint[]>>[];
-	readonly carried?: Readonly<Record<string, readonly bigint[]>>;
 	/** Draws from [0, 1): how numbers are rounded and masked. */
 	readonly random?: () => number;
 	/** Sets of parties whose carries each add an error to a rounding: 3 among three parties. By default there is one. */
@@ -102,9 +100,6 @@ export function runInTheClear(circuit: Circuit, given: ClearInputs = {}): ClearR
 					throw new Error(`${instruction.name} of party ${instruction.party} is out of its range`);
 				break;
 			}
-			case "carried":
-				result = [...given.carried![instruction.name]!];
-				break;
 			case "constant":
 				result = instruction.values.map(BigInt);
 				shared = false;
@@ -196,7 +191,6 @@ export function runInTheClear(circuit: Circuit, given: ClearInputs = {}): ClearR
 		outputs: named(
 			Object.fromEntries(Object.entries(circuit.outputs).map(([name, { from }]) => [name, from])),
 		),
-		kept: named(circuit.kept),
 		rounds: Math.max(0, ...depth),
 		openings,
 	};

@@ -6,35 +6,28 @@ import { StageCircuit } from "#src/techniques/mpc/stageCircuit.ts";
 const stage = (write: (circuit: StageCircuit) => void) => {
 	const circuit = new StageCircuit("p127", { parties: 3, contributors: 3, isPrivate: true });
 	write(circuit);
-	return { circuit: circuit.build(), noised: circuit.noisedRegisters };
+	return [circuit.build(), circuit.noisedRegisters] as const;
 };
 
-it("opens what has noise, and what follows from it in later stages", () => {
-	const first = stage((circuit) => {
+it("opens what has noise, and what follows from it", () => {
+	const noised = stage((circuit) => {
 		const total = circuit.noised("total", circuit.sumOfInputs("total", 2), 64);
 		circuit.output("total", total);
-		circuit.keep("total", total);
-	});
-	const second = stage((circuit) => {
-		const total = circuit.carried("total", 2);
 		circuit.output("square", circuit.multiply(total, total));
 	});
-	expect(() => requireNoised([first, second])).not.toThrow();
+	expect(() => requireNoised(...noised)).not.toThrow();
 });
 
 it("refuses an output without noise, wherever its records come from", () => {
 	const bare = stage((circuit) => circuit.output("total", circuit.sumOfInputs("total", 1)));
-	expect(() => requireNoised([bare])).toThrow(/would open "total" without the noise/);
-	const kept = stage((circuit) => circuit.keep("total", circuit.sumOfInputs("total", 1)));
-	const later = stage((circuit) => circuit.output("told", circuit.carried("total", 1)));
-	expect(() => requireNoised([kept, later])).toThrow(/would open "told"/);
+	expect(() => requireNoised(...bare)).toThrow(/would open "total" without the noise/);
 	// A mask hides what is opened on the way, and not what is worked out from it.
 	const masked = stage((circuit) => {
 		const mask = circuit.masks(1, 20);
 		const opened = circuit.open(circuit.add(circuit.sumOfInputs("total", 1), mask));
 		circuit.output("unmasked", circuit.subtract(opened, mask));
 	});
-	expect(() => requireNoised([masked])).toThrow(/would open "unmasked"/);
+	expect(() => requireNoised(...masked)).toThrow(/would open "unmasked"/);
 });
 
 it("takes one name for noise once, and a sensitivity that is a size", () => {

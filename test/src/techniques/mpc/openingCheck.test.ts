@@ -35,8 +35,6 @@ it.each<[string, Parameters<typeof checking>[0]]>([
 	["a product", (circuit, free, first) => circuit.multiply(free, first)],
 	["a rounding", (circuit, free, first) => circuit.truncate(circuit.add(free, first), 2)],
 	["a comparison", (circuit, free, first) => isAtLeast(numbers(circuit, circuit.add(free, first)), [0n])],
-	["a product with kept data", (circuit, free) => circuit.multiply(free, circuit.carried("kept", 1))],
-	["the next stage", (circuit, free) => circuit.keep("kept", free)],
 	[
 		"a product after a check that bounds nothing",
 		(circuit, free, first) =>
@@ -83,10 +81,10 @@ it.each<[string, Parameters<typeof checking>[0]]>([
 });
 
 it("runs when a job is planned", () => {
-	const stages = vi
-		.spyOn(sum, "stages")
-		.mockReturnValue([(circuit) => circuit.output("sum", circuit.truncate(circuit.sumOfInputs("x", 1), 2))]);
+	const write = vi
+		.spyOn(sum, "write")
+		.mockImplementation((circuit) => circuit.output("sum", circuit.truncate(circuit.sumOfInputs("x", 1), 2)));
 	const who = { participants: 3, minimumSurvivors: 3, corruption: 1 };
 	expect(() => planMpc(programJob("sum", "secret_sharing"), who)).toThrow(/an unvalidated input/);
-	stages.mockRestore();
+	write.mockRestore();
 });

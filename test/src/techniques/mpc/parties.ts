@@ -14,8 +14,6 @@ type Inputs = readonly Readonly<Record<string, Float64Array>>[];
 
 export interface Together {
 	readonly threshold?: number;
-	/** By party: what the stage before kept. */
-	readonly kept?: readonly Readonly<Record<string, SharedVector>>[];
 	/** Replaces what a party sends in a round; messages by receiver. */
 	readonly tamper?: (round: number, from: number, messages: readonly Uint8Array[]) => readonly Uint8Array[];
 	/** Of two parties: see `ringFor`. */
@@ -42,11 +40,11 @@ function together<Result>(
 
 /** @returns what every party holds at the end */
 export function computeTogether(circuit: Circuit, inputs: Inputs, options: Together = {}): Computed[] {
-	const { threshold = thresholdAmong(circuit.parties), kept, tamper, ring, onRound } = options;
+	const { threshold = thresholdAmong(circuit.parties), tamper, ring, onRound } = options;
 	const context = randomBytes(32);
 	const parties = Array.from(
 		{ length: circuit.parties },
-		(_, party) => new Party({ circuit, party, threshold, context, kept: kept?.[party] ?? {}, ring }),
+		(_, party) => new Party({ circuit, party, threshold, context, ring }),
 	);
 	let rounds = 0;
 	const counted: Together["tamper"] = (_, from, messages) => {

@@ -52,13 +52,12 @@ describe("a plan for computing on shares", () => {
 	});
 
 	it("charges what the promise costs, all noise together", () => {
-		const { stages } = planMpc(job(), among(3));
-		expect(stages.flatMap(({ event }) => (event === undefined ? [] : [event]))).not.toHaveLength(0);
-		expect(planMpc(job({ privacy: { mechanism: "none" } }), among(3)).stages[0]?.event).toBeUndefined();
+		expect(planMpc(job(), among(3)).stage.event).toBeDefined();
+		expect(planMpc(job({ privacy: { mechanism: "none" } }), among(3)).stage.event).toBeUndefined();
 	});
 
 	it("lets the noise of one of two cover what the other one knows", () => {
-		const [two, three] = [2, 3].map((count) => planMpc(job(), among(count)).stages[0]?.noise[0]?.sigmaLocal);
+		const [two, three] = [2, 3].map((count) => planMpc(job(), among(count)).stage.noise[0]?.sigmaLocal);
 		expect((two as number) / (three as number)).toBeCloseTo(Math.SQRT2, 2);
 	});
 
@@ -71,7 +70,7 @@ describe("a plan for computing on shares", () => {
 			{ name: "histogram", by, minimumRecords: 5 },
 			{ name: "group_by", by, ...column },
 		])
-			expect(planMpc(job({ program }), among(3)).stages.some(({ event }) => event !== undefined)).toBe(true);
+			expect(planMpc(job({ program }), among(3)).stage.event).toBeDefined();
 	});
 
 	it("lets all compute sums, and a committee what takes comparisons", () => {

@@ -1,19 +1,15 @@
 import { describe, expect, it } from "vitest";
-import { encodeCanonical } from "#crypto/encoding/cbor.ts";
-import { hashFields } from "#crypto/primitives/hash.ts";
 import { disclosureOf, techniqueOf } from "#src/catalog/techniques.ts";
 import { DECLARED_SIZE } from "#src/jobs/commonDisclosures.ts";
-import { hashedParticipation } from "#src/jobs/participation.ts";
 import { ownPart } from "#src/techniques/homomorphic/sums/ownPart.ts";
 import { SUMMED_PROGRAMS } from "#src/techniques/homomorphic/sums/specification.ts";
 import { ALL_PROGRAMS } from "#src/techniques/mpc/allPrograms.ts";
 import { ALL_GARBLED_PROGRAMS } from "#src/techniques/mpc/garbled/allPrograms.ts";
 import { garbledProgramOf } from "#src/techniques/mpc/garbled/plan.ts";
-import { circuitsOf, planMpc } from "#src/techniques/mpc/plan.ts";
+import { planMpc, writeStage } from "#src/techniques/mpc/plan.ts";
 import { recordCaps, requireWithinCaps, sizedJob } from "#src/techniques/mpc/recordCaps.ts";
-import { mpcJobHash, programOf, type ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
+import { programOf, type ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
 import { NOISE } from "#src/techniques/mpc/stageCircuit.ts";
-import { secureMpc } from "#src/techniques/mpc/technique.ts";
 import { CAP, PRIVATE, programJob, recordsOf } from "./programJobs.ts";
 
 function refusal(spec: ResolvedMpcJob, publicSize: number) {
@@ -80,7 +76,7 @@ it.each([
 	["linear_regression", { target: NARROW, features: [{ ...NARROW, column: "b" }] }],
 ])("%s keeps its sensitivity where the centre of the bounds is rounded", (name, keys) => {
 	const spec = programJob(name, "secret_sharing", { privacy: PRIVATE }, keys);
-	const { circuit, vectors } = circuitsOf(spec, { parties: 3, contributors: 3 })[0]!;
+	const { circuit, vectors } = writeStage(spec, { parties: 3, contributors: 3 });
 	const inputs = programOf(spec).inputs(
 		spec.program,
 		recordsOf([[2, 2]]),
@@ -92,28 +88,11 @@ it.each([
 		expect(Math.hypot(...outputs.get(output)!.map(Number)) / sensitivity).toBeCloseTo(1, 9);
 });
 
-it("plans differently from 39eec549, whose nodes truncate their records for the same circuit", () => {
-	const spec = programJob("logistic_regression", "secret_sharing");
-	const who = { participants: 3, minimumSurvivors: 3, corruption: 0 };
-	const plan = planMpc(spec, who);
-	const released = hashFields(
-		"althing/mpc-plan/1",
-		mpcJobHash(spec),
-		encodeCanonical({
-			...hashedParticipation(who),
-			threshold: plan.threshold,
-			circuits: plan.stages.map(({ hash }) => hash),
-			sigmas: [[]],
-		}),
-	);
-	expect(secureMpc.jobPlan(spec, who, plan).hash).not.toEqual(released);
-});
-
 it.each(SUMMED_PROGRAMS.map(({ name }) => name))(
 	"%s: a record beyond the cap is counted, and moves the noised vectors within their sensitivity",
 	(name) => {
 		const spec = programJob(name, "secret_sharing", { privacy: PRIVATE });
-		const { circuit, vectors } = circuitsOf(spec, { parties: 3, contributors: 3 })[0]!;
+		const { circuit, vectors } = writeStage(spec, { parties: 3, contributors: 3 });
 		const asked = circuit.instructions.flatMap((one) =>
 			one.op === "input" && !one.name.startsWith(NOISE) ? [one.name] : [],
 		);

@@ -42,12 +42,10 @@ export const correlation: Program<Choice> = {
 	summary: "correlations among columns over all organizations' records",
 	schema,
 	field: "p127",
-	stages: (choice) => [
-		(circuit) => {
-			if (circuit.isPrivate) openNoised(circuit, choice.columns.length);
-			else openCorrelations(circuit, choice);
-		},
-	],
+	write: (circuit, choice) => {
+		if (circuit.isPrivate) openNoised(circuit, choice.columns.length);
+		else openCorrelations(circuit, choice);
+	},
 	inputs: (choice, records, inputs) => localInputs(choice.columns, choice, records, inputs),
 	revealed: ({ columns, minimumRecords }, isPrivate) =>
 		isPrivate

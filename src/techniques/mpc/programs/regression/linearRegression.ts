@@ -56,12 +56,10 @@ export const linearRegression: Program<Choice> = {
 	summary: "least-squares regression with coefficients, standard errors and R squared",
 	schema,
 	field: "p127",
-	stages: (choice) => [
-		(circuit) => {
-			if (circuit.isPrivate) openNoised(circuit, choice.features.length + 1);
-			else openSolution(circuit, choice);
-		},
-	],
+	write: (circuit, choice) => {
+		if (circuit.isPrivate) openNoised(circuit, choice.features.length + 1);
+		else openSolution(circuit, choice);
+	},
 	inputs: (choice, records, inputs) => localInputs(columnsOf(choice), choice, records, inputs),
 	revealed(choice, isPrivate) {
 		if (isPrivate) return [revealedMoments(columnsOf(choice))];

@@ -34,7 +34,7 @@ export const histogram: Program<z.infer<typeof histogramSchema>> = {
 	summary: "the number of records in each group, over all organizations",
 	schema: histogramSchema,
 	field: "p127",
-	stages: (choice) => [(circuit) => openGroups(circuit, groupCount(choice.by), ["records"], choice)],
+	write: (circuit, choice) => openGroups(circuit, groupCount(choice.by), ["records"], choice),
 	inputs: (choice, records) => localGroups(records, choice),
 	revealed: (choice, isPrivate) =>
 		revealedGroups(
@@ -61,7 +61,7 @@ export const groupBy: Program<z.infer<typeof groupBySchema>> = {
 	summary: "number of records, mean and standard deviation of a column in each group",
 	schema: groupBySchema,
 	field: "p127",
-	stages: (choice) => [(circuit) => openGroups(circuit, groupCount(choice.by), SUMS, choice)],
+	write: (circuit, choice) => openGroups(circuit, groupCount(choice.by), SUMS, choice),
 	inputs: (choice, records) => localGroups(records, choice, { ...choice, ...rangeOf(choice) }),
 	revealed: (choice, isPrivate) =>
 		revealedGroups(

@@ -19,7 +19,7 @@ export const mean: Program<z.infer<typeof meanSchema>> = {
 	summary: "the mean of one column and the number of records, over all organizations",
 	schema: meanSchema,
 	field: "p127",
-	stages: (choice) => [(circuit) => openGroups(circuit, 1, ["records", "deviations"], choice)],
+	write: (circuit, choice) => openGroups(circuit, 1, ["records", "deviations"], choice),
 	inputs: localSums,
 	revealed: (choice, isPrivate) =>
 		revealedGroups(
@@ -40,7 +40,7 @@ export const variance: Program<z.infer<typeof varianceSchema>> = {
 	summary: "the variance and mean of one column and the number of records, over all organizations",
 	schema: varianceSchema,
 	field: "p127",
-	stages: (choice) => [(circuit) => openGroups(circuit, 1, ["records", "deviations", "squares"], choice)],
+	write: (circuit, choice) => openGroups(circuit, 1, ["records", "deviations", "squares"], choice),
 	inputs: localSums,
 	revealed: (choice, isPrivate) =>
 		revealedGroups(

@@ -52,12 +52,10 @@ export const quantiles: Program<Choice> = {
 	summary: "quantiles of one column over all organizations' records",
 	schema,
 	field: "p127",
-	stages: (choice) => [
-		(circuit) => {
-			if (circuit.isPrivate) openTree(circuit);
-			else openCells(circuit, choice);
-		},
-	],
+	write: (circuit, choice) => {
+		if (circuit.isPrivate) openTree(circuit);
+		else openCells(circuit, choice);
+	},
 	inputs: (choice, records, names) => {
 		if (names.includes("tree")) return { tree: treeOf(cellCounts(records, choice, 4 ** TREE_LEVELS).counts) };
 		const { counts, lowest, highest } = cellCounts(records, choice, CELLS);

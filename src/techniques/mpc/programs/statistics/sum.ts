@@ -23,7 +23,7 @@ export const sum: Program<Choice> = {
 	summary: "the sum of one column over all organizations' records",
 	schema,
 	field: "p127",
-	stages: (choice) => [(circuit) => openGroups(circuit, 1, ["deviations"], choice)],
+	write: (circuit, choice) => openGroups(circuit, 1, ["deviations"], choice),
 	inputs: (choice, records) => {
 		// Use deviations from 0, so that one record moves the sum by at most its largest value.
 		const measure = { ...choice, centre: 0, halfWidth: sumScale(choice) };

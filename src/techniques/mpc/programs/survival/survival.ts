@@ -37,14 +37,12 @@ export const survival: Program<SurvivalChoice> = {
 	summary: "Kaplan-Meier curves, and the log-rank test between two groups",
 	schema: survivalSchema,
 	field: "p127",
-	stages: (choice) => [
-		(circuit) => {
-			if (!circuit.isPrivate) return openCurves(circuit, choice);
-			const length = groupsOf(choice).length * 2 * gridOf(choice, true).cells;
-			const ends = circuit.combine([[circuit.sumOfInputs("ends", length), BigInt(UNITS)]]);
-			circuit.output("noisedEnds", circuit.noised("ends", ends, UNITS));
-		},
-	],
+	write: (circuit, choice) => {
+		if (!circuit.isPrivate) return openCurves(circuit, choice);
+		const length = groupsOf(choice).length * 2 * gridOf(choice, true).cells;
+		const ends = circuit.combine([[circuit.sumOfInputs("ends", length), BigInt(UNITS)]]);
+		circuit.output("noisedEnds", circuit.noised("ends", ends, UNITS));
+	},
 	inputs: (choice, records, names) => {
 		if (names.includes("ends")) return { ends: localEnds(choice, records, true).ends };
 		const { ends, lastEnds } = localEnds(choice, records, false);

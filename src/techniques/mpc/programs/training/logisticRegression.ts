@@ -32,15 +32,13 @@ export const logisticRegression: Program<Choice> = {
 	summary: "odds ratios of an outcome, a classifier for it, and its test accuracy",
 	schema,
 	field: "p127",
-	stages: (choice, description) => [
-		(circuit) => {
-			requireExactJob(circuit, "logistic_regression");
-			const width = featureNames(choice, description).length + 1;
-			if (takesIrls(circuit, choice, width, estimatesLikelihood(choice) ? 2 : 1))
-				openFits(circuit, choice, width);
-			else openApproximate(circuit, choice, description);
-		},
-	],
+	write: (circuit, choice, description) => {
+		requireExactJob(circuit, "logistic_regression");
+		const width = featureNames(choice, description).length + 1;
+		if (takesIrls(circuit, choice, width, estimatesLikelihood(choice) ? 2 : 1))
+			openFits(circuit, choice, width);
+		else openApproximate(circuit, choice, description);
+	},
 	inputs: (choice, records, _, description) => trainingInputs(choice, records, description),
 	revealed: (choice) => [
 		{

@@ -84,19 +84,17 @@ export const perceptron: Program<Choice> = {
 	summary: "a classifier with one hidden layer, and its test accuracy",
 	schema,
 	field: "p127",
-	stages: (choice, description) => [
-		(circuit) => {
-			requireExactJob(circuit, "perceptron");
-			const { hidden, outputs, isBounded } = trained(circuit, choice, description);
-			circuit.output("isBounded", isBounded.vector);
-			circuit.output("hidden", nearest(hidden.times(isBounded), OPENED_BITS).vector);
-			circuit.output("outputs", nearest(outputs.times(isBounded), OPENED_BITS).vector);
-			if (rowsOf(choice).testing === 0) return;
-			const { right, records } = tested(circuit, choice, hidden, outputs);
-			circuit.output("right", right.times(isBounded).vector);
-			circuit.output("tested", records.vector);
-		},
-	],
+	write: (circuit, choice, description) => {
+		requireExactJob(circuit, "perceptron");
+		const { hidden, outputs, isBounded } = trained(circuit, choice, description);
+		circuit.output("isBounded", isBounded.vector);
+		circuit.output("hidden", nearest(hidden.times(isBounded), OPENED_BITS).vector);
+		circuit.output("outputs", nearest(outputs.times(isBounded), OPENED_BITS).vector);
+		if (rowsOf(choice).testing === 0) return;
+		const { right, records } = tested(circuit, choice, hidden, outputs);
+		circuit.output("right", right.times(isBounded).vector);
+		circuit.output("tested", records.vector);
+	},
 	inputs(choice, records, _names, description) {
 		const category = cellOf(records, choice.target);
 		const targets = (row: number, into: Float64Array) => {

@@ -70,24 +70,22 @@ export const scoring: Program<Choice> = {
 		"class probabilities of each organization's own records, from a model trained on the records of all",
 	schema,
 	field: "p127",
-	stages: (choice, description) => [
-		(circuit) => {
-			requireExactJob(circuit, "scoring");
-			const width = featureNames(choice, description).length + 1;
-			const { rows, scores } = takesIrls(circuit, { ...choice, heldOut: 0 }, width, 1)
-				? accurateScores(circuit, choice, width)
-				: approximateScores(circuit, choice, description);
-			const opened = nearest(scores, OPENED_BITS);
-			const perSite = sharedRowCap(choice.recordsPerSite);
-			for (let site = 0; site < circuit.contributors; site++) {
-				const own = indices(perSite).map((i) => site * perSite + i);
-				circuit.output(`scores/${site}`, opened.at(own).vector, [site]);
-				// The last column is 1 for a record and 0 for padding.
-				const ends = own.map((row) => row * width + width - 1);
-				circuit.output(`exists/${site}`, rows.at(ends).vector, [site]);
-			}
-		},
-	],
+	write: (circuit, choice, description) => {
+		requireExactJob(circuit, "scoring");
+		const width = featureNames(choice, description).length + 1;
+		const { rows, scores } = takesIrls(circuit, { ...choice, heldOut: 0 }, width, 1)
+			? accurateScores(circuit, choice, width)
+			: approximateScores(circuit, choice, description);
+		const opened = nearest(scores, OPENED_BITS);
+		const perSite = sharedRowCap(choice.recordsPerSite);
+		for (let site = 0; site < circuit.contributors; site++) {
+			const own = indices(perSite).map((i) => site * perSite + i);
+			circuit.output(`scores/${site}`, opened.at(own).vector, [site]);
+			// The last column is 1 for a record and 0 for padding.
+			const ends = own.map((row) => row * width + width - 1);
+			circuit.output(`exists/${site}`, rows.at(ends).vector, [site]);
+		}
+	},
 	inputs(choice, records, _names, description) {
 		const rows = scoredRows(choice, records, description);
 		const rounded = (bits: number) => rows.map((value) => Math.round(value * 2 ** bits));

@@ -8,13 +8,11 @@ import { generateIdentitySeed, signingKeyFromSeed } from "#crypto/primitives/ide
 import { randomBytes } from "#crypto/primitives/random.ts";
 import { parseAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
 import { encryptingHost } from "#src/techniques/homomorphic/host.ts";
-import { SUM_ENCODING } from "#src/techniques/homomorphic/sums/numbers.ts";
 import { ownPart } from "#src/techniques/homomorphic/sums/ownPart.ts";
 import { SumParty } from "#src/techniques/homomorphic/sums/party.ts";
 import { planSums } from "#src/techniques/homomorphic/sums/plan.ts";
 import { type ResolvedSumsJob, SUMMED_PROGRAMS } from "#src/techniques/homomorphic/sums/specification.ts";
 import { encryptedSums } from "#src/techniques/homomorphic/sums/technique.ts";
-import { circuitHash } from "#src/techniques/mpc/circuit.ts";
 import type { ComputingHost, Turn } from "#src/techniques/mpc/execution/host.ts";
 import { resultOf } from "#src/techniques/mpc/plan.ts";
 import { readResult } from "#src/techniques/mpc/result.ts";
@@ -50,9 +48,7 @@ function circuitOf(name: string) {
 	const program = SUMMED_PROGRAMS.find((one) => one.name === name)!;
 	const choice = program.schema.parse({ name, ...CHOICES[name] });
 	const stage = new StageCircuit(program.field, { parties: PARTIES, contributors: PARTIES, isPrivate: true });
-	const stages = program.stages(choice, {} as never);
-	expect(stages).toHaveLength(1);
-	stages[0]!(stage);
+	program.write(stage, choice, {} as never);
 	return stage.build();
 }
 
@@ -188,7 +184,7 @@ it("refuses jobs that would tell more than a sum of many", () => {
 		contributors: 2,
 	});
 	const privacy = { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 };
-	expect(planSums(exactJob({ privacy }), among(2)).stages[0]?.noise).toHaveLength(2);
+	expect(planSums(exactJob({ privacy }), among(2)).stage.noise).toHaveLength(2);
 });
 
 it("opens the sum alone, in several ciphertexts where one is too small", async () => {
@@ -196,8 +192,6 @@ it("opens the sum alone, in several ciphertexts where one is too small", async (
 	const { parties, inputs, states } = await together(circuit);
 	// No key outlives its attempt.
 	expect(Object.keys(decodeCanonical(states[0]!, states[0]!.length) as object).sort()).toEqual([
-		"circuit",
-		"encoding",
 		"parts",
 		"sums",
 	]);
@@ -241,25 +235,15 @@ it("decrypts the same plaintext however the total is split among the organizatio
 	expect(await decrypted([2 ** 46 - 1, 2 ** 46 - 1, 2])).toEqual(expected);
 }, 60_000);
 
-it("does not open a sum that an earlier version stored, or share a plan with that version", async () => {
-	const party = new SumParty(circuitOf("sum"), 0, 128);
-	const old = encodeCanonical({ sums: [], parts: [] });
-	// A completed job still starts.
-	expect(party.disclose(0, old)).toHaveLength(PARTIES);
-	await expect(party.open(0, old, [])).rejects.toThrow(
-		expect.objectContaining({ code: "encryption.old_encoding" }),
-	);
+it("reads the state of a completed job that an earlier version stored", () => {
+	const old = encodeCanonical({ sums: [], parts: [], encoding: "residues", circuit: new Uint8Array(32) });
+	expect(new SumParty(circuitOf("sum"), 0, 128).disclose(0, old)).toHaveLength(PARTIES);
+});
+
+it("does not share a plan with secret sharing", () => {
 	const [spec, who] = [exactJob(), among(PARTIES)];
 	const plan = planSums(spec, who);
 	expect(encryptedSums.jobPlan(spec, who, plan).hash).not.toEqual(secureMpc.jobPlan(spec, who, plan).hash);
-});
-
-it("does not open a sum that was stored for another circuit", async () => {
-	const party = new SumParty(circuitOf("sum"), 0, 128);
-	for (const of of [{}, { circuit: circuitHash(circuitOf("mean")) }]) {
-		const state = encodeCanonical({ sums: [], parts: [], encoding: SUM_ENCODING, ...of });
-		await expect(party.open(0, state, [])).rejects.toMatchObject({ code: "mpc.earlier_version" });
-	}
 });
 
 it("names who sends another key or other numbers than it announced, or what is none", async () => {

@@ -45,7 +45,7 @@ it("has its own programs, and no noise", () => {
 it("agrees on the circuit: other keys are another plan", () => {
 	const by = [{ column: "days", edges: [0, 10, 100] }];
 	const hashOf = (minimumRecords: number) =>
-		planMpc(job({ program: { name: "largest_groups", by, minimumRecords } }), among(3)).stages[0]?.hash;
+		planMpc(job({ program: { name: "largest_groups", by, minimumRecords } }), among(3)).stage.hash;
 	expect(hashOf(10)).toEqual(hashOf(10));
 	expect(hashOf(10)).not.toEqual(hashOf(11));
 });

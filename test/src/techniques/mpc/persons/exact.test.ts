@@ -186,7 +186,7 @@ describe("cohorts and derived columns", () => {
 		const spec = job(name, {}, protocol, { where: "a > 0" });
 		const names = protocol === "secret_sharing" ? inputNames(circuitOf(spec)) : [];
 		const lengths = async (own: Visit[]) => {
-			const inputs = await inputsOf(spec, { stages: [] } as never, names, own);
+			const inputs = await inputsOf(spec, { stage: { noise: [] } } as never, names, own);
 			expect(Object.values(inputs).every((values) => values.every(Number.isSafeInteger))).toBe(true);
 			return Object.entries(inputs).map(([input, values]) => [input, values.length]);
 		};

@@ -48,9 +48,7 @@ async function relativeShifts(spec: ResolvedMpcJob): Promise<number[]> {
 		const shifts = neighbors.map((one) =>
 			Math.hypot(...one.get(name)!.map((value, i) => Number(value - without.get(name)![i]!))),
 		);
-		return (
-			(Math.max(...shifts) * (spec.privacy.sitesPerPerson ?? 1)) / plan.stages[0]!.noise[vector]!.sensitivity
-		);
+		return (Math.max(...shifts) * (spec.privacy.sitesPerPerson ?? 1)) / plan.stage.noise[vector]!.sensitivity;
 	});
 }
 
@@ -76,9 +74,9 @@ describe("a person with 1,000 extreme rows moves the integers by the planned sen
 });
 
 it("scales the noise with the bounds, and charges the same", () => {
-	const [record] = planOf(programJob("histogram", "secret_sharing", { privacy: PRIVATE })).stages;
-	expect(planOf(job("histogram")).stages).toEqual([record]);
-	const [person] = planOf(job("histogram", { cellsPerPerson: 4, rowsPerCell: 3, sitesPerPerson: 5 })).stages;
+	const record = planOf(programJob("histogram", "secret_sharing", { privacy: PRIVATE })).stage;
+	expect(planOf(job("histogram")).stage).toEqual(record);
+	const person = planOf(job("histogram", { cellsPerPerson: 4, rowsPerCell: 3, sitesPerPerson: 5 })).stage;
 	expect(person!.noise[0]!.sigmaLocal / record!.noise[0]!.sigmaLocal).toBeCloseTo(2 * 3 * 5, 3);
 	expect(person!.event).toEqual(record!.event);
 });
@@ -88,7 +86,7 @@ it("refuses noise that doubles cannot hold, and draws the largest that it plans"
 	const columns = Array.from({ length: 64 }, (_, i) => ({ column: `c${i}`, bounds: [0, 1] }));
 	expect(() => planOf(job("correlation", widest, { columns }))).toThrow(/noise is too large/);
 	const plan = planOf(job("sum", widest));
-	expect(plan.stages[0]!.noise[0]!.sigmaLocal).toBeGreaterThan(2 ** 40);
+	expect(plan.stage.noise[0]!.sigmaLocal).toBeGreaterThan(2 ** 40);
 	const { result } = await mpcWorkerTasks.drawNoise({ plan } as never, { stage: 0 });
 	expect(Object.values(result).map((noise) => noise.every(Number.isSafeInteger))).toEqual([true]);
 });

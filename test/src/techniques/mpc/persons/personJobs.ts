@@ -9,7 +9,7 @@ import type { EffectiveSchema } from "#src/data/schema.ts";
 import type { LocalJob } from "#src/jobs/localJob.ts";
 import type { Circuit } from "#src/techniques/mpc/circuit.ts";
 import { writtenCircuit } from "#src/techniques/mpc/garbled/plan.ts";
-import { circuitsOf, resultOf } from "#src/techniques/mpc/plan.ts";
+import { resultOf, writeStage } from "#src/techniques/mpc/plan.ts";
 import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
 import { NOISE } from "#src/techniques/mpc/stageCircuit.ts";
 import type { MpcPlan } from "#src/techniques/mpc/stagePlan.ts";
@@ -34,7 +34,7 @@ export function planOf(spec: ResolvedMpcJob): MpcPlan {
 }
 
 export function circuitOf(spec: ResolvedMpcJob): Circuit {
-	return circuitsOf(spec, { parties: 2, contributors: 2 })[0]!.circuit;
+	return writeStage(spec, { parties: 2, contributors: 2 }).circuit;
 }
 
 function sourceOf(rows: readonly Visit[]): RecordSource {

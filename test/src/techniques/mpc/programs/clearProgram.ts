@@ -1,4 +1,4 @@
-/** A program carried out in the clear, stage by stage, with the inputs that it takes of each site's records. */
+/** A program carried out in the clear, with the inputs that it takes of each site's records. */
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { scheduleOf } from "#src/techniques/mpc/execution/schedule.ts";
@@ -13,9 +13,9 @@ export const SETS_OF_SIXTEEN = 11_440;
 export interface ProgramRun {
 	readonly result: unknown;
 	readonly outputs: Readonly<Record<string, readonly bigint[]>>;
-	/** By stage, after the inputs. */
-	readonly rounds: readonly number[];
-	readonly openings: readonly number[];
+	/** After the inputs. */
+	readonly rounds: number;
+	readonly openings: number;
 }
 
 /**
@@ -35,46 +35,37 @@ export function runProgram<Choice extends ProgramChoice>(
 	const choice = program.schema.parse({ name: program.name, ...written });
 	const parties = sites.length;
 	const random = seededRandomForTests(7);
-	let kept: Readonly<Record<string, readonly bigint[]>> = {};
-	const outputs: Record<string, readonly bigint[]> = {};
-	const [rounds, openings]: number[][] = [[], []];
-	for (const write of program.stages(choice, description)) {
-		const stage = new StageCircuit(program.field, {
-			parties,
-			contributors: parties,
-			isPrivate: noise !== undefined,
-		});
-		write(stage);
-		const circuit = stage.build();
-		const inputs = sites.map((records, place) => {
-			const wanted = circuit.instructions.flatMap((instruction, register) =>
-				instruction.op === "input" && instruction.party === place
-					? [{ name: instruction.name, length: circuit.lengths[register]! }]
-					: [],
-			);
-			const own = wanted.filter(({ name }) => !name.startsWith(NOISE)).map(({ name }) => name);
-			const given = program.inputs(choice, records, own, description);
-			return Object.fromEntries(
-				wanted.map(({ name, length }) => {
-					if (name.startsWith(NOISE)) return [name, Array.from({ length }, () => normal(random, noise!))];
-					if (given[name]?.length !== length) throw new Error(`${name} has ${given[name]?.length} elements`);
-					return [name, Array.from(given[name], BigInt)];
-				}),
-			);
-		});
-		const run = runInTheClear(circuit, { inputs, carried: kept, random, roundingSets });
-		kept = run.kept;
-		Object.assign(outputs, run.outputs);
-		rounds!.push(scheduleOf(circuit).layers.length - 1);
-		openings!.push(run.openings);
-	}
+	const stage = new StageCircuit(program.field, {
+		parties,
+		contributors: parties,
+		isPrivate: noise !== undefined,
+	});
+	program.write(stage, choice, description);
+	const circuit = stage.build();
+	const inputs = sites.map((records, place) => {
+		const wanted = circuit.instructions.flatMap((instruction, register) =>
+			instruction.op === "input" && instruction.party === place
+				? [{ name: instruction.name, length: circuit.lengths[register]! }]
+				: [],
+		);
+		const own = wanted.filter(({ name }) => !name.startsWith(NOISE)).map(({ name }) => name);
+		const given = program.inputs(choice, records, own, description);
+		return Object.fromEntries(
+			wanted.map(({ name, length }) => {
+				if (name.startsWith(NOISE)) return [name, Array.from({ length }, () => normal(random, noise!))];
+				if (given[name]?.length !== length) throw new Error(`${name} has ${given[name]?.length} elements`);
+				return [name, Array.from(given[name], BigInt)];
+			}),
+		);
+	});
+	const { outputs, openings } = runInTheClear(circuit, { inputs, random, roundingSets });
 	const organizations = sites.map((_, place) => `site ${place}`);
 	const deviation = () => (noise ?? 0) * Math.sqrt(parties);
 	return {
 		result: program.result(choice, { outputs, contributors: parties, organizations, deviation }, description),
 		outputs,
-		rounds: rounds!,
-		openings: openings!,
+		rounds: scheduleOf(circuit).layers.length - 1,
+		openings,
 	};
 }
 

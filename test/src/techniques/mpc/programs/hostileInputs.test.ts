@@ -7,7 +7,7 @@ import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { ALL_PROGRAMS } from "#src/techniques/mpc/allPrograms.ts";
 import { allInputs, inputsOf } from "#src/techniques/mpc/execution/inputs.ts";
 import { requireSafeOpenings } from "#src/techniques/mpc/openingCheck.ts";
-import { circuitsOf } from "#src/techniques/mpc/plan.ts";
+import { writeStage } from "#src/techniques/mpc/plan.ts";
 import { momentBits, momentInputs } from "#src/techniques/mpc/programs/common/validatedMoments.ts";
 import { programOf, type ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
 import { runInTheClear } from "../inTheClear.ts";
@@ -25,9 +25,7 @@ const ORDINARY = rowsOf(12, (index) => [index % 11, (7 * index) % 10]);
 const CONSTANT = rowsOf(12, () => [5, 5]);
 
 function prepared(spec: ResolvedMpcJob) {
-	const [{ circuit }, ...later] = circuitsOf(spec, { parties: 3, contributors: 3 }) as [
-		ReturnType<typeof circuitsOf>[number],
-	];
+	const { circuit } = writeStage(spec, { parties: 3, contributors: 3 });
 	const own = inputsOf(circuit, CHEATER);
 	const names = own.map(({ name }) => name);
 	const inputsFor = (rows: Rows): Inputs =>
@@ -46,7 +44,7 @@ function prepared(spec: ResolvedMpcJob) {
 				Float64Array.from({ length }, (_, index) => Number(isLargest(index) ? range!.largest : range!.least)),
 			]),
 		);
-	return { circuit, later, own, inputsFor, run, extremes };
+	return { circuit, own, inputsFor, run, extremes };
 }
 
 /** The fewest rows and fractions, for speed. */
@@ -68,11 +66,10 @@ describe.each([
 		job("correlation", {}, { data: { ...job("sum").data, description: undefined, records: 12 } }),
 	] as const,
 ])("%s", (_, spec) => {
-	const { circuit, later, own, inputsFor, run, extremes } = prepared(spec);
+	const { circuit, own, inputsFor, run, extremes } = prepared(spec);
 
 	it("validates every input, and opens nothing before its only result", () => {
 		expect(allInputs(circuit).filter(({ range }) => range === undefined)).toEqual([]);
-		expect(later).toEqual([]);
 		requireSafeOpenings(circuit);
 	});
 

@@ -21,7 +21,7 @@ export function runOnShares<Choice extends ProgramChoice>(
 	const choice = program.schema.parse({ name: program.name, ...written });
 	const parties = sites.length;
 	const stage = new StageCircuit(program.field, { parties, contributors: parties, isPrivate: false });
-	program.stages(choice, description)[0]!(stage);
+	program.write(stage, choice, description);
 	const inputs = sites.map(
 		(records) => program.inputs(choice, records, [], description) as Readonly<Record<string, Float64Array>>,
 	);

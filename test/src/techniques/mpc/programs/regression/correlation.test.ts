@@ -29,7 +29,7 @@ describe("correlation on shares", () => {
 		expect(result).toEqual({
 			correlations: [{ columns: ["age", "income"], correlation: expect.closeTo(pearson(people), 3) }],
 		});
-		expect(rounds[0]).toBeLessThanOrEqual(45);
+		expect(rounds).toBeLessThanOrEqual(45);
 	});
 
 	it("is unknown for a column that never changes, and hidden for few records", () => {

@@ -40,7 +40,7 @@ function run<Choice extends ProgramChoice>(
 	};
 	const stage = new StageCircuit(program.field, of);
 	const description = {} as DatasetSchema;
-	program.stages(choice, description)[0]!(stage);
+	program.write(stage, choice, description);
 	const inputs = sites.map((records, site) => {
 		const own = program.inputs(choice, records, ["has", "table"], description);
 		const shared = Object.fromEntries(

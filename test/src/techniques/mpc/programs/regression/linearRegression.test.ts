@@ -37,7 +37,7 @@ describe("linear regression on shares", () => {
 		}
 		expect(rSquared).toBeCloseTo(REFERENCE.rSquared, 3);
 		expect(result).toMatchObject({ records: 569, intercept: expect.closeTo(REFERENCE.intercept, 3) });
-		expect(rounds[0]).toBeLessThanOrEqual(120);
+		expect(rounds).toBeLessThanOrEqual(120);
 	});
 
 	it("has an answer where two columns tell the same, and none for few records", () => {

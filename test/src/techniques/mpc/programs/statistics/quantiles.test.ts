@@ -23,7 +23,7 @@ describe("quantiles on shares", () => {
 			const exact = sorted[Math.ceil(fraction * sorted.length) - 1]!;
 			expect(Math.abs(value! - exact)).toBeLessThanOrEqual(resolution / 2);
 		}
-		expect(rounds).toEqual([11]);
+		expect(rounds).toBe(11);
 	});
 
 	it("stay hidden where too few records lie on one side", { tags: "slow" }, () => {

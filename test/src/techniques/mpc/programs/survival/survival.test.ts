@@ -37,7 +37,7 @@ describe("survival on shares", () => {
 		expect(Math.min(...hidden)).toBeGreaterThan(36);
 		expect(logRank!.chiSquare).toBeCloseTo(reference.logRank.chiSquare, 1);
 		expect(logRank!.pValue).toBeCloseTo(reference.logRank.pValue, 3);
-		expect(rounds[0]).toBeLessThanOrEqual(45);
+		expect(rounds).toBeLessThanOrEqual(45);
 	});
 
 	it("tests nothing where a group is too small", { tags: "slow" }, () => {

@@ -150,7 +150,7 @@ describe("the choice of the solver", () => {
 			steps: 1,
 			...keys,
 		});
-		logisticRegression.stages(choice, NO_SCHEMA)[0]!(circuit);
+		logisticRegression.write(circuit, choice, NO_SCHEMA);
 		return Object.keys(circuit.build().outputs);
 	}
 

@@ -132,7 +132,7 @@ describe("the approximate solvers of logistic regression", () => {
 				...{ recordsPerSite: 342, solver: "descent", sigmoid: "narrow" },
 				...{ batches: 8, steps, rate: 0.5 },
 			});
-			logisticRegression.stages(choice, description)[0]!(circuit);
+			logisticRegression.write(circuit, choice, description);
 			return circuit.build();
 		});
 		const rounds = schedules.map((circuit) => scheduleOf(circuit).layers.length);

@@ -64,7 +64,7 @@ describe("a perceptron on shares", () => {
 		const { accuracy } = result as { accuracy: number };
 		expect(accuracy).toBeGreaterThan(0.93);
 		expect(Math.abs(accuracy - plainAccuracy())).toBeLessThan(0.03);
-		expect(rounds[0]).toBeLessThanOrEqual(17 * 100 + 30);
+		expect(rounds).toBeLessThanOrEqual(17 * 100 + 30);
 	});
 
 	it("learns with the settings of the example job, although half of its rows are padding", {
@@ -93,7 +93,7 @@ describe("a perceptron on shares", () => {
 			target: { column: "digit", categories: Array.from({ length: 10 }, (_, digit) => String(digit)) },
 			...{ recordsPerSite: 300, batches: 16, hidden: 8, steps: 1 },
 		});
-		perceptron.stages(choice, catalog.get("digits-8x8")!.description)[0]!(circuit);
+		perceptron.write(circuit, choice, catalog.get("digits-8x8")!.description);
 		expect(Object.keys(circuit.build().outputs)).toContain("hidden");
 	});
 });
@@ -106,5 +106,5 @@ it.each([3, 16])("fits its masks with the most hidden units and categories, amon
 		features: [{ column: "x", bounds: [0, 1] }],
 		...{ recordsPerSite: 100, hidden: 8, steps: 3, rate: 2 },
 	});
-	expect(() => perceptron.stages(choice, {} as never)[0]!(circuit)).not.toThrow();
+	expect(() => perceptron.write(circuit, choice, {} as never)).not.toThrow();
 });

@@ -60,7 +60,7 @@ it("opens each organization's scores to itself alone", () => {
 		...{ positive: { column: "diagnosis", equals: "malignant" }, recordsPerSite: 20, steps: 1 },
 		scored: { recordsPerSite: 2 },
 	});
-	scoring.stages(choice, description)[0]!(circuit);
+	scoring.write(circuit, choice, description);
 	const { isConverged, ...others } = circuit.build().outputs;
 	expect(isConverged).toBeDefined();
 	for (const [name, { to }] of Object.entries(others)) expect(to).toEqual([Number(name.split("/")[1])]);
