@@ -12,7 +12,6 @@ import type { JsonObject } from "../api/common.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { limitsTokens } from "./admission/budgetOutlook.ts";
 import { foreseen } from "./admission/foresight.ts";
-import { missingCountNotices } from "./admission/minimumRecords.ts";
 import { refuseMarkedMember, withRecipient } from "./admission/recipient.ts";
 import { requireDeltaRoom, requireMessageRoom } from "./admission/resourceLimits.ts";
 import { withSumProtection } from "./admission/sumProtection.ts";
@@ -128,7 +127,6 @@ export class JobDrafts {
 		requireMessageRoom(plan, this.#options.limits.messageBytes);
 		requireDeltaRoom(resolved, plan);
 		notices.push(...coarseSumNotices(plan), ...datasets.attachedJobs.models.notices(resolved));
-		notices.push(...missingCountNotices(resolved, charter, sizes.own));
 		notices.push(...(await this.#checkStart(resolved)), ...foreseen(resolved, plan, sizes));
 		return { spec: resolved, charter, submitter: self.peer, who, plan, notices };
 	}

@@ -14,40 +14,19 @@ export function countedByNode(): AlthingError {
 	);
 }
 
-export class AppRecords {
-	readonly #minimum: number;
-	readonly #onWithheld: () => void;
-	#hasEnough = false;
-
-	/** @param onWithheld called when an evaluation is left out */
-	constructor(minimum: number, onWithheld: () => void) {
-		this.#minimum = minimum;
-		this.#onWithheld = onWithheld;
-	}
-
-	/**
-	 * Returns what the job may use of a reply. The minimum is for training records, so a smaller evaluation counts once a
-	 * train reply has met it, and is left out until then.
-	 * @param kind of the request
-	 * @param stated the operator's count of the training records, which replaces the app's
-	 * @throws AlthingError `policy.few_records`
-	 */
-	admit(kind: unknown, reply: TrainerMessage, stated?: number): TrainerMessage {
-		// The examples are the weight, unless the strategy weights by another key.
-		const { weight, examples = weight, idle } = reply.facts;
-		// Such a reply has nothing from the records.
-		if (idle === true) return { facts: { idle, stops: reply.facts.stops === true }, arrays: {} };
-		if (kind === "step" && weight === 0) return reply;
-		const isEnough = this.#minimum === 0 || (stated ?? Number(examples)) >= this.#minimum;
-		if (kind === "train" && !isEnough)
-			throw new AlthingError(
-				"policy.few_records",
-				`The charter requires ${this.#minimum} records, and the app reports fewer here, so its update was not sent. The app may be counting batches or steps instead of records. ${HOW_TO_STATE_RECORDS}. ${howToAmend("dataRequirements.minimumRecords")}`,
-			);
-		this.#hasEnough ||= kind === "train";
-		if (isEnough || this.#hasEnough) return reply;
-
-		this.#onWithheld();
-		return { facts: { weight: 0 }, arrays: kind === "step" ? reply.arrays : {} };
-	}
+/**
+ * Returns what the job may use of an app's reply. Admission has checked the count, but the app's process may have been
+ * replaced since.
+ * @param stated the operator's count of the training records
+ * @throws AlthingError `policy.few_records`
+ */
+export function admitAppReply(reply: TrainerMessage, stated = 0, minimumRecords = 0): TrainerMessage {
+	const { idle, stops } = reply.facts;
+	// Such a reply has nothing from the records.
+	if (idle === true) return { facts: { idle, stops: stops === true }, arrays: {} };
+	if (stated >= minimumRecords) return reply;
+	throw new AlthingError(
+		"policy.few_records",
+		`The charter requires ${minimumRecords} records, and this organization has not stated that many for its app, so the app's reply was not sent. ${HOW_TO_STATE_RECORDS}. ${howToAmend("dataRequirements.minimumRecords")}`,
+	);
 }

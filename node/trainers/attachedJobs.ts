@@ -19,7 +19,7 @@ import type { TrainerMessage } from "../../src/techniques/training/local/trainer
 import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
 import { CodeFailure } from "../api/jobs/codeFailure.ts";
 import type { Logger } from "../logging/logger.ts";
-import { AppRecords } from "./appRecords.ts";
+import { admitAppReply } from "./appRecords.ts";
 import type { Approvals } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
 import type { Attachments, Delay, RoundOfJob } from "./attachments.ts";
@@ -129,8 +129,6 @@ export class AttachedJobs {
 	readonly #failures = new Map<string, number>();
 	/** Jobs whose failing records have already been logged. */
 	readonly #withFailedRecords = new Set<string>();
-	/** By job, for Flower apps and FLARE scripts. */
-	readonly #appRecords = new Map<string, AppRecords>();
 
 	constructor(
 		approvals: Approvals,
@@ -343,7 +341,6 @@ export class AttachedJobs {
 		const slots = correlation && (await records.slots(split, correlation.minimumSeparation));
 		const checked = this.#checked.get(attached) ?? new Set();
 		this.#checked.set(attached, checked);
-		const counted = isForApp(spec) ? this.#appRecordsOf(name, jobId, siteJob.minimumRecords) : undefined;
 		let hasFailed = false;
 		const patient = attachments.patient(name, { jobId, round, participants }, attached, ask);
 		const questioning: Answering = {
@@ -368,7 +365,7 @@ export class AttachedJobs {
 					answer,
 				});
 				const statedRecords = attached.statedRecords ?? dataset.statedRecords;
-				return counted?.admit(message.facts.kind, answer, statedRecords) ?? answer;
+				return isForApp(spec) ? admitAppReply(answer, statedRecords, siteJob.minimumRecords) : answer;
 			},
 			isChecked: checked.has(jobId),
 			onChecked: () => void checked.add(jobId),
@@ -435,7 +432,6 @@ export class AttachedJobs {
 		const thread = this.#threads.get(jobId);
 		this.#threads.delete(jobId);
 		this.#failures.delete(jobId);
-		this.#appRecords.delete(jobId);
 		this.#withFailedRecords.delete(jobId);
 		await Promise.all([thread?.stop(), this.bundles.forget(jobId)]);
 	}
@@ -452,17 +448,6 @@ export class AttachedJobs {
 		this.#spare = undefined;
 		this.#threads.set(jobId, thread);
 		return thread;
-	}
-
-	#appRecordsOf(name: string, jobId: string, minimumRecords = 0): AppRecords {
-		const warn = () =>
-			this.#options.log.warn(
-				{ trainer: name, jobId },
-				"an evaluation is left out, because the app has not yet reported the charter's minimum number of records",
-			);
-		const records = this.#appRecords.get(jobId) ?? new AppRecords(minimumRecords, warn);
-		this.#appRecords.set(jobId, records);
-		return records;
 	}
 
 	/**

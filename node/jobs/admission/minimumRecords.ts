@@ -9,7 +9,6 @@ import { traitsOf } from "#src/catalog/techniques.ts";
 import { howToAmend } from "#src/jobs/charterRule.ts";
 import { analysesText } from "#src/techniques/study/held/studyPart.ts";
 import { isExactStudy } from "#src/techniques/study/trial/question.ts";
-import type { AdmissionView } from "../../data/admissionView.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { exactSizes } from "../../data/publicSize.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
@@ -65,7 +64,7 @@ export function refusalByMinimum(
 	const sizes = isExact ? dataset.exactSizes : dataset;
 	if (isApp(spec, sizes)) {
 		const stated = dataset.countAppRecords?.();
-		return stated === undefined ? refusalByMissingCount(spec, minimumRecords) : refuseBelow(stated, "");
+		return stated === undefined ? refusalByMissingCount(minimumRecords) : refuseBelow(stated, "");
 	}
 	return isExact && !countsTrainingSet(spec)
 		? refuseBelow(countRecords(spec, sizes), "")
@@ -138,30 +137,13 @@ export async function requireCohortMinimum(
 	);
 }
 
-/**
- * Refuses a job of an app whose operator has not stated its number of records. For a job with a label, that number
- * is taken from the app's replies, so it gets {@link missingCountNotices} instead.
- */
-function refusalByMissingCount(spec: ResolvedSpecification, minimumRecords: number): Refusal | undefined {
-	if (minimumRecords === 0 || spec.data.description?.label.kind !== "none") return undefined;
+/** Refuses a job of an app whose operator has not stated its number of records. */
+function refusalByMissingCount(minimumRecords: number): Refusal | undefined {
+	if (minimumRecords === 0) return undefined;
 	return refuse(
 		"policy.few_records",
 		`the charter requires ${minimumRecords} records, and the node cannot count those of a Flower app or a FLARE script. ${HOW_TO_STATE_RECORDS}`,
 	);
-}
-
-/** Warns the submitter and the approver that the charter's minimum will be applied to an app's weight. */
-export function missingCountNotices(
-	spec: ResolvedSpecification,
-	{ rules }: Charter,
-	own: Pick<AdmissionView, "countAppRecords"> | undefined,
-): string[] {
-	const { minimumRecords } = rules.dataRequirements;
-	if (minimumRecords === 0 || !traitsOf(spec).countsRecordsLate || own === undefined) return [];
-	if (own.countAppRecords?.() !== undefined || refusalByMissingCount(spec, minimumRecords)) return [];
-	return [
-		`The charter requires ${minimumRecords} records, and this organization has not stated how many records its app has. The job fails here after its first round if the app reports a weight below that minimum, such as a number of batches or steps. ${HOW_TO_STATE_RECORDS}.`,
-	];
 }
 
 /** Tells an approver that the job's cohort will be compared with the minimum, as {@link requireMinimumRecords} does. */

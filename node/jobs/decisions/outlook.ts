@@ -3,11 +3,7 @@
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { rangeField } from "../../data/delivery.ts";
 import { foreseen } from "../admission/foresight.ts";
-import {
-	cohortMinimumNotices,
-	minimumRecordsNotices,
-	missingCountNotices,
-} from "../admission/minimumRecords.ts";
+import { cohortMinimumNotices, minimumRecordsNotices } from "../admission/minimumRecords.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { DecisionOptions, DecisionParts, Verdict } from "./contract.ts";
 import type { JobCosts } from "./costs.ts";
@@ -58,7 +54,6 @@ export class JobOutlook {
 						submitted: proposal.submitter === job.self,
 					}),
 					...minimumRecordsNotices(spec, charter),
-					...missingCountNotices(spec, charter, own),
 				],
 				...rangeField(verdict.dataset),
 				...(plan.ring && { ring: plan.ring }),

@@ -74,11 +74,9 @@ describe.skipIf(!canRun)("an app that weights by batches", { timeout: TEST_MS },
 		expect((await check("net")).problems).toEqual([]);
 	});
 
-	it("gets a warning instead if it is registered as in release 0.4.0", async () => {
+	it("is also refused without a stated count if its schema has a label", async () => {
 		await register(first, "net", { description: DIGITS });
-		const { problems, notices } = await check("net");
-		expect(problems).toEqual([]);
-		expect(notices?.join()).toContain("has not stated how many");
+		expect((await check("net")).problems).toMatchObject([{ code: "policy.few_records" }]);
 	});
 
 	it("trains a trial round that leaves no state, and then a job without a label", async () => {

@@ -9,7 +9,6 @@ import type { AlthingError } from "#crypto/error.ts";
 import { readHeld } from "#node/data/firstReading.ts";
 import { PersonSketchBuilder } from "#node/data/overlap/personSketch.ts";
 import { openStore, type Store } from "#node/store/index.ts";
-import { AppRecords } from "#node/trainers/appRecords.ts";
 import { Approvals } from "#node/trainers/approvals.ts";
 import { AttachedJobs, refusalOfTrainer } from "#node/trainers/attachedJobs.ts";
 import { Attachments } from "#node/trainers/attachments.ts";
@@ -412,7 +411,7 @@ describe("an organization's trainers", () => {
 		});
 	});
 
-	it("hold a Flower app to the charter's minimum by the examples that it reports", async () => {
+	it("hold a Flower app to the charter's minimum by the stated count, whatever it reports", async () => {
 		const flower = { configs: { runConfig: {}, trainConfig: {} }, job: { training: {}, aggregation: {} } };
 		const session = await attachments.attach("ward", { facts: { ...facts, flower }, arrays: arrays() });
 		const job = jobOf({
@@ -421,8 +420,8 @@ describe("an organization's trainers", () => {
 			training: { algorithm: "fedavg", expectedBatch: undefined },
 			robustness: { mode: "none" },
 		});
-		const outcomeOf = async (reply: object) => {
-			const held = { ...dataset(), content: HeldRecords.unknown("ward").content };
+		const outcomeOf = async (reply: object, statedRecords?: number) => {
+			const held = { ...dataset(), content: HeldRecords.unknown("ward").content, statedRecords };
 			const task = { name: "contribute", task: { round: 0, state: job.state } };
 			const outcome = jobs.perform("ward", held, { ...siteJobOf(job), minimumRecords: 10 }, task).then(
 				() => "sent",
@@ -432,18 +431,9 @@ describe("an organization's trainers", () => {
 			return outcome;
 		};
 
-		expect(await outcomeOf({ weight: 10 })).toBe("sent");
-		expect(await outcomeOf({ weight: 9 })).toBe("policy.few_records");
-		expect(await outcomeOf({ weight: 1, examples: 10 })).toBe("sent");
-		expect(await outcomeOf({ weight: 50, examples: 9 })).toBe("policy.few_records");
-	});
-
-	it("leave out a Flower app's small evaluation until it has trained on enough examples", () => {
-		const records = new AppRecords(10, () => {});
-		const small = { facts: { weight: 3, "metric:loss": 1 }, arrays: {} };
-		expect(records.admit("evaluate", small).facts).toEqual({ weight: 0 });
-		records.admit("train", { facts: { weight: 10 }, arrays: {} });
-		expect(records.admit("evaluate", small)).toBe(small);
+		expect(await outcomeOf({ weight: 1 }, 10)).toBe("sent");
+		expect(await outcomeOf({ weight: 50, examples: 50 }, 9)).toBe("policy.few_records");
+		expect(await outcomeOf({ weight: 50, examples: 50 })).toBe("policy.few_records");
 	});
 
 	it("are given no records of a job that is for another model, or for other records", async () => {
