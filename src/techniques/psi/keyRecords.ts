@@ -86,7 +86,11 @@ export function commonOrder(list: Uint8Array, { hashes, placeOf }: KeyRecords): 
 	const rowOf = new Int32Array(own.length / TAG_BYTES);
 	for (const [row, place] of placeOf.entries()) if (place >= 0) rowOf[place] = row;
 	const places = commonTags(own, others);
-	requireAllFound(list, places.length);
+	if (places.length !== countIn(list))
+		throw new AlthingError(
+			"psi.keys_changed",
+			"The common keys are not all among the keys here. The records may have changed during the job, or another node is faulty. Propose a new job.",
+		);
 	const tags = new Uint8Array(places.length * TAG_BYTES);
 	for (const [i, place] of places.entries())
 		tags.set(own.subarray(place * TAG_BYTES, (place + 1) * TAG_BYTES), i * TAG_BYTES);
@@ -94,19 +98,6 @@ export function commonOrder(list: Uint8Array, { hashes, placeOf }: KeyRecords): 
 		rows: places.map((place) => rowOf[place] as number),
 		digest: hashFields("althing/common-order/1", list.subarray(0, HASH_BYTES), tags),
 	};
-}
-
-/**
- * Checks a stored intersection, which can outlast an upgrade that changes how keys are normalized.
- * @param found the number of local keys on the list
- * @throws AlthingError `psi.keys_changed` unless all keys on the list were found
- */
-export function requireAllFound(list: Uint8Array, found: number): void {
-	if (found !== countIn(list))
-		throw new AlthingError(
-			"psi.keys_changed",
-			"The common keys are not all among the keys here, which happens if an upgrade during the job changed how keys are normalized. Propose a new job.",
-		);
 }
 
 /**

@@ -4,8 +4,6 @@ import { AlthingError } from "#crypto/error.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import { defineRecordKind } from "#node/api/restoreRules.ts";
 import { type Learned, type ManyOutput, standingIn } from "#protocols/psi/many/index.ts";
-import { requireAllFound } from "#src/techniques/psi/keyRecords.ts";
-import { IndexSet } from "#src/techniques/psi/lists/indexSet.ts";
 import { hashesFrom } from "#src/techniques/psi/lists/keyList.ts";
 import { canBeEnough, ENOUGH, MAX_COMPARED } from "#src/techniques/psi/organizations.ts";
 import type { PsiJob } from "#src/techniques/psi/specification.ts";
@@ -84,8 +82,6 @@ class PsiOfManyRun extends ChannelRun {
 	#hashes: Promise<Uint8Array> | undefined;
 	/** Whether the journal already recorded completion at startup. */
 	#wasDone = false;
-	/** Whether the job was interrupted under a different key normalization. */
-	#isOutdated = false;
 
 	static async open(
 		job: StartedJob,
@@ -122,7 +118,6 @@ class PsiOfManyRun extends ChannelRun {
 
 	async #open(site: LocalWork, recipients: readonly PeerId[]): Promise<void> {
 		const { records, spec } = this.job;
-		this.#isOutdated = await this.#keys.filesOf(this.job.jobId).isOutdated();
 		const comparison = {
 			name: channelOf({ name: NAME }, this.job.jobId),
 			parties: this.#parties,
@@ -187,9 +182,6 @@ class PsiOfManyRun extends ChannelRun {
 
 	async #list(common: Uint8Array, site: LocalWork): Promise<Learned> {
 		const places = await site.onKeys(this.job, "commonPlaces", common, await this.#hash());
-		// Check only in this case. Otherwise a failure would leak an answer to a malicious submitter that lists
-		// guessed keys.
-		if (this.#isOutdated && this.#atLeast === undefined) requireAllFound(common, new IndexSet(places).count);
 		// With a threshold, the hashes are still needed while the other parties look up their keys.
 		if (this.#atLeast === undefined) this.#hashes = undefined;
 		return (await this.#keys.learn(this.job, this.#setting, places)).learned;

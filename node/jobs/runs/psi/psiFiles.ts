@@ -21,7 +21,6 @@ import {
 	type InterruptedExchange,
 } from "#protocols/psi/index.ts";
 import { bytes } from "#protocols/wire.ts";
-import { NORMALIZATION_VERSION } from "#src/data/keys/fields.ts";
 import { ChunkFile, chunkOf } from "#src/techniques/psi/lists/chunkFile.ts";
 import type { TagFiles } from "#src/techniques/psi/workerTasks.ts";
 
@@ -29,8 +28,6 @@ const list = bytes(16);
 const listedSchema = z.strictObject({
 	/** Identifies the list. */
 	list,
-	/** Absent in lists created by an earlier release. */
-	normalization: z.int().optional(),
 	keys: z.int().min(1),
 	added: z.int().min(0),
 	records: z.int().min(0),
@@ -40,7 +37,7 @@ const listedSchema = z.strictObject({
 	attempt: z.int().min(0).optional(),
 });
 /** A complete list of this organization's keys. */
-export type ListedHere = Omit<z.infer<typeof listedSchema>, "list" | "normalization">;
+export type ListedHere = Omit<z.infer<typeof listedSchema>, "list">;
 
 /** `list` identifies the list that the blinding secret was drawn for. */
 const secretsSchema = z.strictObject({
@@ -92,22 +89,12 @@ export class PsiFiles {
 		return { others, own, sorted, chunkKeys: CHUNK_KEYS, directory } as TagFiles;
 	}
 
-	/** Whether the stored list uses a different key normalization than the current one. */
-	async isOutdated(): Promise<boolean> {
-		const found = await readState(this.#listState, listedSchema);
-		return found !== undefined && found.normalization !== NORMALIZATION_VERSION;
-	}
-
-	/**
-	 * Returns the exchange that a crash interrupted, if its secret matches the key list and the normalization
-	 * is current.
-	 */
+	/** Returns the exchange that a crash interrupted, if its secret matches the key list. */
 	async interrupted(): Promise<{ listed: ListedHere; exchange: InterruptedExchange } | undefined> {
 		const found = await readState(this.#listState, listedSchema);
 		const kept = await readState(this.#exchangeState, secretsSchema);
 		if (found === undefined || kept === undefined || !equalBytes(found.list, kept.list)) return undefined;
-		const { list, normalization, ...listed } = found;
-		if (normalization !== NORMALIZATION_VERSION) return undefined;
+		const { list, ...listed } = found;
 		const { theirs, id, nonce, blind } = kept;
 		this.#list = list;
 		this.#exchange = this.#openLists({ id, nonce, blind });
@@ -126,8 +113,7 @@ export class PsiFiles {
 		await mkdir(this.keys, { recursive: true, mode: 0o700 });
 		await rm(this.#listState, { force: true });
 		const listed = await make();
-		const state = { list, normalization: NORMALIZATION_VERSION, ...listed };
-		await replaceFile(this.#listState, encodeCanonical(state as never));
+		await replaceFile(this.#listState, encodeCanonical({ list, ...listed } as never));
 		return listed;
 	}
 
