@@ -10,14 +10,13 @@ import { hashBytes, peerId, signatureBytes } from "../wire.ts";
 import { type Electorate, MAX_ELECTORATE, quorum } from "./electorate.ts";
 import type { Slot } from "./statements.ts";
 
+/** A slot and the number of earlier failed attempts. */
 const attemptSchema = z.strictObject({
 	scope: z.string().max(128),
 	subject: z.string().max(32),
 	instance: z.string().max(256),
 	attempt: z.int().min(0).max(1_000_000),
 });
-/** A slot and the number of earlier failed attempts. */
-export type Attempt = z.infer<typeof attemptSchema>;
 
 export const ballotSchema = z.strictObject({
 	slot: attemptSchema,

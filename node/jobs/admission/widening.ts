@@ -1,7 +1,4 @@
-/**
- * Writes into a new job that it needs 64-bit sums, so that members without `wide-sums` are told to upgrade before anyone
- * accepts. A job that those members can run is left as it is.
- */
+/** Writes into a new job the room that its sums need, so that members approve the job as it will run. */
 import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
 import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { techniqueOf } from "#src/catalog/techniques.ts";

@@ -1,7 +1,4 @@
-/**
- * The width of a job's secure sums. Without the key, a plan takes 32 bits wherever they fit, as builds without
- * `wide-sums` do, and 64 bits where those builds refuse to plan. So two builds never derive different plans.
- */
+/** The width of a job's secure sums. Without the key, a plan takes 32 bits wherever they fit, and otherwise 64. */
 import { z } from "zod";
 import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
 

@@ -169,7 +169,7 @@ function asRepeatedPure(parts: readonly Leaf[]): RepeatedGuarantee | undefined {
 		count += times;
 	}
 	if (epsilon === undefined || count > MAX_OPTIMAL) return undefined;
-	return { epsilon, delta: 0, count };
+	return { epsilon, count };
 }
 
 function hasDominatingPair(event: PrivacyEvent): boolean {

@@ -1,25 +1,22 @@
 /**
  * Optimal composition (Kairouz, Oh, Viswanath 2015) of non-adaptively parameterized mechanisms that share one
- * (epsilon, delta) guarantee.
+ * pure epsilon guarantee.
  */
 import { AlthingError } from "#crypto/error.ts";
 import { logFactorialsTo } from "./rdp/poissonSampling.ts";
 import { requireDelta, requireEpsilon } from "./rdp.ts";
 
-/** `count` mechanisms, each (epsilon, delta)-DP. */
+/** `count` mechanisms, each epsilon-DP. */
 export interface RepeatedGuarantee {
 	/** >= 0. */
 	readonly epsilon: number;
-	/** In [0, 1). */
-	readonly delta: number;
 	/** An integer >= 0. */
 	readonly count: number;
 }
 
 /**
  * Returns the exact delta of the composition at `epsilon` (Kairouz, Oh, Viswanath 2015, Thm. 3.3, extended to
- * any epsilon). The worst case is `count` randomized responses, each of which reveals its input with
- * probability delta.
+ * any epsilon). The worst case is `count` randomized responses.
  * @param epsilon >= 0
  */
 export function optimalCompositionDelta(repeated: RepeatedGuarantee, epsilon: number): number {
@@ -27,23 +24,17 @@ export function optimalCompositionDelta(repeated: RepeatedGuarantee, epsilon: nu
 	const losses = responseLosses(repeated);
 	let kept = 0;
 	for (const { loss, mass } of losses) if (loss > epsilon) kept += -Math.expm1(epsilon - loss) * mass;
-	// 1 - (1 - delta)^count (1 - kept), without cancellation.
-	const failed = -Math.expm1(repeated.count * Math.log1p(-repeated.delta));
-	return Math.min(1, failed + (1 - failed) * kept);
+	return Math.min(1, kept);
 }
 
 /**
- * Returns the smallest epsilon at `delta`, inverting {@link optimalCompositionDelta}. The result is Infinity
- * if the mechanisms' own deltas already exceed `delta`.
+ * Returns the smallest epsilon at `delta`, inverting {@link optimalCompositionDelta}.
  * @param delta in (0, 1)
  */
 export function optimalCompositionEpsilon(repeated: RepeatedGuarantee, delta: number): number {
 	requireDelta(delta);
-	const failed = -Math.expm1(repeated.count * Math.log1p(-repeated.delta));
-	if (failed >= delta) return Number.POSITIVE_INFINITY;
-	const allowed = (delta - failed) / (1 - failed);
 	// kept(epsilon) is the sum of mass (1 - e^(epsilon - loss)) over the losses above epsilon. Scan downward
-	// for the first interval between two losses in which it exceeds `allowed`.
+	// for the first interval between two losses in which it exceeds `delta`.
 	const losses = responseLosses(repeated);
 	let mass = 0;
 	let scaled = 0;
@@ -52,8 +43,8 @@ export function optimalCompositionEpsilon(repeated: RepeatedGuarantee, delta: nu
 		mass += own;
 		// The sum of e^(loss - l) mass over all losses l so far.
 		scaled = scaled * Math.exp(loss - above) + own;
-		if (mass <= allowed) continue;
-		const epsilon = loss + Math.log((mass - allowed) / scaled);
+		if (mass <= delta) continue;
+		const epsilon = loss + Math.log((mass - delta) / scaled);
 		if (epsilon > (losses[i + 1]?.loss ?? Number.NEGATIVE_INFINITY)) return Math.max(0, epsilon);
 	}
 	return 0;
@@ -88,12 +79,10 @@ function responseLosses(repeated: RepeatedGuarantee): { loss: number; mass: numb
 	}));
 }
 
-function requireGuarantee({ epsilon, delta }: RepeatedGuarantee): void {
-	if (!(epsilon >= 0 && epsilon < Number.POSITIVE_INFINITY && delta >= 0 && delta < 1)) {
-		throw new AlthingError(
-			"privacy.bad_event",
-			`A guarantee needs an epsilon >= 0 and a delta in [0, 1), not ${epsilon} and ${delta}.`,
-			{ epsilon, delta },
-		);
+function requireGuarantee({ epsilon }: RepeatedGuarantee): void {
+	if (!(epsilon >= 0 && epsilon < Number.POSITIVE_INFINITY)) {
+		throw new AlthingError("privacy.bad_event", `A guarantee needs an epsilon >= 0, not ${epsilon}.`, {
+			epsilon,
+		});
 	}
 }

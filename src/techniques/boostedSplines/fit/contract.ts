@@ -35,7 +35,6 @@ export type FitSum = Pick<ExactSum, "name" | "length" | "span">;
 
 export interface FitProgress {
 	readonly phase: "survey" | "smooth" | "trees" | "calibration" | "done";
-	readonly sumsDone: number;
 	/** An estimate, which is 0 only when the fit is done. */
 	readonly sumsLeft: number;
 }

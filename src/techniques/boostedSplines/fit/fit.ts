@@ -56,7 +56,6 @@ export function readResult(state: FitState): FitResult | undefined {
 export function reportProgress(setting: FitSetting, state: FitState): FitProgress {
 	const report = (phase: FitProgress["phase"], sumsLeft: number) => ({
 		phase,
-		sumsDone: state.sums,
 		sumsLeft,
 	});
 	const afterSmooth = TYPICAL_SUMS.trees + CALIBRATION_PASSES;

@@ -178,13 +178,6 @@ export function not(bits: Bits): Bits {
 	return bits.negated().plus(1).within(0, 1);
 }
 
-/** Selects `a` where the bit is 1, and `b` elsewhere. Cost: 1 round, and 1 opening per element. */
-export function choose(bit: Bits, a: Numbers, b: Numbers): Numbers {
-	const { circuit, vector, fraction } = b.plus(a.minus(b).times(bit));
-	const { range } = Numbers.join([a, b]);
-	return new Numbers(circuit, vector, fraction, range);
-}
-
 /** Secret random integers, split into digits that can be compared with a public digit without interaction. */
 class RandomDigits {
 	readonly #circuit: CircuitBuilder;

@@ -49,7 +49,7 @@ export function exactMetaAnalysis(
 	const { design } = model;
 	return {
 		maxSums: 2,
-		maxLength: Math.max(surveyLength(design), ownResultsLength(valuesPerSite(model, setting), setting)),
+		maxLength: Math.max(surveyLength(design), ownResultsLength(valuesPerSite(model), setting)),
 		steps: (weights) => stepsOf(spec, model, setting, weights),
 	};
 }
@@ -68,10 +68,7 @@ function* stepsOf(
 	const { design, type } = model;
 	const { references, warnings } = yield* surveySites(design, setting, weights);
 	const steps = () => ownValues({ ...model, keys: spec, setting, references, weights });
-	const results = yield* ownResults(
-		{ name: "site fits", length: valuesPerSite(model, setting), steps },
-		setting,
-	);
+	const results = yield* ownResults({ name: "site fits", length: valuesPerSite(model), steps }, setting);
 
 	const counted = COUNTS.filter(
 		(key) => (key !== "persons" || setting.hasPersons) && (key !== "events" || type === "cox"),
@@ -255,7 +252,7 @@ function pooledAdvice(
 	];
 }
 
-function valuesPerSite({ type, design }: SiteModel, _setting: StudySetting): number {
+function valuesPerSite({ type, design }: SiteModel): number {
 	return FIRST_ESTIMATE + 2 * design.terms.length + PEARSON_VALUES * countDispersionSums(type, design);
 }
 

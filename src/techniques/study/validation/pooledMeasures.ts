@@ -39,8 +39,9 @@ export function* measurePredictions(
 	outcome: Moments | undefined,
 ): Steps<ExactSum, Partial<Performance>> {
 	const edges = listBinStarts(scored.score).map((score) => predictionOf(score, scored));
+	const findPrediction = getBinFinder(edges);
 	// The guard and the statistics must agree on the side of an edge that a record is on.
-	const findBin = (score: number) => getBinFinder(edges)(predictionOf(score, scored));
+	const findBin = (score: number) => findPrediction(predictionOf(score, scored));
 	const histogram = yield* scoreHistogram(scored, findBin);
 	const groups = yield* chooseGroups(scored, histogram, findBin);
 	const curve = Float64Array.from(groups.slice(1), ([start]) => edges[start - 1]!);

@@ -53,14 +53,14 @@ describe("epsilon by the best accountant", () => {
 		const one: PrivacyEvent = { kind: "pureDp", epsilon: 0.2 };
 		for (const delta of [1e-3, 1e-6, 1e-30]) {
 			const { lower, upper, method } = epsilonBounds(composed(selfComposed(one, 49), one), delta);
-			const exact = optimalCompositionEpsilon({ epsilon: 0.2, delta: 0, count: 50 }, delta);
+			const exact = optimalCompositionEpsilon({ epsilon: 0.2, count: 50 }, delta);
 			expect(method).toBe("optimal");
 			expect(lower).toBeLessThanOrEqual(exact);
 			expect(upper).toBeGreaterThanOrEqual(exact);
 			expect(upper / exact).toBeCloseTo(1, 8);
 		}
 		const distribution = pldEpsilon(selfComposed(one, 50), DELTA);
-		const exact = optimalCompositionEpsilon({ epsilon: 0.2, delta: 0, count: 50 }, DELTA);
+		const exact = optimalCompositionEpsilon({ epsilon: 0.2, count: 50 }, DELTA);
 		expect(distribution.lower).toBeLessThanOrEqual(exact * (1 + 1e-9));
 		expect(distribution.upper).toBeGreaterThanOrEqual(exact * (1 - 1e-9));
 		expect(deltaBounds(selfComposed(one, 50), exact).upper / DELTA).toBeCloseTo(1, 6);

@@ -128,7 +128,7 @@ describe("optimal composition", () => {
 					const without = truth ** lies * (1 - truth) ** (count - lies);
 					exact += Math.max(0, p - Math.exp(target) * without);
 				}
-				expect(optimalCompositionDelta({ epsilon, delta: 0, count }, target)).toBeCloseTo(exact, 12);
+				expect(optimalCompositionDelta({ epsilon, count }, target)).toBeCloseTo(exact, 12);
 			}
 		}
 	});
@@ -138,38 +138,30 @@ describe("optimal composition", () => {
 			{ epsilon: number; count: number; delta: number },
 			{ epsilon_pld: number }
 		>("pure_dp_composition")) {
-			const exact = optimalCompositionEpsilon({ ...params, delta: 0 }, params.delta);
+			const exact = optimalCompositionEpsilon(params, params.delta);
 			expect(Math.abs(exact / expected.epsilon_pld - 1), id).toBeLessThan(1e-6);
 		}
 	});
 
-	it("inverts, for many and for strong mechanisms, with failures counted", () => {
+	it("inverts, for many and for strong mechanisms", () => {
 		for (const repeated of [
-			{ epsilon: 0.01, delta: 0, count: 20_000 },
-			{ epsilon: 40, delta: 0, count: 50 },
-			{ epsilon: 0.3, delta: 1e-9, count: 30 },
+			{ epsilon: 0.01, count: 20_000 },
+			{ epsilon: 40, count: 50 },
+			{ epsilon: 0.3, count: 30 },
 		]) {
 			const epsilon = optimalCompositionEpsilon(repeated, 1e-6);
 			expect(optimalCompositionDelta(repeated, epsilon) / 1e-6).toBeCloseTo(1, 6);
 		}
-		expect(optimalCompositionEpsilon({ epsilon: 0.3, delta: 1e-6, count: 30 }, 1e-6)).toBe(
-			Number.POSITIVE_INFINITY,
-		);
-		expect(optimalCompositionEpsilon({ epsilon: 0.001, delta: 0, count: 1 }, 0.01)).toBe(0);
+		expect(optimalCompositionEpsilon({ epsilon: 0.001, count: 1 }, 0.01)).toBe(0);
 	});
 
 	it("refuses guarantees that are none", () => {
-		for (const bad of [
-			{ epsilon: -1, delta: 0 },
-			{ epsilon: Number.POSITIVE_INFINITY, delta: 0 },
-			{ epsilon: 1, delta: 1 },
-			{ epsilon: 1, delta: -0.1 },
-		]) {
+		for (const bad of [{ epsilon: -1 }, { epsilon: Number.POSITIVE_INFINITY }]) {
 			expect(() => optimalCompositionDelta({ ...bad, count: 2 }, 1)).toThrow(
 				expect.objectContaining({ code: "privacy.bad_event" }),
 			);
 		}
-		expect(() => optimalCompositionEpsilon({ epsilon: 1, delta: 0, count: 2 }, 0)).toThrow(
+		expect(() => optimalCompositionEpsilon({ epsilon: 1, count: 2 }, 0)).toThrow(
 			expect.objectContaining({ code: "privacy.bad_delta" }),
 		);
 	});

@@ -1,7 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
-	choose,
 	isAtLeast,
 	isEqual,
 	isLess,
@@ -82,7 +81,7 @@ describe("comparisons", () => {
 		);
 	});
 
-	it("compare two numbers, and choose between them", { tags: "slow" }, async () => {
+	it("compare two numbers", { tags: "slow" }, async () => {
 		const small = numbersOf(20);
 		await fc.assert(
 			fc.property(small, fc.nat(), ({ values, range }, seed) => {
@@ -91,9 +90,6 @@ describe("comparisons", () => {
 				const pairs = values.map((value, i) => [value, b.values[i]!] as const);
 				expect(run([a, b], isLess, seed).result).toEqual(pairs.map(([x, y]) => (x < y ? 1n : 0n)));
 				expect(run([a, b], isEqual, seed).result).toEqual(pairs.map(([x, y]) => (x === y ? 1n : 0n)));
-				expect(run([a, b], (x, y) => choose(isLess(x, y), x, y), seed).result).toEqual(
-					pairs.map(([x, y]: readonly [bigint, bigint]) => (x < y ? x : y)),
-				);
 			}),
 		);
 	});
