@@ -7,14 +7,7 @@ import { encodeCanonical, equalBytes, toHex } from "../../crypto/encoding/cbor.t
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { WaitFor } from "../../src/jobs/specification.ts";
-import {
-	type Electorate,
-	isCertified,
-	isVotedFor,
-	quorum,
-	quorumOfAll,
-	type Slot,
-} from "../decision/index.ts";
+import { type Electorate, isCertified, quorum, quorumOfAll, type Slot } from "../decision/index.ts";
 import { pickFacts } from "./acceptanceFacts.ts";
 import {
 	type CertifiedStart,
@@ -121,24 +114,17 @@ export function startSlot(proposal: JobProposal, generation: number): Slot {
 	return { scope: proposal.federationId, subject: "start", instance };
 }
 
-/**
- * Whether a quorum decided on this start. For the first start, also accepts format 1, in which each attempt
- * had its own slot.
- */
+/** Whether a quorum decided on this start. Only a stored job can have a certificate of format 1. */
 export function isCertifiedStart(
 	{ proposal, electorate }: StartRules,
 	{ generation, start, certificate }: CertifiedStart,
 ): boolean {
-	const value = startHash(start);
-	if ("votes" in certificate) {
-		const question = { scope: proposal.federationId, subject: "job", instance: jobIdOf(proposal) };
-		return generation === 0 && isVotedFor(electorate, certificate, question, value);
-	}
+	if ("votes" in certificate) return false;
 	const { statement } = certificate;
 	const slot = startSlot(proposal, generation);
 	return (
 		statement.kind === "final" &&
-		equalBytes(statement.value, value) &&
+		equalBytes(statement.value, startHash(start)) &&
 		isCertified(electorate.members, quorumOfAll(electorate), slot, certificate)
 	);
 }

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../contract.ts";
-import { ballotSchema, keptSchema } from "../decision/index.ts";
+import { keptSchema } from "../decision/index.ts";
 import { bytes } from "../wire.ts";
 import {
 	abortSchema,
@@ -36,8 +36,8 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 		kept: keptSchema,
 		start: startSchema.optional(),
 	}),
-	/** A ballot in a store of format 1. It is only read, and has no effect. */
-	z.strictObject({ kind: z.literal("ballot"), ballot: ballotSchema, start: startSchema.optional() }),
+	/** A ballot in a store of format 1. It has no effect. */
+	z.object({ kind: z.literal("ballot") }),
 	/** A record without a generation is the first start, certified in format 1. */
 	z.strictObject({
 		kind: z.literal("start"),

@@ -18,15 +18,6 @@ const attemptSchema = z.strictObject({
 	attempt: z.int().min(0).max(1_000_000),
 });
 
-export const ballotSchema = z.strictObject({
-	slot: attemptSchema,
-	/** Null for an abstention. */
-	value: hashBytes.nullable(),
-	voter: peerId,
-	signature: signatureBytes,
-});
-export type Ballot = z.infer<typeof ballotSchema>;
-
 export const quorumCertificateSchema = z.strictObject({
 	slot: attemptSchema,
 	value: hashBytes,
@@ -34,21 +25,9 @@ export const quorumCertificateSchema = z.strictObject({
 });
 export type QuorumCertificate = z.infer<typeof quorumCertificateSchema>;
 
-/** Ballots proving that no value could win an attempt, which authorized the next attempt. */
-export const deadCertificateSchema = z.strictObject({
-	slot: attemptSchema,
-	ballots: z.array(ballotSchema).max(2 * MAX_ELECTORATE),
-});
-
 /** Returns the bytes that a voter signed. */
-export function ballotBytes({ slot, value }: Pick<Ballot, "slot" | "value">): Uint8Array {
+export function ballotBytes({ slot, value }: Pick<QuorumCertificate, "slot" | "value">): Uint8Array {
 	return encodeCanonical(["althing/ballot/1", slot.scope, slot.subject, slot.instance, slot.attempt, value]);
-}
-
-/** True when the ballot's voter belongs to the electorate and its signature is valid. */
-export function verifyBallot({ members }: Pick<Electorate, "members">, ballot: Ballot): boolean {
-	const { voter, signature } = ballot;
-	return members.includes(voter) && verifySignature(voter, ballotBytes(ballot), signature);
 }
 
 /** Whether a quorum of distinct members voted for this value in one attempt of the slot. */
@@ -59,6 +38,7 @@ export function isVotedFor(
 	expected: Uint8Array,
 ): boolean {
 	const { scope, subject, instance } = slot;
+	const signed = ballotBytes({ slot, value });
 	const voters = new Set<PeerId>(votes.map(({ voter }) => voter));
 	return (
 		scope === question.scope &&
@@ -67,6 +47,9 @@ export function isVotedFor(
 		equalBytes(value, expected) &&
 		voters.size === votes.length &&
 		voters.size >= quorum(electorate) &&
-		votes.every((vote) => verifyBallot(electorate, { slot, value, ...vote }))
+		votes.every(
+			({ voter, signature }) =>
+				electorate.members.includes(voter) && verifySignature(voter, signed, signature),
+		)
 	);
 }

@@ -16,14 +16,10 @@
  * ```
  */
 export {
-	type Ballot,
 	ballotBytes,
-	ballotSchema,
-	deadCertificateSchema,
 	isVotedFor,
 	type QuorumCertificate,
 	quorumCertificateSchema,
-	verifyBallot,
 } from "./ballots.ts";
 export {
 	Decision,

@@ -10,7 +10,6 @@ import {
 	certificateSchema,
 	type Electorate,
 	isCertified,
-	isVotedFor,
 	type QuorumRule,
 	quorumCertificateSchema,
 	type Slot,
@@ -44,23 +43,18 @@ export function proofOf(next: SumValue, certificate: Certificate): CertifiedResu
 	return { next, certificate };
 }
 
-/** Whether a quorum of the job's participants certifies the result. */
+/** Whether a quorum of the job's participants certifies the result. Only a stored job can have a proof of format 1. */
 export function isCertifiedResult(
 	job: JobName & { readonly electorate: Electorate; readonly isQuorum: QuorumRule },
 	{ content, proof }: CertifiedResult,
 ): boolean {
-	const { federationId, jobId, electorate, isQuorum } = job;
-	const hash = resultHash(content);
-	if (content.jobId !== jobId) return false;
-	if ("votes" in proof) {
-		const slot = { scope: federationId, subject: "result", instance: `${jobId}/${content.round}` };
-		return isVotedFor(electorate, proof.votes, slot, hash);
-	}
+	const { jobId, electorate, isQuorum } = job;
+	if (content.jobId !== jobId || "votes" in proof) return false;
 	const { next, certificate } = proof;
 	const { statement } = certificate;
 	return (
 		statement.kind === "final" &&
-		equalBytes(next.from, hash) &&
+		equalBytes(next.from, resultHash(content)) &&
 		equalBytes(statement.value, valueHash(next)) &&
 		isCertified(electorate.members, isQuorum, stepSlot(job, content.round + 1), certificate)
 	);

@@ -24,8 +24,9 @@ function roundOf(writeAhead: TrainingWriteAhead): number {
 			return writeAhead.content.round;
 		case "certified":
 			return writeAhead.result.content.round;
-		// Format 1 voted with these in slots that no longer exist.
+		// Format 1 needed these only to continue a job.
 		case "ballot":
+		case "session":
 		case "term":
 			return Number.NEGATIVE_INFINITY;
 		default:

@@ -5,8 +5,8 @@ import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts"
 import { AlthingError } from "../../crypto/error.ts";
 import { sumRecordSchema } from "../aggregation/index.ts";
 import type { PersistedStep } from "../contract.ts";
-import { ballotSchema, deadCertificateSchema, quorumCertificateSchema } from "../decision/index.ts";
-import { bytesUpTo, hashBytes, peerId } from "../wire.ts";
+import { quorumCertificateSchema } from "../decision/index.ts";
+import { hashBytes } from "../wire.ts";
 import { certifiedResultSchema } from "./certified.ts";
 import { roundResultSchema } from "./result.ts";
 
@@ -29,19 +29,12 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 	z.strictObject({ kind: z.literal("agreed"), round: z.int() }),
 
 	// Format 1 records, which must stay readable.
-	z.strictObject({ kind: z.literal("ballot"), ballot: ballotSchema, content: roundResultSchema.optional() }),
-	z.strictObject({
-		kind: z.literal("session"),
+	z.object({ kind: z.enum(["ballot", "session", "term"]) }),
+	/** No sum of this attempt was ever unmasked. */
+	z.object({
+		kind: z.literal("dead"),
 		round: z.int(),
-		attempt: z.int(),
-		record: bytesUpTo(1024 * 1024),
-	}),
-	z.strictObject({ kind: z.literal("dead"), round: z.int(), certificate: deadCertificateSchema }),
-	z.strictObject({
-		kind: z.literal("term"),
-		term: z.int(),
-		coordinator: peerId,
-		certificate: quorumCertificateSchema,
+		certificate: z.object({ slot: z.object({ attempt: z.int().min(0) }) }),
 	}),
 	z.strictObject({
 		kind: z.literal("result"),

@@ -1,5 +1,4 @@
 import type { SigningKey } from "#crypto/primitives/identity.ts";
-import type { Ballot } from "#protocols/decision/index.ts";
 import {
 	type ChangeRequest,
 	signChangeRequest,
@@ -29,7 +28,7 @@ import { federationMessageSchema } from "#protocols/federation/messages.ts";
 import { leadersOf } from "#protocols/federation/version/proposal.ts";
 import { type Envelope, MachineSimulation } from "#testnet/simulate/machines.ts";
 import { keysForTests } from "../../protocols/aggregation/cohortSimulation.ts";
-import { castBallot } from "../../protocols/decision/castBallots.ts";
+import { type Ballot, castBallot } from "../../protocols/decision/castBallots.ts";
 import { decided } from "../../protocols/federation/links.ts";
 import { declarationOf, START, seededRandomForTests } from "../../protocols/federation/simulation.ts";
 import { isSame } from "../harness/changes.ts";

@@ -1,4 +1,4 @@
-/** Start certificates of format 1, which a restored member is shown for the jobs that it missed. */
+/** Start certificates of format 1, which only stored jobs have. */
 import { expect, test } from "vitest";
 import { startHash } from "#protocols/agreement/index.ts";
 import type { CertifiedStart } from "#protocols/agreement/messages.ts";
@@ -7,7 +7,7 @@ import { castBallot } from "../decision/castBallots.ts";
 import { AgreementSimulation } from "./agreementSimulation.ts";
 
 // Spec: VER-4
-test("ballots certify only the first start, and only the one that they were cast for", () => {
+test("a quorum's ballots do not certify a start that a peer sends", () => {
 	const job = new AgreementSimulation();
 	job.run();
 	const start = { ...job.agreed.start, participants: job.agreed.start.participants.slice(1) };
@@ -23,7 +23,5 @@ test("ballots certify only the first start, and only the one that they were cast
 	};
 	const started = { generation: 0, start, certificate: { slot, value, votes } } as CertifiedStart;
 
-	expect(isCertifiedStart(rules, started)).toBe(true);
-	expect(isCertifiedStart(rules, { ...started, generation: 1 })).toBe(false);
-	expect(isCertifiedStart(rules, { ...started, start: job.agreed.start })).toBe(false);
+	expect(isCertifiedStart(rules, started)).toBe(false);
 });

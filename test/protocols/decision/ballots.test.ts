@@ -1,9 +1,9 @@
 /** Certificates of format 1: what charters, starts and results of commit 03bc768 rest on. */
 import { expect, test } from "vitest";
 import type { SigningKey } from "#crypto/primitives/identity.ts";
-import { isVotedFor, type QuorumCertificate, type Slot, verifyBallot } from "#protocols/decision/index.ts";
+import { isVotedFor, type QuorumCertificate, type Slot } from "#protocols/decision/index.ts";
 import { keysForTests } from "../aggregation/cohortSimulation.ts";
-import { castBallot, certificateBy } from "./castBallots.ts";
+import { certificateBy } from "./castBallots.ts";
 
 const question: Slot = { scope: "fed", subject: "result", instance: "job/3" };
 const slot = { ...question, attempt: 2 };
@@ -36,14 +36,4 @@ test("anything less, else or forged does not", () => {
 	expect(isVotedFor(electorate, sound, question, B)).toBe(false);
 	for (const other of [{ instance: "job/4" }, { subject: "charter" }, { scope: "other" }])
 		expect(isVotedFor(electorate, sound, { ...question, ...other }, A)).toBe(false);
-});
-
-test("a ballot is its voter's own, also an abstention", () => {
-	const [key] = keys as [SigningKey];
-	for (const value of [A, null]) {
-		const ballot = castBallot(key, slot, value);
-		expect(verifyBallot(electorate, ballot)).toBe(true);
-		expect(verifyBallot(electorate, { ...ballot, value: B })).toBe(false);
-	}
-	expect(verifyBallot(electorate, castBallot(stranger, slot, A))).toBe(false);
 });

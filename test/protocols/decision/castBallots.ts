@@ -1,9 +1,11 @@
 /** Ballots as releases until commit 03bc768 cast them. */
 import type { SigningKey } from "#crypto/primitives/identity.ts";
-import type { Ballot, QuorumCertificate } from "#protocols/decision/index.ts";
+import type { QuorumCertificate } from "#protocols/decision/index.ts";
 import { ballotBytes } from "#protocols/decision/index.ts";
 
-export function castBallot(key: SigningKey, slot: Ballot["slot"], value: Uint8Array | null): Ballot {
+export type Ballot = Pick<QuorumCertificate, "slot" | "value"> & QuorumCertificate["votes"][number];
+
+export function castBallot(key: SigningKey, slot: Ballot["slot"], value: Uint8Array): Ballot {
 	return { slot, value, voter: key.peer, signature: key.sign(ballotBytes({ slot, value })) };
 }
 

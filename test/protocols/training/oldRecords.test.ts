@@ -24,21 +24,12 @@ const content: RoundResult = {
 	previous: hash,
 };
 
-function verifiesWhenStored(stored: RoundResult, voters: number, instance = "job/3"): boolean {
-	const slot = { scope: "fed", subject: "result", instance, attempt: 0 };
-	const certificate = certificateBy(keys.slice(0, voters), slot, resultHash(content));
-	const record = decodeWriteAhead(encodeCanonical({ kind: "result", certificate, content: stored } as never));
-	if (record.kind !== "result") throw new Error("not a result");
-	return isCertifiedResult(job, { content: record.content, proof: { votes: record.certificate } });
-}
-
 // Spec: VER-4
-test("a stored result with a quorum's votes verifies", () => {
-	expect(verifiesWhenStored(content, 4)).toBe(true);
-});
+test("is read from the journal, but not accepted from a peer", () => {
+	const slot = { scope: "fed", subject: "result", instance: "job/3", attempt: 0 };
+	const certificate = certificateBy(keys, slot, resultHash(content));
+	const record = { kind: "result", certificate, content };
 
-test("too few votes, or votes for another result or round, do not verify", () => {
-	expect(verifiesWhenStored(content, 3)).toBe(false);
-	expect(verifiesWhenStored({ ...content, stateHash: new Uint8Array(32) }, 4)).toBe(false);
-	expect(verifiesWhenStored(content, 4, "job/2")).toBe(false);
+	expect(decodeWriteAhead(encodeCanonical(record as never))).toEqual(record);
+	expect(isCertifiedResult(job, { content, proof: { votes: certificate } })).toBe(false);
 });

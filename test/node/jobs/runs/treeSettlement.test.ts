@@ -24,7 +24,7 @@ function slot(subject: string, attempt: number) {
 const dead = encodeWriteAhead({
 	kind: "dead",
 	round: 0,
-	certificate: { slot: slot("survivors", 0), ballots: [] },
+	certificate: { slot: slot("survivors", 0) },
 });
 const result = encodeWriteAhead({
 	kind: "result",
