@@ -79,7 +79,7 @@ export class AddressExchange {
 		}
 
 		this.#schedule();
-		// A member may have gone offline, or its release may lack the method.
+		// A member may have gone offline.
 		await Promise.allSettled(drawn(ASKED, true).map((member) => this.#ask(member, wanted)));
 	}
 

@@ -10,12 +10,9 @@ import { StoreFailure } from "./storeFailure.ts";
 type Bytes = Uint8Array;
 /** Separates the collection from the key, and is not allowed in either. */
 const SEPARATOR = "\u0000";
-/**
- * Keys under which the index stores the last journal sequence that it has seen. Older releases read the
- * plaintext one. This release prefers the encrypted one, because a flipped bit would make an intact journal
- * look truncated.
- */
+/** The plaintext key that some stored indexes have instead of {@link SEALED_HEAD}. */
 const HEAD = `${SEPARATOR}journal-head`;
+/** Holds the last journal sequence that the index has seen. Unencrypted, a flipped bit could make a journal look truncated. */
 const SEALED_HEAD = "sealed-head";
 
 const UTF8 = new TextDecoder();
@@ -207,10 +204,7 @@ export class SealedIndex {
 		const head = this.#head;
 		if (head !== this.#writtenHead) {
 			const sealedHead = sealValue(this.#key, "", SEALED_HEAD, { sequence: head, value: null });
-			operations.push(
-				{ type: "put", key: utf8(HEAD), value: utf8(String(head)) },
-				{ type: "put", key: utf8(SEPARATOR + SEALED_HEAD), value: sealedHead },
-			);
+			operations.push({ type: "put", key: utf8(SEPARATOR + SEALED_HEAD), value: sealedHead });
 		}
 		try {
 			await this.#database.write(operations, sync);

@@ -166,7 +166,7 @@ export function isDated(column: FeatureColumn | undefined): column is DatedColum
 
 const RICH_KEYS = ["codes", "hashed", "spacing"];
 
-/** Whether a column is a timestamp, or has `codes`, `hashed` or `spacing`. Older nodes cannot read such a schema. */
+/** Whether a column is a timestamp, or has `codes`, `hashed` or `spacing`. */
 export function isRich(column: FeatureColumn): boolean {
 	return column.kind === "timestamp" || RICH_KEYS.some((key) => Reflect.get(column, key) !== undefined);
 }

@@ -12,7 +12,7 @@ const ASSUMED_SIZE = 1_000_000;
 
 /** The largest cap of a query, an evaluation or a tree job. */
 export const MAX_RECORD_CAP = 2e10;
-/** The largest cap of MPC, and of any job in a build without `wide-sums`. */
+/** The largest cap of MPC. */
 export const MAX_NARROW_CAP = 1e9;
 
 /** The key `maximumRecordsPerSite`, where the default follows from the participants. */
