@@ -106,13 +106,6 @@ export class ScoreHistogram {
 		});
 	}
 
-	/** Returns the noisy shares of the records at or above each knot, from 0 beyond the highest knot to 1. */
-	exceeding(): number[] {
-		const shares = [0];
-		for (const count of this.counts.toReversed()) shares.push(shares.at(-1)! + count / this.total.value);
-		return shares;
-	}
-
 	/** Updates the running sums with one more measurement, as a Kalman filter does. */
 	#correct(running: number[], { terms, value, variance }: Measurement): void {
 		const own = coefficientsOf(terms);
