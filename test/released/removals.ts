@@ -11,6 +11,8 @@ export const REMOVALS: readonly RegExp[] = [
 	/^job\.show answers disclosureCorrection is gone$/,
 	// All members speak one protocol version.
 	/^peer\.test answers members\[\] untested is no longer older_release$/,
+	// A job of an earlier version never opens its sums. An unfinished one ends with `job.other_version`.
+	/^error encryption\.old_encoding is gone$/,
 	// Studies have one revision.
 	/^error study\.unreleased_finding is gone$/,
 	// A fit's formula is an ordinary one.
