@@ -120,6 +120,13 @@ it("inflates no more of a PNG than its header announces", async () => {
 	expect(await faultIn(CLAIMING.PNG(2, 2, fileOf("PNG interlaced")))).toBe("damaged");
 });
 
+it("reads a PNG whose text has a wrong checksum", async () => {
+	const file = fileOf("PNG RGB");
+	const text = Buffer.from("\0\0\0\x03tEXta\0b\0\0\0\0", "latin1");
+	const edited = Buffer.concat([file.subarray(0, 33), text, file.subarray(33)]);
+	expect(await decodeImage(edited, 16)).toEqual(await decodeImage(file, 16));
+});
+
 it.each(["PNG RGB", "JPEG gray", "WebP lossy", "TIFF with white as zero", "BMP RGB"])(
 	"refuses a cut %s, while it reads a whole one",
 	async (name) => {
