@@ -5,7 +5,8 @@ import { type Encoding, encodingName } from "./encodingNames.ts";
 
 /**
  * Any Western European domain makes chardetng prefer Windows-1252. Without one, it takes `sì` or `Tromsø` for Baltic
- * text. With one, it never answers with another code page for Latin letters, such as Windows-1250.
+ * text. With one, it never answers with another code page for Latin letters, such as Windows-1250, so tables
+ * get a second check.
  */
 const WESTERN_DOMAIN = "de";
 /** A word and the byte that ends it. A character's second byte may be an ASCII digit or sign. */

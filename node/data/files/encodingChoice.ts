@@ -2,7 +2,8 @@
 import { isAscii } from "node:buffer";
 import { AlthingError } from "#crypto/error.ts";
 import { type Encoding, encodingTitle, hidesAscii, isCodePage } from "#src/data/encodingNames.ts";
-import { detectEncoding, readByteOrderMark } from "#src/data/textEncoding.ts";
+import { readByteOrderMark } from "#src/data/textEncoding.ts";
+import { detectTableEncoding } from "./codePage.ts";
 import { CHUNK_BYTES } from "./fileCalls.ts";
 import { convertChunks, type PackedText, startOf, unpacked } from "./textBytes.ts";
 
@@ -17,7 +18,7 @@ export interface Choice {
 /**
  * @param stated what the operator has declared
  * @param earlier the encoding of the dataset's earlier files
- * @throws AlthingError `data.unreadable`
+ * @throws AlthingError `data.unreadable`, and `data.malformed` if the code page is unclear
  */
 export async function chooseEncoding(
 	text: PackedText,
@@ -28,9 +29,15 @@ export async function chooseEncoding(
 	const declared = readByteOrderMark(await startOf(text, 3)) ?? stated;
 	if (declared !== undefined) return { encoding: declared, isAssumed: false };
 
-	const detected = detectEncoding(await sampleLetters(text));
+	const [detected, other] = await detectTableEncoding(await sampleLetters(text));
 	if (!isCodePage(detected)) return { encoding: detected, isAssumed: false };
-	return { encoding: isCodePage(earlier) ? earlier : detected, isAssumed: detected !== earlier };
+	if (isCodePage(earlier)) return { encoding: earlier, isAssumed: detected !== earlier };
+	if (other === undefined) return { encoding: detected, isAssumed: true };
+	throw new AlthingError(
+		"data.malformed",
+		`Data file ${text.path} is not in UTF-8, and its text fits two encodings that read some letters differently. Pass --encoding ${detected} or --encoding ${other}, or save the file in UTF-8.`,
+		{ path: text.path },
+	);
 }
 
 /** Returns the first lines that are not ASCII. They may come late in the file, and the others tell nothing. */
