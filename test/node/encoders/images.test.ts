@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import * as fc from "fast-check";
 import { expect, it, onTestFinished } from "vitest";
+import { encodeSquare, readHeader } from "#node/encoders/formats/png.ts";
 import { IMAGE_FAULTS, MAX_IMAGE_MIB } from "#node/encoders/imageFaults.ts";
 import { decodeImage, readImage, shrinkImage } from "#node/encoders/images.ts";
 import { bytesOf, deepPng, IMAGES, PIXELS } from "./fixtures.ts";
@@ -118,6 +119,18 @@ it("decodes up to the limits of size", async () => {
 it("inflates no more of a PNG than its header announces", async () => {
 	expect(await faultIn(CLAIMING.PNG(13, 8))).toBe("damaged");
 	expect(await faultIn(CLAIMING.PNG(2, 2, fileOf("PNG interlaced")))).toBe("damaged");
+});
+
+it.each([
+	["out of range", "ffffffffffff"],
+	["too long", "0000000000000000"],
+])("ignores a PNG's transparent color that is %s", async (_, samples) => {
+	const file = encodeSquare(Buffer.alloc(12, 255), 2);
+	const chunk = Buffer.from(`0000000074524e53${samples}00000000`, "hex");
+	chunk.writeUInt32BE(chunk.length - 12);
+	chunk.writeUInt32BE(crc32(chunk.subarray(4, -4)), chunk.length - 4);
+	const edited = Buffer.concat([file.subarray(0, 33), chunk, file.subarray(33)]);
+	expect([...(await readHeader(edited).decode(2)).data]).toEqual(Array(16).fill(255));
 });
 
 it("reads a PNG whose text has a wrong checksum", async () => {
