@@ -15,8 +15,8 @@ CHARGED_NORM = 0.01
 ASKED_NORM = CHARGED_NORM * (1 - 2**-16)
 LOSS_BOUND = 8.0
 # One more record fills a batch or starts another, and one fewer leaves a single record.
-SAMPLE_SIZES = sorted({2, max(3, BATCH // 8), 2 * BATCH // 5, BATCH - 1, BATCH, BATCH + 1, 2 * BATCH})
-ORDINARY_RECORDS = 2 * BATCH + 16
+SAMPLE_SIZES = sorted({2, 3, BATCH // 8 + 2, 2 * BATCH // 5, BATCH - 1, BATCH, BATCH + 1, 2 * BATCH, 4 * BATCH})
+ORDINARY_RECORDS = 4 * BATCH + 16
 # The indices of three more records. Texts have no outliers or NaN, so all three are then merely the longest texts.
 SILENT, OUTLIER, FAILING = range(ORDINARY_RECORDS, ORDINARY_RECORDS + 3)
 
@@ -52,17 +52,18 @@ def measure_sensitivity(workload: Workload) -> Row:
 
     is_alone = any("one by one" in str(one.message) for one in caught)
     generator = numpy.random.default_rng(0)
-    moves, by_silent, of_losses = [], [], []
+    moves, by_silent, by_chance, of_losses = [], [], [], []
     # Records that are computed one by one share no batch, and large samples of them take minutes.
-    for size in SAMPLE_SIZES[: 2 if is_alone else None]:
+    for size in SAMPLE_SIZES[: 3 if is_alone else None]:
         sample = generator.choice(ORDINARY_RECORDS, size, replace=False)
         with_silent = numpy.insert(sample, 0, SILENT)
-        neighbors = [numpy.delete(sample, index) for index in (0, size // 2, size - 1)]
+        neighbors = [numpy.delete(sample, index) for index in {0, size // 4, size // 2, size - 1}]
         neighbors += [numpy.insert(sample, size // 3, added) for added in (OUTLIER, FAILING)]
 
         whole = sum_clipped(sample)
         moves += [float((sum_clipped(one) - whole).norm()) for one in neighbors]
         by_silent.append(float((sum_clipped(with_silent) - whole).norm()))
+        by_chance.append(float((sum_clipped(sample) - whole).norm()))
         before, after = (trainer.evaluate(one, LOSS_BOUND)[0] for one in (sample, with_silent))
         of_losses.append(abs(after - before) / LOSS_BOUND)
     return {
@@ -71,5 +72,6 @@ def measure_sensitivity(workload: Workload) -> Row:
         "pairs": len(moves),
         "largest move": f"{max(moves):.6f}",
         "other records' gradients": max(by_silent),
+        "the same sample again": max(by_chance),
         "other records' losses": max(of_losses),
     }

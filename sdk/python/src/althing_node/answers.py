@@ -179,7 +179,7 @@ class Answers:
             return {"within": within}, {"values": values}
 
         def compute_alone(record: numpy.ndarray) -> tuple[Facts, Arrays]:
-            with self._in_secret():
+            with self._in_secret(), getattr(self._model, "one_by_one", contextlib.nullcontext)():
                 return compute(record)
 
         if not is_secret or len(records) == 0:

@@ -20,6 +20,12 @@ from .held_generators import HeldGenerators
 
 Collate = Callable[[list[Any]], Any]
 T = TypeVar("T")
+# In place of an index: a repeated record that only fills its batch, and must not be counted.
+FILLER = -1
+# A CPU gains little from longer batches, and pays for each filler.
+MAX_LENGTH_ON_CPU = 64
+# No GPU has yet shown that filled batches keep a record from changing the others' rounding.
+MAX_LENGTH = 1
 
 
 class Batches:
@@ -37,6 +43,8 @@ class Batches:
         # No item by item where one look takes all.
         self._is_whole = type(records) is TensorDataset and collate is None
         self.may_pad = collate is not None
+        self.max_length = MAX_LENGTH_ON_CPU if device.type == "cpu" else MAX_LENGTH
+        """The length up to which batches are filled."""
         self._is_steady = False
         self._held: HeldGenerators | None = None
         self.failed = self.failures()
@@ -81,28 +89,41 @@ class Batches:
             items = items[:1]
         return items if len(items) > 1 else items * 2
 
-    def map(self, numbers: numpy.ndarray, size: int, compute: Callable[[numpy.ndarray, Any], T], failed: FailedRecords | None = None) -> Iterator[T]:
+    def map(
+        self, numbers: numpy.ndarray, size: int, compute: Callable[[numpy.ndarray, Any], T], failed: FailedRecords | None = None, fills: bool = False
+    ) -> Iterator[T]:
         """Yields `compute(numbers, batch)` for batches of at most `size` records.
 
         A batch that cannot be read, collated or computed is halved. A record that fails alone is added to `failed`,
         which defaults to the attribute.
+
+        Args:
+            fills: repeat records, with the number `FILLER`, until the batch has `size` of them. PyTorch chooses its kernels
+                by a batch's shape, so one more record would otherwise change how all the others are rounded.
         """
         for chosen in in_parts(numbers, size):
             # Items that do not fit into one batch, such as different numbers of images, are not read again for each half.
             read: dict[int, Any] = {}
 
-            def of_part(part: numpy.ndarray) -> T:
+            def of_length(part: numpy.ndarray, length: int) -> T:
+                marked, repeated = numpy.pad(part, (0, length - len(part)), constant_values=FILLER), numpy.resize(part, length)
                 if self._is_whole:
-                    return compute(part, self.of(part))
+                    return compute(marked, self.of(repeated))
                 for number in part.tolist():
                     if number not in read:
                         read[number] = self.items([number])[0]
-                items = [read[number] for number in part.tolist()]
-                batch = self.join(items)
+                batch = self.join([read[number] for number in repeated.tolist()])
                 # The model may change them in place.
                 for number in part.tolist():
                     read.pop(number, None)
-                return compute(part, batch)
+                return compute(marked, batch)
+
+            def of_part(part: numpy.ndarray) -> T:
+                if fills and len(part) == 1 < size:
+                    # Only a record that fails among its own copies is computed alone, so no other record decides that.
+                    with contextlib.suppress(Exception):
+                        return of_length(part, size)
+                return of_length(part, size if fills and len(part) > 1 else len(part))
 
             yield from (failed or self.failed).bisect(chosen, of_part)
 
@@ -117,12 +138,12 @@ class PersonBatches:
     def __init__(self, rows: Batches, persons: Persons):
         self.rows, self.persons = rows, persons
 
-    def map(self, persons: numpy.ndarray, size: int, compute: RowSums) -> Iterator[list[torch.Tensor | None]]:
+    def map(self, persons: numpy.ndarray, size: int, compute: RowSums, fills: bool = False) -> Iterator[list[torch.Tensor | None]]:
         """Yields `sum_of` for disjoint groups that cover all persons, except those with a failing row."""
         for chosen in in_parts(persons, size):
-            yield from self.rows.failed.bisect(chosen, lambda part: self.sum_of(part, size, compute))
+            yield from self.rows.failed.bisect(chosen, lambda part: self.sum_of(part, size, compute, fills))
 
-    def sum_of(self, persons: numpy.ndarray, size: int, compute: RowSums) -> list[torch.Tensor | None]:
+    def sum_of(self, persons: numpy.ndarray, size: int, compute: RowSums, fills: bool = False) -> list[torch.Tensor | None]:
         """Adds up `compute` over batches of at most `size` of the persons' rows, in at least single precision.
 
         Raises:
@@ -130,7 +151,7 @@ class PersonBatches:
         """
         failed = self.rows.failures()
         totals: list[torch.Tensor | None] = []
-        for sums in self.rows.map(self.persons.rows_of(persons), size, compute, failed):
+        for sums in self.rows.map(self.persons.rows_of(persons), size, compute, failed, fills):
             if failed.first_error is not None:
                 break
             totals = [_added(total, one) for total, one in itertools.zip_longest(totals, sums)]

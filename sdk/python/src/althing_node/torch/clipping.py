@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import warnings
 from typing import Any, Callable, Iterator, Sequence
 
@@ -11,10 +12,10 @@ import torch
 from torch import Tensor, nn
 
 from ..isolation import NotFinite, computable, unless_exit
-from .batches import Batches, drawn_from
+from .batches import FILLER, MAX_LENGTH_ON_CPU, Batches, drawn_from
 from .gradients import Gradients, Sum, Whole, precise, settle
-from .independence import ROUNDING, SEED, RecordsMix, clearly_mixes, is_independent, is_independent_in_samples, off_zero, rounding_of
-from .kernels import multiply_precisely
+from .independence import REPEATED, ROUNDING, SEED, RecordsMix, choose_length, clearly_mixes, is_independent, is_independent_in_samples, off_zero, rounding_of
+from .kernels import make_repeatable, set_precision
 from .state import ModelState, is_dense, same
 from .watching import NotSeparable, Places, WatchedPass
 
@@ -27,8 +28,6 @@ TRIED = 5
 GROUPS, GROUP_RECORDS = 3, 4
 # Parameters that records have copies of, at once: 512 MiB.
 MOST_COPIED = 2**27
-# float32 sums of more rows err by more than the node allows for.
-MOST_RECORDS = 512
 # Longer gradients count as not finite: their clipping factors would underflow in float32.
 MAX_NORM = 1e19
 # Relative change of a norm that is lost in the rounding of float32 sums.
@@ -51,6 +50,7 @@ class ClippedSum:
     Args:
         losses: `losses(model, batch)` returns one loss per record.
         is_alone: never put two records in one batch, and skip the tests of whether that is safe.
+        size: the maximum batch size.
 
     Raises:
         RecordsMix: the model cannot be trained with record-level privacy.
@@ -58,12 +58,12 @@ class ClippedSum:
         Exception: the error from the dataset, the model or `losses`, if it fails for every tested record.
     """
 
-    def __init__(self, model: nn.Module, losses: Losses, batches: Batches, records: int, is_alone: bool = False):
+    def __init__(self, model: nn.Module, losses: Losses, batches: Batches, records: int, is_alone: bool = False, size: int = MAX_LENGTH_ON_CPU):
         self._model, self._losses, self._batches = model, losses, batches
         self._parameters = [one for one in model.parameters() if one.requires_grad]
         self._places = Places()
         self._units: list[str] = []
-        self._most = 1 if is_alone else MOST_RECORDS
+        self._most = 1 if is_alone else min(size, batches.max_length)
         self.written: list[Tensor] = [one.weight for one in model.modules() if getattr(one, "max_norm", None) is not None and hasattr(one, "weight")]
         """Parameters that a forward pass changes."""
         _refuse_batch_statistics(model)
@@ -76,13 +76,14 @@ class ClippedSum:
                 return
             with off_zero(self._parameters):
                 _refuse_by_majority(self._mixing_in(batches.fitting(group)) for group in groups)
-                self._find_out(batches.fitting(tried[:TRIED]), records)
+                if self._most > 1:
+                    self._find_out(tried[:TRIED], records)
 
     def add(self, records: numpy.ndarray, size: int, groups: Sequence[int], limits: Sequence[float], totals: Sequence[Tensor]) -> int:
         """Adds the records' clipped gradients to `totals`.
 
         Args:
-            size: the maximum batch size.
+            size: the maximum batch size. Every batch is filled to one length.
             groups: the clipping group of each trainable parameter. Each group is clipped separately.
             limits: the clipping norm of each group.
 
@@ -94,65 +95,70 @@ class ClippedSum:
 
         def compute(numbers: numpy.ndarray, batch: Any) -> tuple[numpy.ndarray, numpy.ndarray, list[tuple[int, Tensor]]]:
             """Which records are within the limits, which are to be computed alone, and the sum if there are none of those."""
-            try:
-                norms, sums = self._clip(batch, len(numbers), groups, limits)
-            except NotSeparable:
-                return numpy.zeros(0), numpy.ones(len(numbers), bool), []
+            norms, sums = self._clip(batch, len(numbers), int((numbers != FILLER).sum()), groups, limits)
             is_within, suspect = judged(norms, limits)
             if len(numbers) == 1 and suspect.any():
                 raise NotFinite()
             return is_within, suspect, sums
 
         within = 0
-        pending = [(records, min(size, self._most))]
+        size = min(size, self._most)
+        pending = [(records, size)]
         while pending:
-            for numbers, (is_within, suspect, sums) in self._batches.map(*pending.pop(), lambda part, batch: (part, compute(part, batch))):
+            computed = self._batches.map(*pending.pop(), lambda part, batch: (part[part != FILLER], compute(part, batch)), fills=True)
+            for numbers, (is_within, suspect, sums) in computed:
                 if suspect.any():
                     # A suspect may only have caught another record's NaN.
-                    pending += [(numbers[~suspect], len(numbers)), (numbers[suspect], 1)]
+                    pending += [(numbers[~suspect], size), (numbers[suspect], 1)]
                     continue
                 within += int(is_within.sum())
                 add_to(totals, sums)
         return within
 
-    def _clip(self, batch: Any, records: int, groups: Sequence[int], limits: Sequence[float]) -> tuple[Tensor, list[tuple[int, Tensor]]]:
-        return self._clip_settled(self._gradients(batch, records)[1], records, groups, limits)
+    def _clip(self, batch: Any, records: int, counted: int, groups: Sequence[int], limits: Sequence[float]) -> tuple[Tensor, list[tuple[int, Tensor]]]:
+        return self._clip_settled(self._gradients(batch, records)[1], records, counted, groups, limits)
 
-    def _clip_settled(self, found: Settled, records: int, groups: Sequence[int], limits: Sequence[float]) -> tuple[Tensor, list[tuple[int, Tensor]]]:
+    def _clip_settled(
+        self, found: Settled, records: int, counted: int, groups: Sequence[int], limits: Sequence[float]
+    ) -> tuple[Tensor, list[tuple[int, Tensor]]]:
         """Norms before clipping, and the clipped sums by parameter index. No sums if a norm is not finite.
 
-        The norms are [2, groups, records]: with the floor for terms that cancel, and without it.
+        Only the first `counted` records count. The norms are [2, groups, counted]: with the floor for terms that cancel,
+        and without it.
         """
         norms = torch.zeros(2, len(limits), records, dtype=torch.float64)
         for group in range(len(limits)):
             squares = [square for place, (square, _) in found.items() if groups[place] == group]
             if squares:
                 norms[:, group] = precise(torch.stack(squares)).sum(0).sqrt().cpu()
+        norms = norms[..., :counted]
         if not (norms <= MAX_NORM).all():
             return norms, []
         factors = (torch.tensor(limits, dtype=torch.float64)[:, None] / norms[0].clamp_min(1e-30)).clamp_max(1)
+        # Each copy to a GPU would wait for the sum before it.
+        copy_factors = functools.cache(nn.functional.pad(factors, (0, records - counted)).to)
         sums = []
         # The norms are known, so coarser products could now carry a record beyond its limit.
-        with multiply_precisely(self._parameters[0].device):
+        with set_precision(self._parameters[0].device):
             for place in list(found):
                 _, summed = found.pop(place)
                 parameter = self._parameters[place]
-                added = summed(factors[groups[place]].to(parameter.device, torch.promote_types(parameter.dtype, torch.float32)))
+                added = summed(copy_factors(parameter.device, torch.promote_types(parameter.dtype, torch.float32))[groups[place]])
                 sums.append((place, added.view(parameter.shape)))
         if sums and not torch.stack([added.sum() for _, added in sums]).isfinite().all():
             raise NotFinite()
         return norms, sums
 
-    def _gradients(self, batch: Any, records: int) -> tuple[Tensor, Settled]:
+    def _gradients(self, batch: Any, records: int, is_ordinary: bool = False) -> tuple[Tensor, Settled]:
         """The records' losses, and their gradients by parameter index. The model keeps nothing of the batch."""
         try:
-            return self._alone(batch) if records == 1 else self._together(batch, records)
+            return self._alone(batch, records) if is_ordinary or records == 1 else self._together(batch, records)
         finally:
             self._state.restore()
 
-    def _alone(self, batch: Any) -> tuple[Tensor, Settled]:
-        """Of a single record: the whole gradient is its own."""
-        losses = self._losses_of(batch, 1)
+    def _alone(self, batch: Any, records: int) -> tuple[Tensor, Settled]:
+        """Of the first record's loss, by an ordinary backward pass: the whole gradient is its own."""
+        losses = self._losses_of(batch, records)[:1]
         if not losses.requires_grad:
             return losses, {}
         gradients = torch.autograd.grad(losses.sum(), self._parameters, allow_unused=True)
@@ -262,13 +268,15 @@ class ClippedSum:
             self._model.eval()
         self._state = ModelState(self._model, self.written)
         try:
-            yield
+            with make_repeatable(self._model):
+                yield
         finally:
             for layer, mode in modes.items():
                 layer.training = mode
 
-    def _find_out(self, items: list[Any], records: int) -> None:
+    def _find_out(self, tried: list[int], records: int) -> None:
         """Finds how the model's layers are to be watched. Records go one by one unless every test finds them separate."""
+        items = self._batches.fitting(tried)
         try:
             with self._in_mode(training=False):
                 is_steady = self._is_steady(items)
@@ -284,16 +292,43 @@ class ClippedSum:
             with self._in_mode(training=True):
                 is_separate = (
                     is_separate
-                    and is_independent(self._losses_and_norms, self._batches, items)
+                    and self._is_independent(items)
                     and (not self._is_steady(items) or self._is_right(items))
                     and is_independent_in_samples(self._plain_losses, self._batches, records)
                 )
+            is_separate = is_separate and self._choose_length(self._batches.items(tried), is_steady)
         except Exception:
             is_separate = False
         if not is_separate:
             self._go_alone()
         elif self._units:
             self._tell_of_copies()
+
+    def _is_independent(self, items: list[Any]) -> bool:
+        if self._parameters[0].is_cuda:
+            # Some backward kernels add in a different order each time, so only the losses repeat closely.
+            return is_independent(self._plain_losses, self._batches, items) and is_independent(self._losses_and_norms, self._batches, items, ROUNDING)
+        return is_independent(self._losses_and_norms, self._batches, items)
+
+    def _choose_length(self, items: list[Any], is_steady: bool) -> bool:
+        """Finds the length that fits in memory, and returns whether a record's place or padding leaves its rounding the same."""
+
+        def is_safe(length: int) -> bool:
+            repeats = length // len(items[:length])
+            mixed, counted = (items * length)[:length], repeats * len(items[:length])
+            # Dropout needs more memory.
+            with self._in_mode(training=True):
+                self._sum_directions([mixed], counted)
+            if not is_steady:
+                return True
+            with self._in_mode(training=False):
+                together, again = (self._sum_directions([mixed], counted) for _ in range(2))
+                apart = self._sum_directions([[item] * length for item in items[:length]], repeats)
+            # What differs between two runs of the same batch is chance, and no record's influence.
+            return bool((together - apart).norm() <= REPEATED * length**0.5 + 2 * (together - again).norm())
+
+        self._most = choose_length(self._most, is_safe)
+        return self._most > 1
 
     def _choose_units(self, items: list[Any], is_steady: bool) -> None:
         """Takes modules apart until a batch's gradients are those of its records alone."""
@@ -327,17 +362,19 @@ class ClippedSum:
         self._places.settle()
 
     def _is_right(self, items: list[Any]) -> bool:
-        # So small that all records are clipped: the sum of their directions, which depends on each one's norm.
+        """Whether a batch's sum is that of ordinary backward passes. Each has copies of one record, to be rounded alike."""
+        ordinary = self._sum_directions([[item] * len(items) for item in items], 1, is_ordinary=True)
+        return bool((self._sum_directions([items], len(items)) - ordinary).norm() <= ROUNDING)
+
+    def _sum_directions(self, batches: list[list[Any]], counted: int, is_ordinary: bool = False) -> Tensor:
+        """The sum of the gradients of each batch's first `counted` records, each scaled to length 1 by its computed norm."""
+        # So small that all records are clipped.
         norm = 1e-6
         totals = totals_for(self._parameters)
-        groups = [0] * len(totals)
-        add_to(totals, self._clip(self._batches.join(items), len(items), groups, [norm])[1])
-        for one in totals:
-            one.neg_()
-        for item in items:
-            add_to(totals, self._clip(self._batches.join([item]), 1, groups, [norm])[1])
-        distance = torch.stack([one.norm() for one in totals]).norm()
-        return bool(distance <= ROUNDING * norm)
+        for items in batches:
+            found = self._gradients(self._batches.join(items), len(items), is_ordinary)[1]
+            add_to(totals, self._clip_settled(found, 1 if is_ordinary else len(items), counted, [0] * len(totals), [norm])[1])
+        return torch.cat([one.flatten().float() for one in totals]) / norm
 
     def _is_right_in_samples(self, records: int) -> bool:
         """The first records may be too alike to show that a model reorders its batch, as by length."""
@@ -358,7 +395,7 @@ class ClippedSum:
             return self._go_alone()
         self._units = units
         copied = sum(one.numel() for name in self._units for one in self._model.get_submodule(name).parameters())
-        self._most = min(MOST_RECORDS, MOST_COPIED // copied)
+        self._most = min(self._most, MOST_COPIED // copied)
         if self._most <= 1:
             self._go_alone()
         return None
@@ -377,7 +414,7 @@ class ClippedSum:
         self._most = 1
         warnings.warn(
             "DP-SGD processes this model's records one by one, which is slow. In a batch, they might influence each "
-            "other, or their gradients cannot be separated.",
+            "other, or their gradients cannot be separated. If records differ in size, pad them all to one fixed size.",
             stacklevel=2,
         )
 

@@ -10,9 +10,9 @@ from torch import Tensor, nn
 
 from ..isolation import computable
 from ..uncapped import EvaluationSums
-from .batches import Batches, PersonBatches
+from .batches import FILLER, Batches, PersonBatches
 from .clipping import TRIED, Losses, one_loss_each
-from .independence import ROUNDING, differing, is_independent, is_independent_in_samples, off_zero, rounding_of
+from .independence import REPEATED, choose_length, differing, is_independent, is_independent_in_samples, off_zero, rounding_of
 from .state import ModelState
 
 Correct = Callable[[nn.Module, Any], Tensor]
@@ -28,7 +28,7 @@ class Evaluation:
         written: parameters that a forward pass changes.
         needs_batches: the model is refused for record-level privacy, and may be wrong or fail for a record alone, as with a
             contrastive loss.
-        is_alone: the caller evaluates one record at a time, so batches need no test.
+        size: the maximum batch size.
 
     Raises:
         Exception: what `losses` or `correct` raises, if it does so for every tried record.
@@ -36,11 +36,12 @@ class Evaluation:
 
     def __init__(
         self, model: nn.Module, losses: Losses, correct: Correct | None, batches: Batches, records: int, written: list[Tensor], needs_batches: bool,
-        is_alone: bool = False,
+        size: int,
     ):
         self._model, self._losses, self._batches, self._written = model, losses, batches, written
         self._correct = correct
-        self._is_batched = needs_batches
+        # Repeated records would change the losses of a model that mixes them.
+        self._most, self._fills = size if needs_batches else 1, not needs_batches
         self._has_hits = False
         state = ModelState(model, written)
 
@@ -62,31 +63,34 @@ class Evaluation:
                     self._correct = None
             self.score_kind = "none" if self._correct is None else "hits" if self._has_hits else "graded"
             """What `correct` measures, as in the node's scoreKind.ts."""
-            if tried and not (needs_batches or is_alone):
+            if tried and not needs_batches and size > 1:
                 with off_zero([one for one in model.parameters() if one.requires_grad]):
-                    self._is_batched = self._can_batch(batches.fitting(tried), records, ModelState(model, written))
+                    self._most = self._choose_length(batches.items(tried), records, min(size, batches.max_length), ModelState(model, written))
 
     def sums(self, records: numpy.ndarray, bound: float, size: int) -> tuple[float, float]:
         """Sums of the losses, each in [0, bound], and of the shares of correct answers. A failing record adds zero to both."""
         state = ModelState(self._model, self._written)
         loss, correct = 0.0, 0.0
+
+        def measure(numbers: numpy.ndarray, batch: Any) -> Tensor:
+            return self._figures(batch, len(numbers), state)[:, numbers != FILLER]
+
         with torch.no_grad():
-            for losses, shares in self._batches.map(records, size if self._is_batched else 1, lambda part, batch: self._figures(batch, len(part), state)):
+            for losses, shares in self._batches.map(records, min(size, self._most), measure, fills=self._fills):
                 loss += losses.nan_to_num(bound).clamp(0, bound).sum().item()
                 correct += shares.sum().item()
         return loss, correct
 
-    def sum_uncapped(self, records: numpy.ndarray, size: int, by_person: PersonBatches | None) -> EvaluationSums:
+    def sum_uncapped(self, records: numpy.ndarray, by_person: PersonBatches | None) -> EvaluationSums:
         """Like `sums` or `means`, but losses have no bounds, and scores no lower one. Failing records are left out."""
         state = ModelState(self._model, self._written)
-        size = size if self._is_batched else 1
 
         def measure(rows: numpy.ndarray, batch: Any) -> Tensor:
             return self._figures(batch, len(rows), state, least_share=-torch.inf)
 
         with torch.no_grad():
             if by_person is None:
-                parts = list(self._batches.map(records, size, measure))
+                parts = list(self._batches.map(records, self._most, measure))
             else:
 
                 def weigh(rows: numpy.ndarray, batch: Any) -> list[Tensor]:
@@ -94,7 +98,7 @@ class Evaluation:
                     return [figures @ by_person.shares_of(rows, figures)]
 
                 # The squares are those of each person's means, so persons share no batch.
-                persons = (sums for person in records[:, None] for sums, in by_person.map(person, size, weigh))
+                persons = (sums for person in records[:, None] for sums, in by_person.map(person, self._most, weigh))
                 parts = [sums[:, None] for sums in persons if sums is not None]
         return EvaluationSums.add_up(*torch.cat([torch.zeros(2, 0, dtype=torch.float64), *parts], 1).numpy())
 
@@ -103,11 +107,11 @@ class Evaluation:
         state = ModelState(self._model, self._written)
 
         def weighted(rows: numpy.ndarray, batch: Any) -> list[Tensor]:
-            losses, shares = self._figures(batch, len(rows), state)
-            return [torch.stack([losses.nan_to_num(bound).clamp(0, bound), shares]) @ batches.shares_of(rows, losses)]
+            losses, shares = self._figures(batch, len(rows), state)[:, rows != FILLER]
+            return [torch.stack([losses.nan_to_num(bound).clamp(0, bound), shares]) @ batches.shares_of(rows[rows != FILLER], losses)]
 
         with torch.no_grad():
-            parts = [sums for sums, in batches.map(persons, size if self._is_batched else 1, weighted) if sums is not None]
+            parts = [sums for sums, in batches.map(persons, min(size, self._most), weighted, self._fills) if sums is not None]
         loss, correct = sum(parts, torch.zeros(2, dtype=torch.float64)).tolist()
         return loss, correct
 
@@ -140,20 +144,20 @@ class Evaluation:
         shares = shares.cpu().double().nan_to_num(0).clamp(least_share, 1).reshape(records, -1).mean(1).nan_to_num(0)
         return torch.stack([losses, shares])
 
-    def _can_batch(self, items: list[Any], count: int, state: ModelState) -> bool:
+    def _choose_length(self, items: list[Any], count: int, size: int, state: ModelState) -> int:
         def measure(batch: Any, records: int) -> Tensor:
             return self._figures(batch, records, state)
 
-        try:
-            alone = torch.cat([measure(self._batches.join([item]), 1) for item in items], 1)
-            together = measure(self._batches.join(items), len(items))
+        def is_safe(length: int) -> bool:
+            alone = torch.cat([measure(self._batches.join([item] * length), length)[:, :1] for item in items], 1)
+            together = measure(self._batches.join((items * length)[:length]), length)
             return (
-                differing(alone, together, ROUNDING) == 0
+                differing(alone.tile(length)[:, :length], together, REPEATED) == 0
                 and is_independent(measure, self._batches, items)
                 and is_independent_in_samples(measure, self._batches, count, rounding_of(self._model))
             )
-        except Exception:
-            return False
+
+        return choose_length(size, is_safe)
 
 
 def _right_classes(model: nn.Module, batch: Any) -> Tensor:

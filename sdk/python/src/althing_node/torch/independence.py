@@ -22,6 +22,8 @@ Measure = Callable[[Any, int], Tensor]
 
 # Relative difference that rounding cannot explain, even on a GPU that rounds to 10 bits.
 ROUNDING = 1e-2
+# The same between batches of different lengths, whose kernels differ. A division by the length exceeds it.
+OTHER_LENGTH = 0.25
 # Relative difference between two runs of the same kernels on the same record.
 REPEATED = 1e-4
 # Factors for an outlier, which makes weak mixing visible and triggers code such as "rescale the batch if it is large".
@@ -54,8 +56,8 @@ def clearly_mixes(losses: Measure, batches: Batches, items: Sequence[Any]) -> bo
     """
     before, drawn = _run(losses, batches, items, SEED)
     if same(before, _run(losses, batches, items, SEED + 1)[0]) and same(before, _run(losses, batches, items, SEED + 2)[0]):
-        alone = torch.cat([_run(losses, batches, [item], SEED)[0] for item in items], 1)
-        return differing(before, alone, ROUNDING) >= 2
+        copied, alone = (torch.cat([_run(losses, batches, [item] * count, SEED)[0][:, :1] for item in items], 1) for count in (len(items), 1))
+        return differing(before, copied, ROUNDING) >= 2 or differing(before, alone, OTHER_LENGTH) >= 2
     if not same(before, _run(losses, batches, items, SEED)[0]):
         return False
     for index in (-1, -2):
@@ -65,7 +67,7 @@ def clearly_mixes(losses: Measure, batches: Batches, items: Sequence[Any]) -> bo
     return False
 
 
-def is_independent(measure: Measure, batches: Batches, items: Sequence[Any]) -> bool:
+def is_independent(measure: Measure, batches: Batches, items: Sequence[Any], tolerance: float = REPEATED) -> bool:
     """Whether the other records' measurements are unchanged when one record is replaced, with fixed random numbers.
 
     Also false if no two runs are comparable because they draw different random numbers.
@@ -86,7 +88,7 @@ def is_independent(measure: Measure, batches: Batches, items: Sequence[Any]) -> 
             continue
         if drawn_now != drawn:
             continue
-        if differing(_others(before, index), _others(after, index), REPEATED) > 0:
+        if differing(_others(before, index), _others(after, index), tolerance) > 0:
             return False
         # Replacing a record by its duplicate shows nothing.
         is_compared = is_compared or not same(before[:, index], after[:, index])
@@ -101,8 +103,8 @@ def is_independent_in_samples(measure: Measure, batches: Batches, records: int, 
     from the batch) or a coin flip (mixup).
 
     Args:
-        alone_tolerance: for deterministic measurements. Each record is then also compared with itself in a batch of
-            one, without padding.
+        alone_tolerance: for deterministic measurements. Each record is then also compared with itself among its own
+            copies, without padding.
     """
 
     def agrees(sample: numpy.ndarray, seed: int) -> bool:
@@ -112,7 +114,7 @@ def is_independent_in_samples(measure: Measure, batches: Batches, records: int, 
         (before, drawn), (after, drawn_now) = (_run(measure, batches, kept + other, seed) for other in halves)
         if drawn == drawn_now and differing(before[:, : len(kept)], after[:, : len(kept)], REPEATED) > 0:
             return False
-        return alone_tolerance is None or differing(before[:, :1], _run(measure, batches, kept[:1], seed)[0], alone_tolerance) == 0
+        return alone_tolerance is None or differing(before[:, :1], _run(measure, batches, kept[:1] * before.shape[1], seed)[0][:, :1], alone_tolerance) == 0
 
     end = time.monotonic() + SAMPLING_SECONDS
     for seed in range(MAX_SAMPLES):
@@ -125,6 +127,18 @@ def is_independent_in_samples(measure: Measure, batches: Batches, records: int, 
             if not unless_exit(lambda part: agrees(part, seed), sample):
                 return False
     return True
+
+
+def choose_length(size: int, is_safe: Callable[[int], bool]) -> int:
+    """Returns the length to which all batches are filled, or 1 if it is not safe.
+
+    It is `size`, halved while the test raises, as for lack of memory. It never changes, so no sum mixes two lengths.
+    """
+    while size > 1:
+        with contextlib.suppress(Exception):
+            return size if is_safe(size) else 1
+        size //= 2
+    return 1
 
 
 def rounding_of(model: nn.Module) -> float:

@@ -28,8 +28,8 @@ class ClippedMeans(ClippedSum):
         trial: one row of each person. The model is tested on these, so that no person decides a test by having many rows.
     """
 
-    def __init__(self, model: nn.Module, losses: Losses, trial: Batches, person_batches: PersonBatches, is_alone: bool = False):
-        super().__init__(model, losses, trial, len(person_batches.persons), is_alone)
+    def __init__(self, model: nn.Module, losses: Losses, trial: Batches, person_batches: PersonBatches, is_alone: bool, size: int):
+        super().__init__(model, losses, trial, len(person_batches.persons), is_alone, size)
         self._person_batches = person_batches
 
     def add(self, records: numpy.ndarray, size: int, groups: Sequence[int], limits: Sequence[float], totals: Sequence[Tensor]) -> int:
@@ -38,16 +38,17 @@ class ClippedMeans(ClippedSum):
         size = min(size, self._most)
         counts = self._person_batches.persons.counts_of(records)
         is_folded = (counts <= min(size, MAX_FOLDED_ROWS)) & (size > 1)
-        # Also a batch of one person is folded. Otherwise, a person's rounding would depend on who else was sampled.
+        # Also a batch of one person is folded and filled. Otherwise, a person's rounding would depend on who else was sampled.
         pending = [part for count in numpy.unique(counts[is_folded]) for part in in_parts(records[counts == count], size // count)]
         alone = records[~is_folded].tolist()
         within = 0
 
         def together(part: numpy.ndarray) -> tuple[numpy.ndarray, Tensor, list[tuple[int, Tensor]]]:
-            return part, *self._clip_settled(self._folded_means(part), len(part), groups, limits)
+            filled = numpy.resize(part, size // self._person_batches.persons.counts_of(part)[0])
+            return part, *self._clip_settled(self._folded_means(filled), len(filled), len(part), groups, limits)
 
         def apart(part: numpy.ndarray) -> tuple[Tensor, list[tuple[int, Tensor]]]:
-            norms, sums = self._clip_settled(self._mean_alone(part, size), 1, groups, limits)
+            norms, sums = self._clip_settled(self._mean_alone(part, size), 1, 1, groups, limits)
             if judged(norms, limits)[1].any():
                 raise NotFinite()
             return norms, sums

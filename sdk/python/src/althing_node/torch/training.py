@@ -30,6 +30,7 @@ from .digests import record_hashes, state_bytes_of
 from .evaluation import Evaluation, Metric
 from .fine_tuning import learning_rate_factors
 from .independence import RecordsMix
+from .kernels import make_repeatable
 from .loaders import build_loader, require_dataset, require_evaluation_records, require_sampler
 from .loop_guard import LoopGuard
 from .persons import ClippedMeans
@@ -96,7 +97,8 @@ def train(
         metrics: more metrics by name, for jobs that list them in `training.metrics`. `metric(model, batch)` is given a
             batch of one item and returns its value. Several values, or those of a person's items, are averaged.
         batch: the number of records to process together, unless the job sets it. Larger batches use more memory.
-            With 1, records cannot influence each other through the batch, whatever the model does.
+            Private steps fill every batch to this size, up to 64, and on a GPU compute records one by one. With 1,
+            records cannot influence each other through the batch, whatever the model does.
         collate: turns a list of items into a batch, like a `DataLoader`'s `collate_fn`.
         pretrained: the modules with pretrained weights, such as `[model.layer4]`. Jobs that leave the learning rate
             open take smaller steps in them. LoRA adapters and Hugging Face models are recognized without it.
@@ -229,9 +231,9 @@ class TorchModel:
         initial = ModelState(model, self._parameters)
         try:
             if self._person_batches is None:
-                self._clipped = ClippedSum(model, losses, trial, count, has_crops)
+                self._clipped = ClippedSum(model, losses, trial, count, has_crops, batch)
             else:
-                self._clipped = ClippedMeans(model, losses, trial, self._person_batches, has_crops)
+                self._clipped = ClippedMeans(model, losses, trial, self._person_batches, has_crops, batch)
             written = self._clipped.written
         except RecordsMix as error:
             self.unclipped = f"{error}"
@@ -242,7 +244,7 @@ class TorchModel:
             with torch.no_grad():
                 computable(count, 1, lambda part: one_loss_each(losses, model, trial.of(part.repeat(2)), 2))
         test_trial = self._test_batches if persons is None else self._test_batches.subset(persons.first_rows)
-        self._evaluation = Evaluation(model, losses, correct, test_trial, count, written, self.unclipped is not None, has_crops)
+        self._evaluation = Evaluation(model, losses, correct, test_trial, count, written, self.unclipped is not None, batch)
         self.score_kind = self._evaluation.score_kind
         initial.restore()
         self._set_mode(training=True)
@@ -299,6 +301,15 @@ class TorchModel:
             state.restore()
             self._local.is_trained = was_trained
 
+    @contextlib.contextmanager
+    def one_by_one(self) -> Iterator[None]:
+        """Inside, batches are not filled, because the caller never asks for two records at once."""
+        batch, self._batch = self._batch, 1
+        try:
+            yield
+        finally:
+            self._batch = batch
+
     def steady(self, on: bool) -> None:
         self._is_steady = on
         self._batches_of.steady(on)
@@ -317,17 +328,19 @@ class TorchModel:
             raise RecordsMix(self.unclipped)
         self._set_mode(training=not self._is_steady)
         totals = self._sums.zeros()
-        within = self._clipped.add(records, self._batch, groups, limits, totals)
+        with make_repeatable(self._model):
+            within = self._clipped.add(records, self._batch, groups, limits, totals)
         return self._total(), within
 
     def gradient_sum(self, records: numpy.ndarray) -> numpy.ndarray:
         self._set_mode(training=not self._is_steady)
         self._local.is_trained = True
         totals = self._sums.zeros()
-        for gradients in self._gradients(records, self._batch):
-            for total, gradient in zip(totals, gradients):
-                if gradient is not None:
-                    total += gradient.to(total.device)
+        with make_repeatable(self._model):
+            for gradients in self._gradients(records, self._batch):
+                for total, gradient in zip(totals, gradients):
+                    if gradient is not None:
+                        total += gradient.to(total.device)
         return self._total()
 
     def _total(self) -> numpy.ndarray:
@@ -354,7 +367,7 @@ class TorchModel:
     def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float]:
         self._set_mode(training=False)
         if bound == math.inf:
-            return self._evaluation.sum_uncapped(records, self._batch, self._test_person_batches)
+            return self._evaluation.sum_uncapped(records, self._test_person_batches)
         if self._test_person_batches is None:
             return self._evaluation.sums(records, bound, self._batch)
         return self._evaluation.means(self._test_person_batches, records, bound, self._batch)
@@ -463,7 +476,11 @@ class _Sums:
         return exact
 
     def rounded(self) -> numpy.ndarray:
-        """As float32, one vector in the same memory."""
+        """As one float32 vector, which on the CPU is in the same memory."""
+        whole = self._totals[0]._base
+        if whole is not None and whole.is_cuda:
+            # PyTorch reuses pinned memory, and copies to it many times as fast.
+            return torch.empty(len(whole), dtype=torch.float32, pin_memory=True).copy_(whole.float()).numpy()
         exact = self.exact()
         values = exact.view(numpy.float32)[: len(exact)]
         for at in range(0, len(exact), AT_ONCE):

@@ -11,7 +11,8 @@ from torch.nn import functional
 from torch.overrides import TorchFunctionMode
 from torch.utils._pytree import tree_flatten, tree_unflatten
 
-from .gradients import Gradients, Outer, Rows, Whole, is_zero
+from .gradients import Gradients, Outer, Rows, Whole, is_zero, written_if_small
+from .kernels import set_precision
 from .sequences import attend, recur
 
 try:
@@ -295,7 +296,7 @@ class WatchedPass(TorchFunctionMode):
         def gradients(returned: Tensor) -> Found:
             places = returned.flatten(2)
             if weight in self._wanted:
-                padded = functional.pad(inputs, _around(padding, kernel, dilations))
+                padded = functional.pad(inputs.to(returned.dtype), _around(padding, kernel, dilations))
                 windows = _windows(padded, kernel, strides, dilations, returned.shape[2:])
                 yield weight, None, self._of_windows(places, windows, groups)
             if bias is not None and bias in self._wanted:
@@ -329,7 +330,7 @@ class WatchedPass(TorchFunctionMode):
                 # What a convolution does to its inputs, this one does to its gradients.
                 padded = functional.pad(returned, _around(padding, kernel, dilations))
                 windows = _windows(padded, kernel, strides, dilations, inputs.shape[2:])
-                yield weight, None, self._of_windows(inputs.flatten(2), windows, groups)
+                yield weight, None, self._of_windows(inputs.to(returned.dtype).flatten(2), windows, groups)
             if bias is not None and bias in self._wanted:
                 yield bias, None, Whole(self._over_steps(returned.flatten(2).sum(2), 1))
 
@@ -339,9 +340,11 @@ class WatchedPass(TorchFunctionMode):
         """Sums over places: [rows, channels, places] times [rows, values of a window, places], group by group."""
         if groups == 1:
             left, right = places.transpose(1, 2), windows.transpose(1, 2)
-            if len(places) == self._records:
-                return Outer(left, right)
-            return Outer(self._by_record(left, 0), self._by_record(right, 0))
+            if len(places) != self._records:
+                left, right = self._by_record(left, 0), self._by_record(right, 0)
+            # The windows of all layers would not fit in memory. A written gradient is clipped as it is, however it was rounded.
+            with set_precision(places.device, as_convolutions=True):
+                return written_if_small(Outer(left, right))
         left, right = (one.view(len(one), groups, -1, one.shape[2]) for one in (places, windows))
         return Whole(self._over_steps((left @ right.transpose(2, 3)).flatten(1), 1))
 
