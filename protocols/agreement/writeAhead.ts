@@ -36,8 +36,8 @@ const writeAheadSchema = z.discriminatedUnion("kind", [
 		kept: keptSchema,
 		start: startSchema.optional(),
 	}),
-	/** A ballot in a store of format 1. It has no effect. */
-	z.object({ kind: z.literal("ballot") }),
+	/** A ballot in a store of format 1. Its start is evidence for a restored member, and has no other effect. */
+	z.object({ kind: z.literal("ballot"), start: startSchema.optional() }),
 	/** A record without a generation is the first start, certified in format 1. */
 	z.strictObject({
 		kind: z.literal("start"),

@@ -1,10 +1,11 @@
 import { expect, it } from "vitest";
 import { encodeCanonical } from "#crypto/encoding/cbor.ts";
-import { MAX_SPEC_BYTES, signResponse } from "#protocols/agreement/messages.ts";
+import { MAX_SPEC_BYTES, signResponse, startHash } from "#protocols/agreement/messages.ts";
 import { encodeWriteAhead } from "#protocols/agreement/writeAhead.ts";
 import { EvidenceReader, pageOf, verifiedJobs } from "#protocols/recovery/evidence.ts";
 import { decodeAnswer, type Evidence, MAX_PAGE_JOBS, type Page } from "#protocols/recovery/messages.ts";
 import { AgreementSimulation } from "../agreement/agreementSimulation.ts";
+import { castBallot } from "../decision/castBallots.ts";
 import { keyFor } from "../federation/simulation.ts";
 import { federationId, signedJob } from "./signedJobs.ts";
 
@@ -33,6 +34,21 @@ it("reports a job to the seats that submitted or accepted it, and to no other", 
 	});
 	expect(reportFor(run.peer(0))).toEqual({ proposal: run.proposal, participants: [], largestSize: 1 });
 	expect(reportFor(former.peer)).toBeUndefined();
+});
+
+it("reports the acceptance in a start for which a store of format 1 has only a ballot", () => {
+	const run = new AgreementSimulation();
+	run.run();
+	const { start } = run.agreed;
+	const slot = { scope: federationId, subject: "job", instance: start.jobId, attempt: 0 };
+	const ballot = castBallot(run.keys[1]!, slot, startHash(start));
+
+	const reader = new EvidenceReader({ federationId, formers: [run.peer(2)] });
+	reader.take(start.jobId, encodeWriteAhead({ kind: "proposal", proposal: run.proposal }));
+	reader.take(start.jobId, encodeCanonical({ kind: "ballot", ballot, start } as never));
+
+	expect(reader.unreadableRecords).toBe(0);
+	expect(reader.report.get(start.jobId)).toMatchObject({ acceptance: { peer: run.peer(2) } });
 });
 
 it.each([
