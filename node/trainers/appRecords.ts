@@ -4,7 +4,7 @@ import { howToAmend } from "../../src/jobs/charterRule.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 
 export const HOW_TO_STATE_RECORDS =
-	"The operator can declare the number of records with `althing data rm DATASET` and `althing data add DATASET trainer://NAME --records COUNT`";
+	"The operator can declare the number of records with `althing data rm DATASET` and `althing data add DATASET trainer://NAME --records COUNT`, repeating its earlier options, such as `--schema`";
 
 /** The error for a stated count of records that the node counts itself. */
 export function countedByNode(): AlthingError {

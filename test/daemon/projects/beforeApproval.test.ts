@@ -76,7 +76,10 @@ describe.skipIf(!canRun)("an app that weights by batches", { timeout: TEST_MS },
 
 	it("is also refused without a stated count if its schema has a label", async () => {
 		await register(first, "net", { description: DIGITS });
-		expect((await check("net")).problems).toMatchObject([{ code: "policy.few_records" }]);
+		// Without its schema, the dataset would no longer match those of the other members.
+		expect((await check("net")).problems).toMatchObject([
+			{ code: "policy.few_records", message: expect.stringContaining("--schema") },
+		]);
 	});
 
 	it("trains a trial round that leaves no state, and then a job without a label", async () => {
