@@ -220,8 +220,8 @@ export const budgetReport = z.object({
 			/** The delta at which epsilon is stated. */
 			delta,
 			executions: count,
-			/** The total duration of all executions. */
-			durationMs: z.number().nonnegative(),
+			/** The total duration of all executions. It depends on the records, so only the data's owner gets it. */
+			durationMs: z.number().nonnegative().optional(),
 			/** Utility metrics of the latest execution. */
 			metrics: z.record(z.string(), z.unknown()),
 		}),

@@ -273,7 +273,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		charges{ at job round mechanism partition unit sitesPerPerson state analyst deliveries epsilonAfter } }`,
 	"budget.tree": `accounts{ ${ACCOUNT} } notes`,
 	"budget.report": `rows{ dataset job spender purpose mechanism partition unit charges released held refunded firstAt
-			lastAt ${COST} method executions durationMs *metrics }
+			lastAt ${COST} method executions -durationMs *metrics }
 		totals{ dataset unit epsilonSpent method epsilonPlanned delta }`,
 	"budget.clock": "clock trusted jumped",
 	"privacy.plan": `phases{ name rounds noiseMultiplier sigma epsilonAlone } ${COST} loss`,

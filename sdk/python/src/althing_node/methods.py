@@ -1607,6 +1607,7 @@ class JobStatusResult(TypedDict):
     now: NotRequired[JobStatusResultNow]
     brokenLinks: NotRequired[List[NodeStatusBrokenLinks]]
     held: NotRequired[JobDetailHeld]
+    earlierVersion: NotRequired[str]
 
 
 class JobRoundsResult(TypedDict):
@@ -1987,6 +1988,7 @@ class ModelDetail(TypedDict):
     signature: NotRequired[FederationSignature]
     formats: List[Literal["onnx", "tfjs", "safetensors", "xgboost"]]
     qualityWarnings: NotRequired[List[str]]
+    versionWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
     personal: NotRequired[ModelDetailPersonal]
 
@@ -2015,6 +2017,7 @@ class ModelExportResult(TypedDict):
     files: List[ModelFile]
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
+    versionWarning: NotRequired[str]
 
 
 class ModelPredictResultInputGaps(TypedDict):
@@ -2037,6 +2040,7 @@ class ModelPredictResult(TypedDict):
     warning: NotRequired[str]
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
+    versionWarning: NotRequired[str]
 
 
 class ModelEvaluateBy21(TypedDict):
@@ -2246,6 +2250,7 @@ class ModelEvaluateResultComparison(TypedDict):
 class ModelWarnings(TypedDict):
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
+    versionWarning: NotRequired[str]
 
 
 class ModelEvaluateResult(TypedDict):
@@ -2264,6 +2269,7 @@ class ModelEvaluateResult(TypedDict):
     comparison: NotRequired[ModelEvaluateResultComparison]
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
+    versionWarning: NotRequired[str]
     against: NotRequired[ModelWarnings]
 
 
@@ -2299,6 +2305,7 @@ class ModelValidateResult(TypedDict):
     notes: List[str]
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
+    versionWarning: NotRequired[str]
     against: NotRequired[ModelWarnings]
     report: NotRequired[JobReportResult]
 
@@ -3223,7 +3230,7 @@ class BudgetReportRows(TypedDict):
     method: str
     delta: float
     executions: int
-    durationMs: float
+    durationMs: NotRequired[float]
     metrics: dict[str, Any]
 
 
@@ -3878,6 +3885,7 @@ class UploadValidateResult(TypedDict):
     notes: List[str]
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
+    versionWarning: NotRequired[str]
     against: NotRequired[ModelWarnings]
     report: NotRequired[JobReportResult]
 
@@ -3889,6 +3897,7 @@ class UploadPredictResult(TypedDict):
     warnings: List[SubmittedJobCannotRun]
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
+    versionWarning: NotRequired[str]
 
 
 class TokenView(TypedDict):
