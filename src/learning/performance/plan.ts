@@ -42,6 +42,8 @@ export interface ClassificationPlan extends Sampling {
 export interface RegressionPlan extends Sampling {
 	readonly task: "regression";
 	readonly curve: Edges;
+	/** Leaves out R² and the mean errors. Their intervals sum fourth powers, which reveal an outlier's error. */
+	readonly isCalibrationOnly?: boolean;
 }
 
 export interface ConcordanceBins {

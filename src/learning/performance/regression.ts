@@ -12,9 +12,9 @@ export const MIN_RELATIVE_SPREAD = 1e-9;
 const NORMAL_KURTOSIS = 3;
 const TAIL_FACTOR = 2;
 
-export function* measureRegression({ curve }: RegressionPlan): Statistic<Performance> {
+export function* measureRegression({ curve, isCalibrationOnly }: RegressionPlan): Statistic<Performance> {
 	const [measures, calibration] = yield* combineStatistics([
-		measureRegressionErrors(),
+		measureRegressionErrors(isCalibrationOnly),
 		estimateCalibrationCurve(curve, 0, (row) => row.outcome, toMeanOfSeveral),
 	]);
 	return { measures, calibration };
@@ -25,7 +25,7 @@ function toMeanOfSeveral(ratio: Ratio | undefined): Estimate | undefined {
 	return ratio && ratio.denominator > 1 ? toMean(ratio) : undefined;
 }
 
-export function* measureRegressionErrors(): Statistic<Measures> {
+export function* measureRegressionErrors(isCalibrationOnly = false): Statistic<Measures> {
 	const [weight = 0, predictedSum = 0, observedSum = 0] = yield* sumRows(3, (sums, row) => {
 		sums[0]! += row.weight;
 		sums[1]! += row.weight * row.predictions[0]!;
@@ -42,13 +42,16 @@ export function* measureRegressionErrors(): Statistic<Measures> {
 		addToMean(sums, 0, prediction, own);
 		addToMean(sums, 1, outcome, own);
 		addToMean(sums, 2, error, own);
-		addToMean(sums, 3, Math.abs(error), own);
-		addToMean(sums, 4, error * error, own);
-		// The last two are the share of the variance that is not explained, and the least-squares slope.
-		sums[10]! += own * error * error;
-		sums[11]! += own * y * y;
+		// The last ratio is the least-squares slope.
 		sums[12]! += own * x * y;
 		sums[13]! += own * x * x;
+		if (isCalibrationOnly) return;
+
+		addToMean(sums, 3, Math.abs(error), own);
+		addToMean(sums, 4, error * error, own);
+		// The share of the variance that is not explained.
+		sums[10]! += own * error * error;
+		sums[11]! += own * y * y;
 	});
 	const [predicted, observed, bias, absolute, squared, unexplained, slope] = ratios;
 	const varies = (ratio: Ratio | undefined, mean: number): ratio is Ratio =>
@@ -59,8 +62,8 @@ export function* measureRegressionErrors(): Statistic<Measures> {
 		calibrationSlope: varies(slope, predictedMean) ? toMean(slope) : undefined,
 		meanPredicted: toMean(predicted),
 		meanObserved: toMean(observed),
-		meanAbsoluteError: buildLogInterval(absolute!),
-		rootMeanSquaredError: takeRoot(allowForTail(squared!, squared!)),
+		meanAbsoluteError: absolute && buildLogInterval(absolute),
+		rootMeanSquaredError: squared && takeRoot(allowForTail(squared, squared)),
 	};
 }
 

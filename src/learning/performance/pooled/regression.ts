@@ -9,7 +9,7 @@ import { measurePerformance } from "../index.ts";
 import { CURVE_GROUPS } from "../localPlan.ts";
 import type { ScoredRows } from "../localRows.ts";
 import type { Pass } from "../passes.ts";
-import type { Edges } from "../plan.ts";
+import type { Edges, RegressionPlan } from "../plan.ts";
 import type { CountedPerformance, Estimate } from "../report.ts";
 import type { Census } from "./census.ts";
 import { ONE_CLASS, sumCounts } from "./counts.ts";
@@ -79,21 +79,21 @@ export function* measurePooledRegression(census: Census): PooledSteps<PooledPerf
 
 	return yield* measureSets(census, function* ({ part, select }) {
 		const { curve } = part ? plan.parts[part.index]! : plan.all;
-		return noteWithheld(yield* measureScaled(census.all.records, curve, scale, select), {});
+		return noteWithheld(yield* measureScaled(census.all.records, { curve }, scale, select), {});
 	});
 }
 
 /** @param scale its unit must be at least the root mean square of the distances from its center */
 export function* measureScaled(
 	records: number,
-	curve: Edges,
+	{ curve, ...options }: Pick<RegressionPlan, "curve" | "isCalibrationOnly">,
 	scale: Scale,
 	select: View = (rows) => rows,
 ): PooledSteps<CountedPerformance> {
 	const scaled = curve.map((edge) => applyScale(edge, scale));
 	const view: View = (rows) => scaleRows(select(rows), scale, curve, scaled);
 	const measured = yield* answerPasses(
-		measurePerformance({ task: "regression", curve: scaled }),
+		measurePerformance({ task: "regression", curve: scaled, ...options }),
 		(pass, number) =>
 			number === LAST_PASS
 				? sumFourthPowers(pass, view, records)

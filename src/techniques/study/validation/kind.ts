@@ -61,7 +61,7 @@ function reveals(spec: ValidationSpec, setting: StudySetting): string[] {
 					"the mean of the organizations' log baseline hazards at the horizon, the groups' sums of weights that undo censoring, and sums of products of each record's numbers of comparable and correctly ordered pairs",
 				]
 			: [
-					"the sums of each record's or person's squared influence on each measure; in a logistic model, each merged group's sum of the predicted log odds; and in a linear model, the sums of the absolute residuals and of their fourth powers, which can reveal an outlier's residual",
+					"the sums of each record's or person's squared influence on each measure that has an interval, and in a logistic model each merged group's sum of the predicted log odds",
 				]),
 		...(spec.crossValidation === false
 			? []

@@ -46,7 +46,7 @@ export function* performanceOf(scoring: Scoring, isPooled: boolean): Steps<Exact
 	const local = (table: StudyTable) =>
 		Float64Array.of(table.rows, table.unitStarts.length - 1, sumOf(classesOf(scoring).of(table)));
 	const [records = 0, units = 0, events = 0] = yield { name: "scored", length: 3, span: "counts", local };
-	const [score = UNIT, outcome] = yield* measure(scoring, records);
+	const [score = UNIT, outcome, residual] = yield* measure(scoring, records);
 	const scored: Scored = { ...scoring, records, hasRepeats: units < records, isPooled, score };
 
 	// The pooled statistics of survival would reveal single records' times, so a Cox model has its own.
@@ -57,24 +57,35 @@ export function* performanceOf(scoring: Scoring, isPooled: boolean): Steps<Exact
 	return {
 		records,
 		...(setting.hasPersons && { persons: units }),
-		...(type !== "gaussian" && { events }),
+		...(outcome && residual ? measureErrors(outcome, residual) : { events }),
 		calibration: [],
 		...Object.assign({}, ...parts),
 	};
 }
 
-/** Returns the moments of the scores, and for a linear model also of the outcomes. */
+/** Returns the moments of the scores, and for a linear model also of the outcomes and the residuals. */
 function measure({ type, design, setting }: Scoring, count: number): Steps<ExactSum, Moments[]> {
 	const score = (table: StudyTable) => table.values("score");
 	const outcome = (table: StudyTable) => table.values("outcome");
+	const residual = (table: StudyTable) => outcome(table).map((value, row) => value - score(table)[row]!);
 	// The bounds only set the scale of the first sum.
 	const [low, high] = type === "gaussian" ? design.response.bounds : [-16, 16];
-	const samples = (type === "gaussian" ? [score, outcome] : [score]).map((values) => ({
+	const samples = (type === "gaussian" ? [score, outcome, residual] : [score]).map((values) => ({
 		count,
-		bounds: [low, high] as const,
+		bounds: values === residual ? ([low - high, high - low] as const) : ([low, high] as const),
 		values,
 	}));
 	return momentsOf(samples, setting.organizations.length, MAX_MOMENT_SUMS);
+}
+
+/** These have no intervals, which would need sums of fourth powers and so reveal an outlier's residual. */
+function measureErrors(outcome: Moments, { mean, spread }: Moments): Partial<Performance> {
+	const meanSquare = mean * mean + spread * spread;
+	const withoutInterval = (estimate: number) => ({ estimate, lower: null, upper: null });
+	return {
+		rSquared: withoutInterval(1 - meanSquare / (outcome.spread * outcome.spread)),
+		rmse: withoutInterval(Math.sqrt(meanSquare)),
+	};
 }
 
 function* calibrate(scored: Scored): Measures {

@@ -63,7 +63,11 @@ export function* measurePredictions(
 
 function measureLinear({ records, score }: Scored, curve: Edges, outcome: Moments): PooledSteps<Report> {
 	const reach = Math.max(outcome.spread, score.spread + Math.abs(score.mean - outcome.mean));
-	return measureScaled(records, curve, { center: outcome.mean, unit: roundUpToPowerOfTwo(reach) });
+	return measureScaled(
+		records,
+		{ curve, isCalibrationOnly: true },
+		{ center: outcome.mean, unit: roundUpToPowerOfTwo(reach) },
+	);
 }
 
 function* measureLogistic(
@@ -114,8 +118,6 @@ function selectMeasures({ measures }: Report, { type }: Scored): Partial<Perform
 	const isRisk = type === "binomial" && meanPredicted !== undefined;
 	const all = {
 		auc: toEstimate(measures.auc),
-		rSquared: toEstimate(measures.r2),
-		rmse: toEstimate(measures.rootMeanSquaredError),
 		slope: toEstimate(measures.calibrationSlope),
 		intercept: toEstimate(measures.calibrationIntercept),
 		observedOverExpected: isRisk ? toEstimate(meanObserved, meanPredicted.value) : undefined,

@@ -66,6 +66,13 @@ describe.each([
 	});
 });
 
+test("a linear model's R² and RMSE have no intervals", () => {
+	const { apparent } = run({ ...CASES.linear!, crossValidation: false });
+	for (const measure of [apparent.rSquared, apparent.rmse])
+		expect(measure).toEqual({ estimate: expect.any(Number), lower: null, upper: null });
+	expect(apparent.slope!.lower).toBeLessThan(1);
+});
+
 test("the curves hold the records in the order of their predictions", () => {
 	const { apparent } = run({ formula: "death ~ nodes", crossValidation: false });
 	const [nodes, death] = [numbers("nodes"), numbers("death")];
