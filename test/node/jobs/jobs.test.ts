@@ -219,7 +219,7 @@ const REMOVED = [
 	{
 		option: "robustness.mode strict",
 		keys: { robustness: { mode: "strict", attackers: 1, clientMomentum: 0 } },
-		instead: "Use reputation",
+		instead: "Use robustness: {mode: reputation}",
 	},
 	{
 		option: "compression.sketch",

@@ -71,6 +71,8 @@ export async function judge(
 		members?: readonly [number, number?];
 		policy?: Partial<JobPolicy>;
 		rows?: number | undefined;
+		/** The number of records that the operator has stated for an app. */
+		appRecords?: number;
 		limit?: number;
 		messageBytes?: number;
 		classes?: string[];
@@ -114,7 +116,7 @@ export async function judge(
 			};
 			if (rows === undefined) return undefined;
 			const sizes = { trainingRows: rows, heldOutRows: rows / 4 };
-			return { ...sizes, exactSizes: sizes, description };
+			return { ...sizes, exactSizes: sizes, description, countAppRecords: () => overrides.appRecords };
 		},
 		jobId: "job-1",
 		exactResults: () => overrides.exactResults ?? 0,

@@ -24,16 +24,17 @@ describe("an organization's answer to a proposed job", () => {
 		});
 	});
 
-	it("does not take a Flower app's uncounted records for too few", async () => {
+	it("holds a Flower app to the minimum by its stated number of records", async () => {
 		const { description } = flowerJob().data;
 		const flower = flowerJob({ data: { set: "digits-8x8", description } });
 		const rules = {
 			privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
 			dataRequirements: { minimumRecords: 10 },
 		};
-		expect(await judge({ spec: flower, description, rules, rows: 0 })).not.toMatchObject({
-			decision: "refuse",
-		});
+		const app = { spec: flower, description, rules, rows: 0 };
+		expect(await judge({ ...app, appRecords: 10 })).not.toMatchObject({ decision: "refuse" });
+		expect(await judge({ ...app, appRecords: 9 })).toMatchObject({ code: "policy.few_records" });
+		expect(await judge(app)).toMatchObject({ code: "policy.few_records" });
 		expect(await judge({ rules, rows: 0 })).toMatchObject({ code: "policy.few_records" });
 	});
 
