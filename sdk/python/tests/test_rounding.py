@@ -13,6 +13,7 @@ from test_clipping import Module, classes
 
 try:
     import torch
+    from althing_node.torch.batches import Batches
     from althing_node.torch.training import TorchModel
     from torch import nn
     from torch.utils.data import TensorDataset
@@ -193,21 +194,25 @@ class TestRounding(unittest.TestCase):
         with torch.autocast("cpu", torch.bfloat16, cache_enabled=False):
             self.assert_others_unchanged(TorchModel(nn.Linear(4, 2), generate_records(), classes, batch=BATCH))
 
-    def test_gradients_that_differ_by_chance_stay_in_batches(self):
-        def shake(gradient):
-            return gradient * (1 + 1e-3 * torch.from_numpy(chance.normal(size=gradient.shape)).float())
+    def test_records_share_no_batch_on_a_gpu_unless_losses_have_no_bound(self):
+        def counted(model, batch):
+            lengths.add(len(batch[1]))
+            return classes(model, batch)
 
-        def forward(model, values):
-            hidden = model.body(values)
-            if hidden.requires_grad:
-                hidden.register_hook(shake)
-            return model.head(hidden)
+        def build_batches(records, collate, device):
+            batches = Batches(records, collate, device)
+            batches.max_length = Batches(records, collate, torch.device("cuda")).max_length
+            return batches
 
-        chance = numpy.random.default_rng(0)
-        model = Module(forward, body=nn.Linear(4, 8), head=nn.Linear(8, 2))
-        # Only on a GPU does this test allow for chance.
-        with mock.patch("althing_node.torch.clipping.ClippedSum._is_independent", return_value=True):
-            self.assert_batched(TorchModel(model, generate_records(), classes))
+        lengths = set()
+        with mock.patch("althing_node.torch.training.Batches", build_batches):
+            trainer = TorchModel(build_model(), generate_records(), counted, batch=BATCH)
+        self.assertRegex(str(self.caught[0].message), "GPU.*one by one")
+        lengths.clear()
+        self.assert_others_unchanged(trainer)
+        self.assertEqual(lengths, {1})
+        trainer.evaluate(numpy.arange(BATCH), numpy.inf)
+        self.assertEqual(lengths, {1, BATCH})
 
     def test_a_grouped_convolution_under_autocast_needs_no_copies(self):
         def forward(model, values):

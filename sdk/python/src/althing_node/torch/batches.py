@@ -23,9 +23,7 @@ T = TypeVar("T")
 # In place of an index: a repeated record that only fills its batch, and must not be counted.
 FILLER = -1
 # A CPU gains little from longer batches, and pays for each filler.
-MAX_LENGTH_ON_CPU = 64
-# No GPU has yet shown that filled batches keep a record from changing the others' rounding.
-MAX_LENGTH = 1
+MAX_LENGTH = 64
 
 
 class Batches:
@@ -43,7 +41,8 @@ class Batches:
         # No item by item where one look takes all.
         self._is_whole = type(records) is TensorDataset and collate is None
         self.may_pad = collate is not None
-        self.max_length = MAX_LENGTH_ON_CPU if device.type == "cpu" else MAX_LENGTH
+        # A GPU's rounding can also depend on a record's place, and filled batches have not been verified against that.
+        self.max_length = MAX_LENGTH if device.type == "cpu" else 1
         """The length up to which batches are filled."""
         self._is_steady = False
         self._held: HeldGenerators | None = None

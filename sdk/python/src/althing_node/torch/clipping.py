@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import functools
 import warnings
 from typing import Any, Callable, Iterator, Sequence
 
@@ -12,10 +11,10 @@ import torch
 from torch import Tensor, nn
 
 from ..isolation import NotFinite, computable, unless_exit
-from .batches import FILLER, MAX_LENGTH_ON_CPU, Batches, drawn_from
+from .batches import FILLER, MAX_LENGTH, Batches, drawn_from
 from .gradients import Gradients, Sum, Whole, precise, settle
 from .independence import REPEATED, ROUNDING, SEED, RecordsMix, choose_length, clearly_mixes, is_independent, is_independent_in_samples, off_zero, rounding_of
-from .kernels import make_repeatable, set_precision
+from .kernels import make_repeatable, multiply_precisely
 from .state import ModelState, is_dense, same
 from .watching import NotSeparable, Places, WatchedPass
 
@@ -58,7 +57,7 @@ class ClippedSum:
         Exception: the error from the dataset, the model or `losses`, if it fails for every tested record.
     """
 
-    def __init__(self, model: nn.Module, losses: Losses, batches: Batches, records: int, is_alone: bool = False, size: int = MAX_LENGTH_ON_CPU):
+    def __init__(self, model: nn.Module, losses: Losses, batches: Batches, records: int, is_alone: bool = False, size: int = MAX_LENGTH):
         self._model, self._losses, self._batches = model, losses, batches
         self._parameters = [one for one in model.parameters() if one.requires_grad]
         self._places = Places()
@@ -78,6 +77,8 @@ class ClippedSum:
                 _refuse_by_majority(self._mixing_in(batches.fitting(group)) for group in groups)
                 if self._most > 1:
                     self._find_out(tried[:TRIED], records)
+                elif size > 1:
+                    warnings.warn("On a GPU, DP-SGD processes records one by one, which is slow. In a batch, they could change each other's rounding.", stacklevel=2)
 
     def add(self, records: numpy.ndarray, size: int, groups: Sequence[int], limits: Sequence[float], totals: Sequence[Tensor]) -> int:
         """Adds the records' clipped gradients to `totals`.
@@ -135,15 +136,14 @@ class ClippedSum:
         if not (norms <= MAX_NORM).all():
             return norms, []
         factors = (torch.tensor(limits, dtype=torch.float64)[:, None] / norms[0].clamp_min(1e-30)).clamp_max(1)
-        # Each copy to a GPU would wait for the sum before it.
-        copy_factors = functools.cache(nn.functional.pad(factors, (0, records - counted)).to)
+        factors = nn.functional.pad(factors, (0, records - counted))
         sums = []
         # The norms are known, so coarser products could now carry a record beyond its limit.
-        with set_precision(self._parameters[0].device):
+        with multiply_precisely(self._parameters[0].device):
             for place in list(found):
                 _, summed = found.pop(place)
                 parameter = self._parameters[place]
-                added = summed(copy_factors(parameter.device, torch.promote_types(parameter.dtype, torch.float32))[groups[place]])
+                added = summed(factors[groups[place]].to(parameter.device, torch.promote_types(parameter.dtype, torch.float32)))
                 sums.append((place, added.view(parameter.shape)))
         if sums and not torch.stack([added.sum() for _, added in sums]).isfinite().all():
             raise NotFinite()
@@ -292,7 +292,7 @@ class ClippedSum:
             with self._in_mode(training=True):
                 is_separate = (
                     is_separate
-                    and self._is_independent(items)
+                    and is_independent(self._losses_and_norms, self._batches, items)
                     and (not self._is_steady(items) or self._is_right(items))
                     and is_independent_in_samples(self._plain_losses, self._batches, records)
                 )
@@ -303,12 +303,6 @@ class ClippedSum:
             self._go_alone()
         elif self._units:
             self._tell_of_copies()
-
-    def _is_independent(self, items: list[Any]) -> bool:
-        if self._parameters[0].is_cuda:
-            # Some backward kernels add in a different order each time, so only the losses repeat closely.
-            return is_independent(self._plain_losses, self._batches, items) and is_independent(self._losses_and_norms, self._batches, items, ROUNDING)
-        return is_independent(self._losses_and_norms, self._batches, items)
 
     def _choose_length(self, items: list[Any], is_steady: bool) -> bool:
         """Finds the length that fits in memory, and returns whether a record's place or padding leaves its rounding the same."""
@@ -322,10 +316,9 @@ class ClippedSum:
             if not is_steady:
                 return True
             with self._in_mode(training=False):
-                together, again = (self._sum_directions([mixed], counted) for _ in range(2))
+                together = self._sum_directions([mixed], counted)
                 apart = self._sum_directions([[item] * length for item in items[:length]], repeats)
-            # What differs between two runs of the same batch is chance, and no record's influence.
-            return bool((together - apart).norm() <= REPEATED * length**0.5 + 2 * (together - again).norm())
+            return bool((together - apart).norm() <= REPEATED * length**0.5)
 
         self._most = choose_length(self._most, is_safe)
         return self._most > 1

@@ -10,7 +10,7 @@ from torch import Tensor, nn
 
 from ..isolation import computable
 from ..uncapped import EvaluationSums
-from .batches import FILLER, Batches, PersonBatches
+from .batches import FILLER, MAX_LENGTH, Batches, PersonBatches
 from .clipping import TRIED, Losses, one_loss_each
 from .independence import REPEATED, choose_length, differing, is_independent, is_independent_in_samples, off_zero, rounding_of
 from .state import ModelState
@@ -65,7 +65,8 @@ class Evaluation:
             """What `correct` measures, as in the node's scoreKind.ts."""
             if tried and not needs_batches and size > 1:
                 with off_zero([one for one in model.parameters() if one.requires_grad]):
-                    self._most = self._choose_length(batches.items(tried), records, min(size, batches.max_length), ModelState(model, written))
+                    self._most = self._choose_length(batches.items(tried), records, min(size, MAX_LENGTH), ModelState(model, written))
+        self._most_bounded = min(self._most, batches.max_length) if self._fills else self._most
 
     def sums(self, records: numpy.ndarray, bound: float, size: int) -> tuple[float, float]:
         """Sums of the losses, each in [0, bound], and of the shares of correct answers. A failing record adds zero to both."""
@@ -76,7 +77,7 @@ class Evaluation:
             return self._figures(batch, len(numbers), state)[:, numbers != FILLER]
 
         with torch.no_grad():
-            for losses, shares in self._batches.map(records, min(size, self._most), measure, fills=self._fills):
+            for losses, shares in self._batches.map(records, min(size, self._most_bounded), measure, fills=self._fills):
                 loss += losses.nan_to_num(bound).clamp(0, bound).sum().item()
                 correct += shares.sum().item()
         return loss, correct
@@ -111,7 +112,7 @@ class Evaluation:
             return [torch.stack([losses.nan_to_num(bound).clamp(0, bound), shares]) @ batches.shares_of(rows[rows != FILLER], losses)]
 
         with torch.no_grad():
-            parts = [sums for sums, in batches.map(persons, min(size, self._most), weighted, self._fills) if sums is not None]
+            parts = [sums for sums, in batches.map(persons, min(size, self._most_bounded), weighted, self._fills) if sums is not None]
         loss, correct = sum(parts, torch.zeros(2, dtype=torch.float64)).tolist()
         return loss, correct
 

@@ -17,10 +17,8 @@ from torch import Tensor
 Sum = Callable[[Tensor], Tensor]
 """From a factor for each record to the sum of their gradients, in the parameter's order."""
 
-# Values that are converted to double precision at once: what fits a CPU's cache, and what keeps a GPU busy.
-AT_ONCE, AT_ONCE_ON_GPU = 2**20, 2**26
-# Values whose norm is taken in float32. In any order, it errs by less than a quarter of the node's margin of 2^-16.
-BLOCK = 64
+# Values that are converted to double precision at once.
+AT_ONCE = 2**20
 # A gradient is a sum of terms, one for each step. Its norm counts as at least this share of their summed norms: huge terms
 # that cancel each other would otherwise enter the float32 sum unscaled, and round away the other records.
 MIN_NORM_SHARE = 2.0**-8
@@ -68,17 +66,13 @@ def settle(parts: Sequence[Gradients]) -> tuple[Tensor, Sum]:
         whole = [_written_out(part).flatten(1) for part in parts]
         return _of_whole(whole[0] if len(whole) == 1 else torch.stack(whole).sum(0))
     if not tables:
-        part = written_if_small(_joined(outers))
-        return _of_outer(part) if isinstance(part, Outer) else _of_whole(part.values)
+        outer = _joined(outers)
+        _, steps, rows = outer.left.shape
+        return _of_whole(_written_out(outer)) if _is_small(steps, rows, outer.right.shape[2]) else _of_outer(outer)
     table = Rows(_along_steps([one.numbers for one in tables]), _along_steps([one.values for one in tables]), tables[0].count)
     if not outers:
         return _of_whole(_written_out(table)) if table.count <= table.numbers.shape[1] else _of_rows(table)
     return _of_both(_joined(outers), table)
-
-
-def written_if_small(outer: Outer) -> Gradients:
-    _, steps, rows = outer.left.shape
-    return Whole(_written_out(outer)) if _is_small(steps, rows, outer.right.shape[2]) else outer
 
 
 def folded(part: Gradients, count: int) -> Gradients:
@@ -158,13 +152,9 @@ def _bounded(squares: Tensor, terms: Tensor, operations: int) -> Tensor:
     return torch.stack([torch.maximum(norms, MIN_NORM_SHARE * terms), norms]).square()
 
 
-def _count_at_once(values: Tensor) -> int:
-    return AT_ONCE_ON_GPU if values.is_cuda else AT_ONCE
-
-
 def _gram(values: Tensor) -> Tensor:
     """Products of each record's steps with each other, [records, steps, steps]."""
-    parts = map(_exact, values.split(max(1, _count_at_once(values) // max(1, values[0].numel()))))
+    parts = map(_exact, values.split(max(1, AT_ONCE // max(1, values[0].numel()))))
     return torch.cat([part @ part.transpose(1, 2) for part in parts])
 
 
@@ -175,11 +165,9 @@ def _ghost(products: Tensor) -> tuple[Tensor, Tensor]:
 
 def _of_whole(values: Tensor) -> tuple[Tensor, Sum]:
     # Autocast may have written them in half precision.
-    values = blocks = wide(values).reshape(len(values), -1)
+    values = wide(values).reshape(len(values), -1)
     # In float32, the norm of millions of values can come out too small by a percent.
-    if values.is_cuda and values.shape[1] % BLOCK == 0:
-        blocks = torch.linalg.vector_norm(values.unflatten(1, (BLOCK, -1)), dim=1)
-    parts = blocks.split(max(1, _count_at_once(values) // len(values)), 1)
+    parts = values.split(max(1, AT_ONCE // len(values)), 1)
     squares = torch.stack([torch.linalg.vector_norm(_exact(part), dim=1).square() for part in parts]).sum(0)
     return squares.expand(2, -1), lambda factors: factors @ values
 

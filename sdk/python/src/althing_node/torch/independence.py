@@ -67,7 +67,7 @@ def clearly_mixes(losses: Measure, batches: Batches, items: Sequence[Any]) -> bo
     return False
 
 
-def is_independent(measure: Measure, batches: Batches, items: Sequence[Any], tolerance: float = REPEATED) -> bool:
+def is_independent(measure: Measure, batches: Batches, items: Sequence[Any]) -> bool:
     """Whether the other records' measurements are unchanged when one record is replaced, with fixed random numbers.
 
     Also false if no two runs are comparable because they draw different random numbers.
@@ -88,7 +88,7 @@ def is_independent(measure: Measure, batches: Batches, items: Sequence[Any], tol
             continue
         if drawn_now != drawn:
             continue
-        if differing(_others(before, index), _others(after, index), tolerance) > 0:
+        if differing(_others(before, index), _others(after, index), REPEATED) > 0:
             return False
         # Replacing a record by its duplicate shows nothing.
         is_compared = is_compared or not same(before[:, index], after[:, index])

@@ -10,18 +10,10 @@ from torch import nn
 
 
 @contextlib.contextmanager
-def set_precision(device: torch.device, *, as_convolutions: bool = False) -> Iterator[None]:
-    """Inside, float32 products ignore the script's autocast, and its choice of TF32, which keeps only 10 bits.
-
-    Args:
-        as_convolutions: use TF32 if convolutions do.
-    """
-    cudnn = torch.backends.cudnn
+def multiply_precisely(device: torch.device) -> Iterator[None]:
+    """Inside, float32 products ignore the script's autocast and its choice of TF32, which keeps only 10 bits."""
     # PyTorch 2.9 has replaced the second setting, and refuses to read it once the first has been used.
-    if torch.__version__ >= "2.9":
-        setting = "fp32_precision", cudnn.conv.fp32_precision if as_convolutions else "ieee"
-    else:
-        setting = "allow_tf32", as_convolutions and cudnn.allow_tf32
+    setting = ("fp32_precision", "ieee") if torch.__version__ >= "2.9" else ("allow_tf32", False)
     without_autocast = torch.autocast("cuda" if device.type == "cuda" else "cpu", enabled=False)
     with _override(torch.backends.cuda.matmul, *setting), without_autocast:
         yield

@@ -11,8 +11,7 @@ from torch.nn import functional
 from torch.overrides import TorchFunctionMode
 from torch.utils._pytree import tree_flatten, tree_unflatten
 
-from .gradients import Gradients, Outer, Rows, Whole, is_zero, written_if_small
-from .kernels import set_precision
+from .gradients import Gradients, Outer, Rows, Whole, is_zero
 from .sequences import attend, recur
 
 try:
@@ -340,11 +339,9 @@ class WatchedPass(TorchFunctionMode):
         """Sums over places: [rows, channels, places] times [rows, values of a window, places], group by group."""
         if groups == 1:
             left, right = places.transpose(1, 2), windows.transpose(1, 2)
-            if len(places) != self._records:
-                left, right = self._by_record(left, 0), self._by_record(right, 0)
-            # The windows of all layers would not fit in memory. A written gradient is clipped as it is, however it was rounded.
-            with set_precision(places.device, as_convolutions=True):
-                return written_if_small(Outer(left, right))
+            if len(places) == self._records:
+                return Outer(left, right)
+            return Outer(self._by_record(left, 0), self._by_record(right, 0))
         left, right = (one.view(len(one), groups, -1, one.shape[2]) for one in (places, windows))
         return Whole(self._over_steps((left @ right.transpose(2, 3)).flatten(1), 1))
 
