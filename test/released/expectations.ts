@@ -38,8 +38,10 @@ const UNDER_WAY = [
 /** Returns a recorded answer as it is after the upgrade, which ends unfinished jobs. */
 function endUnfinished(answer: unknown): unknown {
 	return JSON.parse(JSON.stringify(answer), (_, value) => {
-		if (value?.technique === undefined || !UNFINISHED.includes(value.state)) return value;
-		const kept = Object.entries(value).filter(([key]) => !UNDER_WAY.includes(key));
+		if (!UNFINISHED.includes(value?.state)) return value;
+		// A study that never started shows the most rounds that it could take in this version.
+		const omitted = value.state === "proposed" ? [...UNDER_WAY, "rounds"] : UNDER_WAY;
+		const kept = Object.entries(value).filter(([key]) => !omitted.includes(key));
 		return { ...Object.fromEntries(kept), state: "failed" };
 	});
 }

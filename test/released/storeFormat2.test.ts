@@ -36,7 +36,8 @@ it("reports the completed job of each technique", { timeout: TEST_MS }, async ()
 	const reports = await expectReports(organizations, NORTH);
 	expect(reports.length).toBeGreaterThan(4);
 	for (const { name, html } of reports)
-		if (name.includes("vertical")) expect(html, name).toMatch(/aligned record, compared with a blank record/);
+		if (name.includes("vertical"))
+			expect(html, name).toMatch(/per record at one organization.*against a blank record/);
 });
 
 describe("all four together", { timeout: TEST_MS }, () => {

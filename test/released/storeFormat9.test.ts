@@ -1,7 +1,7 @@
 /** Data directories written by commit 50e6a5ce open whole. Their approvals, tokens and key keep working. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { KeyStatus } from "../../node/index.ts";
+import type { KeyStatus, ModelSummary } from "../../node/index.ts";
 import {
 	expectAnswers,
 	expectCompleted,
@@ -21,6 +21,15 @@ const JOBS = join(import.meta.dirname, "50e6a5ce/jobs");
 const TEST_MS = 600_000;
 
 const answers = readAnswers("50e6a5ce");
+// Eastgate was killed before it had applied round 14, so its last model is that of round 13.
+const { models } = answers.eastgate!["model ls"] as { models: ModelSummary[] };
+Object.assign(models.find(({ job }) => job === INTERRUPTED)!, {
+	id: "9eed838f8f0c-r13",
+	round: 13,
+	epsilon: 1.4473467699436227,
+	hash: "b8c0a3ca9e9e0cf8b9ff33fc5a324e712de4a6bad81a967c6e8ec8920d0795ba",
+});
+
 let organizations: ReleasedOrganizations;
 
 beforeAll(async () => {
