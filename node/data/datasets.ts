@@ -150,6 +150,7 @@ export class Datasets implements DataService {
 			store,
 			streams: this.streams,
 			registered: this.#registered,
+			current: () => this.#all(),
 			grown: this.#grown,
 			partsOf,
 			sourceOf,
@@ -662,6 +663,7 @@ export class Datasets implements DataService {
 		this.#summaries.delete(params.name);
 		this.streams.forgetTrials();
 		await this.#embeddings.prune(params.name);
+		await this.#index.dropUnregisteredCells(params.name);
 		for (const listener of this.#removalListeners) await listener(params.name, actor);
 	}
 

@@ -72,6 +72,8 @@ export interface Collection<T> {
 	/** Checks against the schema (`store.bad_record`) and stores; replaces an earlier value. */
 	put(key: string, value: T): Promise<void>;
 	delete(key: string): Promise<void>;
+	/** Rewrites the index's files without the deleted and replaced values. The journal keeps those that it has. */
+	purge(): Promise<void>;
 	/** All values in key order. */
 	list(): Promise<T[]>;
 	/** Yields keys and values in key order, optionally only for keys with a prefix. */
@@ -133,6 +135,10 @@ export class StoredCollection<T extends Encodable | object> implements Collectio
 
 	async delete(key: string): Promise<void> {
 		await this.#change(key, undefined);
+	}
+
+	purge(): Promise<void> {
+		return this.#index.purge(this.name);
 	}
 
 	async list(): Promise<T[]> {

@@ -107,6 +107,13 @@ export class SealedIndex {
 		await this.#write([{ type: "del", key: utf8(levelKey(collection, name)) }], sequence);
 	}
 
+	/** Removes a collection's deleted and replaced values from the files. */
+	purge(collection: string): Promise<void> {
+		return this.#read(() =>
+			this.#database.compact(utf8(collection + SEPARATOR), utf8(`${collection}\u0001`)),
+		);
+	}
+
 	/** Yields a collection's entries in key order, optionally only for names with a prefix. */
 	async *entries(collection: string, prefix = ""): AsyncGenerator<IndexEntry, void> {
 		for await (const entry of this.#scan(collection + SEPARATOR + prefix, `${collection}\u0001`)) {

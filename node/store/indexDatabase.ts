@@ -105,6 +105,20 @@ export class IndexDatabase {
 		});
 	}
 
+	/**
+	 * Rewrites the tables from one unused key to another. LevelDB rewrites a table of the last level only to merge another
+	 * into it, and the first pass can put its log there. The deletions of the two keys make a table that overlaps them all.
+	 */
+	async compact(from: Bytes, to: Bytes): Promise<void> {
+		for (let pass = 0; pass < 2; pass++) {
+			await this.write(
+				[from, to].map((key) => ({ type: "del", key })),
+				true,
+			);
+			await this.#inTurn(() => (this.#level as Level<Bytes, Bytes> & Compacting).compactRange(from, to));
+		}
+	}
+
 	async close(): Promise<void> {
 		this.#stopListening?.();
 		await this.#inTurn(() => this.#level.close());

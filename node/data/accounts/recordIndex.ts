@@ -33,7 +33,9 @@ export interface RecordIndexOptions {
 	readonly streams: DataStreams;
 	/** The latest registration under each name, removed or not. */
 	readonly registered: () => readonly RegisteredDataset[];
-	/** Those of them that have grown, with all their deliveries. */
+	/** The datasets that have not been removed, with all their deliveries. */
+	readonly current: () => readonly RegisteredDataset[];
+	/** The latest registrations that have grown, with all their deliveries. */
 	readonly grown: () => readonly RegisteredDataset[];
 	/** Returns each delivery of a grown dataset as a dataset. */
 	readonly partsOf: (grown: RegisteredDataset) => readonly RegisteredDataset[];
@@ -66,13 +68,31 @@ export class RecordIndex {
 	 * Registrations that are not read again, because their source has changed or their records were withdrawn.
 	 */
 	readonly #closed = new Set<string>();
-	/** Serializes tasks, so that two datasets added concurrently are compared with each other. */
-	readonly inTurn = oneAtATime();
+	readonly #inTurn = oneAtATime();
 	readonly #write = oneAtATime();
 
 	constructor(options: RecordIndexOptions) {
 		this.#options = options;
 		this.#sketches = new SketchStore(options.store);
+	}
+
+	/**
+	 * Serializes tasks, so that two datasets added concurrently are compared with each other. A task may replace records,
+	 * or sketch some that it does not register, so none leaves their cells behind.
+	 */
+	inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
+		return this.#inTurn(() => task().finally(() => this.dropUnregisteredCells()));
+	}
+
+	/**
+	 * Keeps only digests of the records that are not registered.
+	 * @param name limits this to one dataset. Outside a turn, another may have been sketched and be about to be registered
+	 */
+	dropUnregisteredCells(name?: string): Promise<void> {
+		const { current, partsOf } = this.#options;
+		const listRecords = (one: RegisteredDataset) =>
+			one.deliveries === undefined ? recordsOf(one) : [...partsOf(one).map(recordsOf), unionRecordsOf(one)];
+		return this.#write(() => this.#sketches.keepCellsOf(current().flatMap(listRecords), name));
 	}
 
 	key(): Promise<Uint8Array> {

@@ -1,7 +1,7 @@
 /**
  * Stores sketches in the node's encrypted store. Row, person and image digests are in the journal, so they are backed up and
- * last as long as the budgets. A sketch's detail is a sample of records. It is stored only in the index, so
- * backups exclude it and an erasure can delete it.
+ * last as long as the budgets. A sketch's detail is a sample of records, which a remnant replaces once they are no
+ * longer registered. Both are stored only in the index, so backups exclude them and they can be deleted.
  */
 import { z } from "zod";
 import { toHex } from "#crypto/encoding/cbor.ts";
@@ -10,7 +10,8 @@ import { randomBytes } from "#crypto/primitives/random.ts";
 import { deliveryAccountsSchema } from "#src/privacy/budget/records.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
-import type { PersonSketch, Sketch } from "../overlap/sketch.ts";
+import { reduceToDigests } from "../overlap/remnant.ts";
+import type { PersonSketch, Remnant, Sketch } from "../overlap/sketch.ts";
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array, "must be bytes");
 
@@ -56,6 +57,16 @@ const detailSchema = z.strictObject({
 });
 export const SKETCH_DETAILS = defineCollection("record-sketch-details", detailSchema, "discard", "index");
 
+const flag = z.boolean();
+const remnantSchema = z.strictObject({
+	columns: z
+		.array(z.strictObject({ isInformative: flag, isCounter: flag, hasIds: flag, isBlank: flag }))
+		.readonly(),
+	subsets: z.array(z.strictObject({ columns: z.array(z.int()).readonly(), digests: bytes })),
+	distributions: z.array(z.int()).readonly(),
+});
+const REMNANTS = defineCollection("record-sketch-remnants", remnantSchema, "discard", "index");
+
 /** One version or delivery of a dataset. A name has one version for each content that it has had. */
 export interface SketchedRecords {
 	readonly dataset: string;
@@ -75,12 +86,16 @@ export class SketchStore {
 	readonly #keys: Collection<z.infer<typeof keySchema>>;
 	readonly #sketches: Collection<z.infer<typeof sketchSchema>>;
 	readonly #details: Collection<z.infer<typeof detailSchema>>;
+	readonly #remnants: Collection<z.infer<typeof remnantSchema>>;
 	#key: Promise<Uint8Array> | undefined;
+	/** Whether the index's files may hold deleted details, as they can after a crash or an earlier release. */
+	#needsPurge = true;
 
 	constructor(store: Store) {
 		this.#keys = store.collection(SKETCH_KEY);
 		this.#sketches = store.collection(SKETCHES);
 		this.#details = store.collection(SKETCH_DETAILS);
+		this.#remnants = store.collection(REMNANTS);
 	}
 
 	/** The node's secret 32-byte sketch key, created on first use. */
@@ -102,7 +117,7 @@ export class SketchStore {
 			...(images && { images: storedSample(images) }),
 		};
 		// Its old detail describes other rows, and must not survive a crash.
-		if (records.union !== undefined) await this.#details.delete(id);
+		if (records.union !== undefined) await this.#deleteDetail(id);
 		await this.#sketches.put(id, { ...records, columns: [...columns], ...sample, ...ids, files });
 		if (detail !== undefined)
 			await this.#details.put(id, { tokens: bytesOf(detail.tokens), profiles: [...detail.profiles] });
@@ -114,12 +129,42 @@ export class SketchStore {
 		const stored = await this.#sketches.get(id);
 		if (stored === undefined) return "missing";
 		if (stored.erased) return "final";
-		for await (const key of this.#details.keys(id)) if (key === id) return "final";
+		for (const collection of [this.#details, this.#remnants])
+			for await (const key of collection.keys(id)) if (key === id) return "final";
 		return "lacks_detail";
 	}
 
 	/**
-	 * Yields the sketches one at a time. Each takes up to 1.2 MiB, or more with hundreds of columns.
+	 * Replaces the detail of all other records by a remnant, and removes it from the disk. Safe to repeat.
+	 * @param name limits this to the versions of one dataset
+	 */
+	async keepCellsOf(registered: readonly SketchedRecords[], name?: string): Promise<void> {
+		const kept = new Set(await Promise.all(registered.map((records) => this.#idOf(records))));
+		const listOthers = async (collection: Pick<Collection<unknown>, "keys">) =>
+			(await Array.fromAsync(collection.keys(name && `${name}/`))).filter((id) => !kept.has(id));
+
+		for (const id of await listOthers(this.#details)) {
+			const stored = await this.#sketches.get(id);
+			const sketch = stored && (await this.#decoded(id, stored));
+			if (sketch?.detail !== undefined) {
+				const remnant = reduceToDigests(await this.key(), sketch);
+				const subsets = remnant.subsets.map((one) => ({ ...one, digests: bytesOf(one.digests) }));
+				await this.#remnants.put(id, { ...remnant, subsets });
+			}
+			await this.#details.delete(id);
+			this.#needsPurge = true;
+		}
+		if (!this.#needsPurge || (await listOthers(this.#sketches)).length === 0) return;
+		await this.#details.purge();
+		this.#needsPurge = false;
+	}
+
+	async #deleteDetail(id: string): Promise<void> {
+		await Promise.all([this.#details.delete(id), this.#remnants.delete(id)]);
+	}
+
+	/**
+	 * Yields the sketches one at a time. Each takes up to 2.2 MiB, or more with hundreds of columns.
 	 * @param name selects those of one dataset
 	 */
 	async *all(name?: string): AsyncGenerator<SketchedRecords & { readonly sketch: Sketch }> {
@@ -141,6 +186,7 @@ export class SketchStore {
 	async #decoded(id: string, stored: z.infer<typeof sketchSchema>): Promise<Sketch> {
 		const { columns, threshold, erased, persons, images } = stored;
 		const detail = erased ? undefined : await this.#details.get(id);
+		const remnant = erased || detail ? undefined : await this.#remnants.get(id);
 		return {
 			columns,
 			threshold,
@@ -148,6 +194,7 @@ export class SketchStore {
 			counts: new Float64Array(bufferOf(stored.counts)),
 			files: stored.files,
 			detail: detail && { ...detail, tokens: new Uint32Array(bufferOf(detail.tokens)) },
+			...(remnant && { remnant: decodeRemnant(remnant) }),
 			...(persons && { persons: sampleOf(persons) }),
 			...(images && { images: sampleOf(images) }),
 		};
@@ -161,13 +208,14 @@ export class SketchStore {
 		}
 	}
 
-	/** Deletes the sampled cells of every dataset registered under a name or an account. Safe to repeat. */
+	/** Deletes the details and remnants of every dataset registered under a name or an account. Safe to repeat. */
 	async erase({ dataset, account }: Omit<SketchedRecords, "content">): Promise<void> {
 		for (const [id, stored] of await Array.fromAsync(this.#sketches.entries())) {
 			if (stored.account !== account && stored.dataset !== dataset) continue;
 			if (!stored.erased) await this.#sketches.put(id, { ...stored, erased: true });
-			await this.#details.delete(id);
+			await this.#deleteDetail(id);
 		}
+		await Promise.all([this.#details.purge(), this.#remnants.purge()]);
 	}
 
 	/** Returns the versions of datasets that were sketched under an account. */
@@ -187,7 +235,7 @@ export class SketchStore {
 	async forget(account: string): Promise<void> {
 		for (const [id, stored] of await Array.fromAsync(this.#sketches.entries())) {
 			if (stored.account !== account) continue;
-			await this.#details.delete(id);
+			await this.#deleteDetail(id);
 			await this.#sketches.delete(id);
 		}
 	}
@@ -212,6 +260,11 @@ function storedSample({ threshold, digests }: PersonSketch): z.infer<typeof samp
 
 function sampleOf({ threshold, digests }: z.infer<typeof sampleSchema>): PersonSketch {
 	return { threshold, digests: new Float64Array(bufferOf(digests)) };
+}
+
+function decodeRemnant(stored: z.infer<typeof remnantSchema>): Remnant {
+	const subsets = stored.subsets.map((one) => ({ ...one, digests: new Float64Array(bufferOf(one.digests)) }));
+	return { ...stored, subsets };
 }
 
 function bytesOf({ buffer, byteOffset, byteLength }: Float64Array | Uint32Array): Uint8Array {

@@ -23,7 +23,7 @@ export function columnPairings(earlier: Sketch, added: Sketch): (readonly Pair[]
 	const [first, second] = [earlier.detail?.profiles, added.detail?.profiles];
 	if (first === undefined || second === undefined) {
 		const whole = [byName, byPlace].filter(({ length }) => length === earlier.columns.length);
-		return distinct(whole);
+		return distinct([...whole, ...subsetPairings(earlier, second, [byName, byPlace])]);
 	}
 	const likeness = ([a, b]: Pair) => compared(first[a]!, second[b]!);
 	const isPlausible = (pair: Pair) => likeness(pair).common >= MIN_COMMON_VALUES;
@@ -44,11 +44,33 @@ export function columnPairings(earlier: Sketch, added: Sketch): (readonly Pair[]
 				pairs.filter((_pair, i) => i % GROUPS !== group),
 			),
 		]);
-	// Tables that share only an id, or only a few of their columns, hold different records about the same people.
-	const needed = Math.max(1, Math.min(3, Math.ceil(Math.min(informative(first), informative(second)) / 2)));
+	const needed = countNeeded(informative(first), informative(second));
 	return distinct([...guesses.flatMap((pairs) => [pairs, withoutCounters(pairs)]), ...partial]).filter(
 		(pairs) => informative(withoutCounters(pairs).map(([a]) => first[a]!)) >= needed,
 	);
+}
+
+/** Tables that share only an id, or only a few of their informative columns, hold different records about the same people. */
+function countNeeded(first: number, second: number): number {
+	return Math.max(1, Math.min(3, Math.ceil(Math.min(first, second) / 2)));
+}
+
+/** Narrows pairings to each subset of the earlier table's columns for which its remnant has digests. */
+function subsetPairings(
+	{ remnant }: Sketch,
+	added: readonly ColumnProfile[] | undefined,
+	pairings: readonly Pair[][],
+): Pair[][] {
+	if (remnant === undefined || added === undefined) return [];
+	const needed = countNeeded(remnant.columns.filter((one) => one.isInformative).length, informative(added));
+	return remnant.subsets.flatMap(({ columns }) => {
+		const kept = new Set(columns);
+		return pairings
+			.map((pairs) => pairs.filter(([a]) => kept.has(a)))
+			.filter(
+				(pairs) => pairs.length === kept.size && informative(pairs.map(([, b]) => added[b]!)) >= needed,
+			);
+	});
 }
 
 /**

@@ -5,7 +5,7 @@
 import { type Pair, pairedBy } from "./columnPairs.ts";
 import { derivedOnce } from "./derived.ts";
 import { MIN_MATCHES } from "./evidence.ts";
-import { DIGEST_RANGE, type Sketch } from "./sketch.ts";
+import { type ColumnTraits, DIGEST_RANGE, type Sketch } from "./sketch.ts";
 
 /** A column may hold ids if it has this many values per row, or as many as the table has persons. */
 const MIN_ID_VALUES = 0.2;
@@ -19,21 +19,14 @@ interface WithoutIds {
 	readonly pairs: readonly Pair[];
 }
 
-interface Column {
-	/** Neither constant nor a counter. */
-	readonly isInformative: boolean;
-	readonly isCounter: boolean;
-	readonly hasIds: boolean;
-	readonly isBlank: boolean;
-}
-
 /**
  * Returns undefined unless one table has all other columns of the second, and only one of the two has ids.
  * Columns are paired by name only, because many unrelated tables have some columns of yes and no.
  */
 export function pairsWithoutIds(earlier: Sketch, added: Sketch): WithoutIds | undefined {
 	const named = pairedBy(earlier, added, "name");
-	if (named.length === 0 || earlier.detail === undefined || added.detail === undefined) return undefined;
+	if (named.length === 0 || (earlier.detail ?? earlier.remnant) === undefined || added.detail === undefined)
+		return undefined;
 
 	const tables = [columnsOf(earlier), derivedOnce(added, columnsOf)] as const;
 	const pairs = named.filter(([a, b]) => {
@@ -47,7 +40,7 @@ export function pairsWithoutIds(earlier: Sketch, added: Sketch): WithoutIds | un
 		const shared = pairs.filter((pair) => tables[side][pair[side]]!.isInformative).length;
 		if (shared <= unpaired(side).filter(({ isInformative }) => isInformative).length) return false;
 		const kept = named.filter((pair) => tables[side][pair[side]]!.hasIds);
-		const isLost = (column: Column) =>
+		const isLost = (column: ColumnTraits) =>
 			column.hasIds && !kept.some((pair) => tables[other][pair[other]] === column);
 		// A row number is no id of its own, because an export may have renumbered the rows.
 		return unpaired(other).some(isLost) && !unpaired(side).some((one) => one.hasIds && !one.isCounter);
@@ -61,7 +54,8 @@ export function pairsWithoutIds(earlier: Sketch, added: Sketch): WithoutIds | un
 	return hasLost(0, 1) ? { relation: "gainedIds", pairs } : undefined;
 }
 
-function columnsOf({ columns, counts, detail, persons }: Sketch): Column[] {
+export function columnsOf({ columns, counts, detail, remnant, persons }: Sketch): readonly ColumnTraits[] {
+	if (remnant !== undefined) return remnant.columns;
 	const rows = counts.reduce((sum, count) => sum + count, 0);
 	const minIds = Math.max(MIN_MATCHES, Math.min(MIN_ID_VALUES * rows, persons?.digests.length ?? rows));
 	return detail!.profiles.map(({ isCounter }, column) => {

@@ -5,11 +5,12 @@
 
 import type { WordsHash } from "#src/data/hashing/wordsHash.ts";
 import { columnPairings, informative, type Pair } from "./columnPairs.ts";
-import { containment, countsAgree, MIN_MATCHES, type Relation } from "./evidence.ts";
+import { containment, countsAgree, MIN_MATCHES, type Probe, type Relation } from "./evidence.ts";
 import { growthTest } from "./growth.ts";
 import { countMatches, type Lookup, type RowTest, sievesFor } from "./lookup.ts";
 import { maxSharedRows, pairsWithoutIds } from "./lostIds.ts";
 import { Projection } from "./projection.ts";
+import { hasSameColumns } from "./remnant.ts";
 import { overlapByFiles } from "./sharedFiles.ts";
 import { DIGEST_RANGE, estimatedRows, rowHash, type Sketch } from "./sketch.ts";
 
@@ -36,8 +37,7 @@ export async function overlapping(
 	earlier: readonly Sketch[],
 	reread?: Reread,
 ): Promise<Relation[]> {
-	const hash = rowHash(key);
-	const tests = earlier.map((sketch) => testsOf(hash, sketch, added));
+	const tests = earlier.map((sketch) => testsOf(key, sketch, added));
 	const open = tests.flat().filter(({ lookup }) => lookup !== undefined);
 
 	if (open.length > 0) {
@@ -54,9 +54,10 @@ export async function overlapping(
 }
 
 /** Returns the tests for one earlier table, the strongest relation first. */
-function testsOf(hash: WordsHash, earlier: Sketch, added: Sketch): RowTest[] {
+function testsOf(key: Uint8Array, earlier: Sketch, added: Sketch): RowTest[] {
+	const hash = rowHash(key);
 	const settled: RowTest = { found: new Map(), lookup: undefined, relation: () => "overlaps" };
-	if (overlapByFiles(earlier, added) >= MIN_OVERLAP) return [settled];
+	if (overlapByFiles(earlier, added) >= MIN_OVERLAP || hasSameColumns(key, earlier, added)) return [settled];
 	const comparisons = columnPairings(earlier, added).map(
 		(pairs) => new Comparison(hash, earlier, added, pairs),
 	);
@@ -132,18 +133,17 @@ class Comparison {
 		if (isCounted && this.#lacking === 0 && countsAgree(first.tally, second.tally, this.#renamed)) return 1;
 		if (shared < MIN_MATCHES) return 0;
 
-		const within = (sketch: Sketch, rows: Projection, other: Sketch, among: Projection) =>
-			this.#ofSmaller(
-				sketch,
-				containment(rows.probe(this.#lacking === 0), among.tally, this.#isCoordinated ? 1 : rateOf(other)),
-			);
-		const ofAdded = within(added, second, earlier, first);
-		return this.#canProbeEarlier ? Math.max(ofAdded, within(earlier, first, added, second)) : ofAdded;
+		const within = (sketch: Sketch, probe: Probe, other: Sketch, among: Projection) =>
+			this.#ofSmaller(sketch, containment(probe, among.tally, this.#isCoordinated ? 1 : rateOf(other)));
+		return Math.max(
+			within(added, second.probe(this.#lacking === 0), earlier, first),
+			within(earlier, this.#probeEarlier(first, second), added, second),
+		);
 	}
 
 	/** Looks up every row of the added table in the sample of the earlier one. */
 	byPass(): RowTest {
-		const probe = this.#projected(this.#earlier, 0).probe(this.#lacking === 0);
+		const probe = this.#probeEarlier(this.#projected(this.#earlier, 0));
 		const found = new Map([...probe.keys, ...probe.decoys].map((key) => [key, 0]));
 		const overlap = () => this.#ofSmaller(this.#earlier, containment(probe, found, 1));
 		return {
@@ -153,7 +153,7 @@ class Comparison {
 				digests: [...found.keys()],
 				sieves: sievesFor(this.#earlier, this.#pairs),
 			},
-			relation: () => (this.#canProbeEarlier && overlap() >= MIN_OVERLAP ? "overlaps" : undefined),
+			relation: () => (overlap() >= MIN_OVERLAP ? "overlaps" : undefined),
 		};
 	}
 
@@ -167,18 +167,19 @@ class Comparison {
 		return (digest) => !identical.has(digest);
 	}
 
-	/** Without detail there are no decoys, so rows with a counter could match by chance unnoticed. */
-	get #canProbeEarlier(): boolean {
-		const { detail } = this.#added;
-		return (
-			this.#earlier.detail !== undefined || this.#pairs.every(([, b]) => !detail?.profiles[b]?.isCounter)
-		);
+	/** A table without detail has no decoys. Those of the added one show as well how often rows match by chance. */
+	#probeEarlier(earlier: Projection, added?: Projection): Probe {
+		const probe = earlier.probe(this.#lacking === 0);
+		if (this.#earlier.detail !== undefined) return probe;
+		const { decoys } = (added ?? this.#projected(this.#added, 1)).probe(this.#lacking === 0);
+		return { ...probe, decoys: decoys.slice(0, probe.keys.length) };
 	}
 
 	/** Informative columns that are not paired, in the table that has fewer of them. */
 	get #lacking(): number {
-		const unpaired = ({ detail }: Sketch, side: 0 | 1) => {
+		const unpaired = ({ detail, remnant }: Sketch, side: 0 | 1) => {
 			const paired = new Set(this.#columns(side));
+			if (remnant) return remnant.columns.filter((one, i) => one.isInformative && !paired.has(i)).length;
 			return informative(detail?.profiles.filter((_, column) => !paired.has(column)) ?? []);
 		};
 		return Math.min(unpaired(this.#earlier, 0), unpaired(this.#added, 1));

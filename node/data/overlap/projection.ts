@@ -15,7 +15,7 @@ export class Projection {
 	#tally: Tally | undefined;
 
 	/**
-	 * @param columns all of them, in order, for a sketch without detail
+	 * @param columns for a sketch without detail, all of them in order or a subset of its remnant. Others match no row
 	 * @param includes selects sampled rows by their digests
 	 */
 	constructor(
@@ -24,14 +24,15 @@ export class Projection {
 		columns: readonly number[],
 		includes: (digest: number) => boolean = () => true,
 	) {
-		const { digests, detail } = sketch;
+		const { digests, detail, remnant } = sketch;
+		const stored = remnant?.subsets.find((one) => one.columns.join() === columns.join())?.digests ?? digests;
 		const width = sketch.columns.length;
 		this.#sketch = sketch;
 		this.#hash = hash;
 		this.#columns = columns;
 		this.keys = digests.map((digest, row) => {
 			if (!includes(digest)) return Number.NaN;
-			return detail === undefined ? digest : hash.ofWordsAt(detail.tokens, row * width, columns);
+			return detail === undefined ? stored[row]! : hash.ofWordsAt(detail.tokens, row * width, columns);
 		});
 	}
 

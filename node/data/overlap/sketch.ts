@@ -32,8 +32,10 @@ export interface Sketch {
 	readonly digests: Float64Array;
 	/** How often each sampled row occurs in the table. */
 	readonly counts: Float64Array;
-	/** Absent after an erasure or a restore: only whole rows can be compared then. */
+	/** Stored only while the records are registered, and absent after a restore. */
 	readonly detail?: SketchDetail | undefined;
+	/** Replaces the detail until an erasure. With neither, only whole rows can be compared. */
+	readonly remnant?: Remnant | undefined;
 	/**
 	 * [all rows x columns] of a table that has just been read, in shared memory, unless it is large. They spare the
 	 * overlap test a second reading, and are never stored.
@@ -60,6 +62,23 @@ interface SketchDetail {
 	/** [sampled rows x columns], row by row. */
 	readonly tokens: Uint32Array;
 	readonly profiles: readonly ColumnProfile[];
+}
+
+/** What is kept of a detail after its records were removed or replaced (remnant.ts). It holds no cell. */
+export interface Remnant {
+	readonly columns: readonly ColumnTraits[];
+	/** The digests of the sampled rows in all but one or a few of their columns. */
+	readonly subsets: readonly { readonly columns: readonly number[]; readonly digests: Float64Array }[];
+	/** Keyed digests of the distributions of whole columns. */
+	readonly distributions: readonly number[];
+}
+
+export interface ColumnTraits {
+	/** Neither constant nor a counter. */
+	readonly isInformative: boolean;
+	readonly isCounter: boolean;
+	readonly hasIds: boolean;
+	readonly isBlank: boolean;
 }
 
 export interface ColumnProfile {

@@ -138,10 +138,10 @@ function erase(name: string, shared?: boolean) {
 	return new Erasures({ store, datasets, jobs, trainers, curves }).erase(name, undefined, context, shared);
 }
 
-/** Names of the sketches that hold cells of records. */
+/** Names of the sketches that hold what an erasure deletes: cells of records, or the digests that replace them. */
 async function withCells(): Promise<string[]> {
 	const sketches = await Array.fromAsync(new SketchStore(store).all());
-	return sketches.filter(({ sketch }) => sketch.detail !== undefined).map(({ dataset }) => dataset);
+	return sketches.filter(({ sketch }) => sketch.detail ?? sketch.remnant).map(({ dataset }) => dataset);
 }
 
 /** Closes the store and leaves it as a release without sketches did. */

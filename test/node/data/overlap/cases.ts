@@ -150,10 +150,10 @@ export function sketchOf(key: Uint8Array, table: Table, keepsTokens = false): Sk
 export async function compareTables(
 	[earlier, added]: readonly [Table, Table],
 	random: Random,
-	stored: (sketch: Sketch) => Sketch = (sketch) => sketch,
+	stored: (sketch: Sketch, key: Uint8Array) => Sketch = (sketch) => sketch,
 ): Promise<{ readonly overlaps: boolean; readonly rereads: number }> {
 	const key = Uint8Array.from({ length: 32 }, () => 256 * random());
-	const sketch = stored(sketchOf(key, earlier));
+	const sketch = stored(sketchOf(key, earlier), key);
 	let rereads = 0;
 	const [relation] = await overlapping(key, sketchOf(key, added), [sketch], (lookups) => {
 		const { layout, raw } = asSource(added);

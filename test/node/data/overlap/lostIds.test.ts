@@ -1,6 +1,7 @@
 /** A table without ids is not taken for new records while its rows could be those of a table with ids. */
 import { describe, expect, it } from "vitest";
 import { overlapping } from "#node/data/overlap/overlap.ts";
+import { reduceToDigests } from "#node/data/overlap/remnant.ts";
 import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { sketchOf, slice } from "./cases.ts";
 
@@ -49,6 +50,13 @@ describe.each([
 		for (const own of [ids, rowNames])
 			expect(await relationOf([own(rows), ...table], [own(200), ...visits(200, ages)])).toBe("distinct");
 	});
+});
+
+it("suspects a part without ids after the earlier table was removed", async () => {
+	const table = visits(600, 2);
+	const earlier = sketchOf(KEY, [ids(600), ...table]);
+	const removed = { ...earlier, detail: undefined, remnant: reduceToDigests(KEY, earlier) };
+	expect(await overlapping(KEY, sketchOf(KEY, slice(table, 0, 180)), [removed])).toEqual(["lostIds"]);
 });
 
 it("takes a table without ids for new if its rows rule a copy out", async () => {
