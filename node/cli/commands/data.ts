@@ -289,7 +289,7 @@ export function registerData(program: Command, bind: Bind): void {
 		data
 			.command("rm <name>")
 			.description(
-				"unregister a dataset and delete its embeddings; its file, its budget spending and the node's stored sample of its records are kept",
+				"unregister a dataset and delete its embeddings and the node's sample of its records; its file and its budget spending are kept",
 			),
 		async ({ client, out }, [name = ""]) => {
 			out.result(await (await client()).call("data.remove", { name }), () => `Removed ${name}.`);
