@@ -40,17 +40,6 @@ export function fileLabel({ label, derive = [] }: CohortFlags): string | undefin
 	return derive.some((text) => caseless(derivedColumnOf(text).name) === caseless(label)) ? undefined : label;
 }
 
-/** Whether `--where` has the condition `LABEL is not null`. */
-export function excludesNullLabel({ label, where = [] }: CohortFlags): boolean {
-	const condition = [label, "is", "not", "null"].map(caseless);
-	return where.some((text) => {
-		// Only SQL can be split into tokens, and the short forms need not be SQL.
-		if (!/\bis\s+not\s+null\b/i.test(text)) return false;
-		const words = tokensOf(text).map(({ value }) => caseless(value));
-		return words.some((_, at) => condition.every((word, i) => words[at + i] === word));
-	});
-}
-
 /** Whether a schema can only be used with other flags, or the flags with another schema. */
 export function isCohortError(error: unknown): error is AlthingError {
 	return error instanceof AlthingError && /^(?:data\.bad_derivation|expression\.)/.test(error.code);

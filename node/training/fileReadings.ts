@@ -10,6 +10,8 @@ const readingSchema = z.strictObject({
 	schema: datasetSchemaShape,
 	/** The column that was measured as the label. */
 	label: z.string().optional(),
+	/** Set if a training on the dataset predicts that column unless it names another. */
+	isDefaultLabel: z.literal(true).optional(),
 	/** Set if the file was read without noise: the fewest records or persons that hold a named value. */
 	smallestCell: z.int().optional(),
 	ranges: proposedRangesSchema,

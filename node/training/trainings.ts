@@ -4,6 +4,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { labelName } from "../../src/data/derivation/effectiveSchema.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { isSameValue } from "../../src/data/schemaDifferences.ts";
 import { DEFAULT_DELTA } from "../../src/techniques/training/job/openTraining.ts";
 import type { TrainAccounts } from "../analysis/trainAccounts.ts";
 import type { CallContext } from "../api/call.ts";
@@ -244,7 +245,8 @@ export class Trainings implements TrainingService {
 		const { data: dataset, waitFor } = request;
 		const found = await this.#findSchema(request);
 		const registered = found.schema;
-		const label = findPredicted(request) ?? labelName(registered);
+		const label =
+			findPredicted(request) ?? labelName(registered) ?? (await this.#findDefaultLabel(dataset, registered));
 		if (label === undefined && "heldBy" in registered.features)
 			throw misuse(
 				`Only your own trainer can read the records of dataset ${dataset}, so \`althing train\` cannot use them. Write a job file whose model has \`kind: trainer\`, and run \`althing job submit FILE\`.`,
@@ -264,6 +266,11 @@ export class Trainings implements TrainingService {
 			schema: schema as unknown as JsonObject,
 			warnings: [...omittedLabelWarnings(schema, request), ...(cost?.warnings ?? []), ...taken],
 		};
+	}
+
+	async #findDefaultLabel(dataset: string, schema: DatasetSchema): Promise<string | undefined> {
+		const reading = await this.#options.store.collection(FILE_READINGS).get(dataset);
+		return reading?.isDefaultLabel && isSameValue(reading.schema, schema) ? reading.label : undefined;
 	}
 
 	#findSchema(request: TrainPlanRequest): Promise<FoundSchema> {

@@ -103,7 +103,7 @@ it("writes a schema file for a tiny table, and the command that it prints trains
 	const filled = template
 		.replace("[ FILL, FILL ]", "[0, 110]")
 		.replace("values: FILL", "values: [flu]")
-		.replace("classes: FILL", "classes: [no, yes]");
+		.replace("values: FILL", "values: [no, yes]");
 	await writeFile(facts.schemaFile, filled);
 	const trained = await althing(facts.command.split(" ").slice(1));
 	expect(trained).toMatchObject({ dataset: "small", epsilon: { description: 0 } });
@@ -120,18 +120,21 @@ it("trains a small table with bounds alone, and charges the selection of its cla
 	const file = await patients("bounded", 600, 30);
 	const trained = await train(file, "--bounds", "age=0,110");
 	expect(trained).toMatchObject({
-		epsilon: { description: 0.6, size: 0, training: trained.jobEpsilon },
+		epsilon: { description: 0.6, size: 0.04, training: trained.jobEpsilon },
 		totalEpsilon: 3,
 	});
 	expect(trained.epsilon.description + trained.jobEpsilon).toBeGreaterThan(3);
 	const { records } = await node.call("data.show", { name: "bounded" });
 	expect(records).toMatchObject({
-		features: { columns: [{ name: "age", bounds: [0, 110] }, { name: "diagnosis" }] },
+		features: { columns: [{ name: "age", bounds: [0, 110] }, { name: "diagnosis" }, { name: "y" }] },
 	});
 	for (const { path } of trained.files) expect(await readFile(path, "latin1")).not.toContain("UNIQUE");
 	expect(await readFile(join(`${file}.model`, "model-card.md"), "utf8")).toMatch(
-		/epsilon 3 at delta 0.000001 in all.*\| 3\.000 \|.*Not protected:\n\n- the column names\n.*- whether any label is missing/s,
+		/epsilon 3 at delta 0.000001 in all.*\| 3\.000 \|.*Not protected:\n\n- the column names\n.*- the file's format/s,
 	);
+	// The schema marks no label, but the node remembers it.
+	const { schema } = await node.call("train.plan", { data: "bounded", epsilon: 3 });
+	expect(schema).toMatchObject({ label: { column: "y" } });
 	const { differences, charges } = await node.call("budget.audit", {});
 	expect({ differences, open: charges.open }).toEqual({ differences: [], open: 0 });
 	expect(await train(file, "--bounds", "age=0,110")).toMatchObject({

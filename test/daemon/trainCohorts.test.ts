@@ -47,7 +47,7 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 	expect(trained).toMatchObject({
 		unit: "person",
 		rowsPerPerson: 3,
-		epsilon: { description: 0.68, size: 0.1, training: expect.closeTo(3.5, 1) },
+		epsilon: { description: 0.68, size: expect.closeTo(0.14, 9), training: expect.closeTo(3.5, 1) },
 		budget: { unit: "person" },
 	});
 	expect(trained.budget.spent).toBeLessThanOrEqual(4);
@@ -57,8 +57,7 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 	const bounds = [expect.toBeOneOf([0, -128]), expect.toBeOneOf([2048, 4096])];
 	expect(records).toMatchObject({
 		person: "patient_id",
-		label: { classes: ["down", "up"] },
-		features: { columns: [{ bounds }, { values: ["cardio", "icu"] }] },
+		features: { columns: [{ bounds }, { values: ["cardio", "icu"] }, { values: ["down", "up"] }] },
 	});
 	expect(trained.warnings).toEqual(
 		expect.arrayContaining([
@@ -147,7 +146,7 @@ it("trains on the labelled rows, and charges one budget whichever label is chose
 	);
 	expect(Math.abs(heat.cohort.size - 2000)).toBeLessThan(MAX_COUNT_ERROR);
 	const card = await readFile(join(`${file}.model`, "model-card.md"), "utf8");
-	expect(card).toMatch(/Not protected:\n.*\n- whether any label is missing/s);
+	expect(card).not.toContain("whether any label is missing");
 	expect(heat.cost).toMatchObject({
 		epsilon: 4,
 		parts: [{ kind: "training" }, { kind: "schema" }, { kind: "count" }],

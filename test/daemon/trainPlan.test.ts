@@ -124,13 +124,15 @@ describe("one plan hash", () => {
 		const PYTHONPATH = [join(SDK, "python/src"), process.env.ALTHING_PYTHON_PACKAGES].join(":");
 		const { stdout } = await run(command, args, { env: { ...env, PYTHONPATH }, cwd: fleet.base });
 
+		const { path: file } = await node.call("data.show", { name });
+		const flags = ["--label", "ill", "--epsilon", "2", "--output", join(fleet.base, `${name}-model`)];
 		expect(stdout.trim().split("\n").at(-1)!.trim().split(" ")).toEqual([
 			(await node.call("train.plan", { ...ALONE, federation: true })).hash,
-			(await node.call("train.plan", { data: name, epsilon: 2 })).hash,
+			JSON.parse((await cli("--json", "train", file!, ...flags)).stdout).planHash,
 			"usage.invalid",
 		]);
-		const { records } = await node.call("data.show", { name });
-		expect(records).toMatchObject({ label: { classes: ['a, "b"', "no", "yes"] } });
+		const { schema } = await node.call("train.plan", { data: name, epsilon: 2 });
+		expect(schema).toMatchObject({ label: { classes: ['a, "b"', "no", "yes"] } });
 	}
 
 	it.skipIf(!HAS_PANDAS)("comes from Python", { ...TEST, tags: "python" }, async () => {

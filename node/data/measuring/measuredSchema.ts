@@ -73,10 +73,7 @@ function narrowed(found: Finding): Finding {
 	return found.kind === "number" && found.seemsBinary ? { ...found, bounds: [0, 1] } : found;
 }
 
-/**
- * Returns the findings for a label that is registered as a feature. Its unnamed classes cannot be told from missing
- * values, so they get no class.
- */
+/** Returns the findings with which the records of unnamed classes are left out, instead of forming a class. */
 export function withNamedClassesOnly(findings: Findings): Findings {
 	return new Map([...findings].map(([column, found]) => [column, { ...found, hasUnnamed: false }]));
 }
@@ -107,7 +104,10 @@ export function withDurationUnit(schema: DatasetSchema, durations: readonly stri
 /** Classes keep their names even if they are yes and no. A number refuses texts, as it does as a label. */
 export function labelFeatureOf(label: Exclude<DatasetSchema["label"], { kind: "none" }>): FeatureColumn {
 	const name = label.column;
-	if (label.kind === "class") return { name, kind: "category", values: label.classes };
+	if (label.kind === "class") {
+		const rare = label.otherwise === UNNAMED_CLASS && { otherwise: UNNAMED_CLASS };
+		return { name, kind: "category", values: label.classes, ...rare };
+	}
 	return { name, kind: "number", bounds: label.bounds, missing: Number(middleOf(label.bounds)) };
 }
 

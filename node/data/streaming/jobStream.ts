@@ -7,8 +7,8 @@ import { AlthingError } from "#crypto/error.ts";
 import type { Rows } from "#src/data/batches/plannedBatches.ts";
 import { ShuffleWindow } from "#src/data/batches/shuffleWindow.ts";
 import type { EveryRecord } from "#src/data/batches/streamedPass.ts";
+import { choosesRows } from "#src/data/derivation/effectiveSchema.ts";
 import { inputCount } from "#src/data/features/featureEncoder.ts";
-import { isEffective } from "#src/data/schema.ts";
 import type { StreamedRound } from "#src/jobs/passes.ts";
 import { diverged, trainOverEpochs } from "#src/learning/localTraining.ts";
 import { createTrainer, type EngineTrainer, type Evaluation } from "#src/learning/trainer.ts";
@@ -105,7 +105,7 @@ export class JobStream {
 	/** Returns the steps to which this thread pads a round. Only a private job with a cohort has any. */
 	#modelWork(round: number): ModelWork[] {
 		const { spec, plan, records, shards } = this.#options;
-		if (spec.privacy.mechanism === "none" || !isEffective(records.description)) return [];
+		if (spec.privacy.mechanism === "none" || !choosesRows(records.description)) return [];
 
 		const { trainingRows, heldOutRows } = registeredSizes(records);
 		const { localBatch, localEpochs } = spec.training;

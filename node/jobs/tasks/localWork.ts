@@ -10,8 +10,9 @@ import type { Circumstances, OpenJob, ProtocolEstimate } from "#src/catalog/prot
 import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
 import { gather } from "#src/data/dataset.ts";
+import { choosesRows } from "#src/data/derivation/effectiveSchema.ts";
 import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
-import { type DatasetSchema, isEffective } from "#src/data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import type { JobPlan } from "#src/jobs/jobPlan.ts";
 import { freezePrivacyKeys } from "#src/jobs/kernel/frozenKeys.ts";
 import { recordBuffers } from "#src/jobs/kernel/records.ts";
@@ -575,7 +576,7 @@ export class LocalWork {
 
 /** Whether a private job's submitter chooses the records that it works on. */
 function isOnCohort(spec: ResolvedSpecification, description: DatasetSchema | undefined): boolean {
-	return traitsOf(spec).promise !== undefined && description !== undefined && isEffective(description);
+	return traitsOf(spec).promise !== undefined && description !== undefined && choosesRows(description);
 }
 
 function hiddenIfOnCohort<Result>({ spec }: ChargedJob, work: () => Promise<Result>): Promise<Result> {

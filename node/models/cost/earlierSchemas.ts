@@ -10,7 +10,7 @@ import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
 import { hasEstimatedBounds, listNamedColumns, looksCopiedFromMeasurement } from "../../data/measuredForm.ts";
 import { looksMeasured } from "../../data/measuring/measuredSchema.ts";
 import type { ColumnsQuery, FileMeasurement, Releases } from "./releases.ts";
-import { describePublicSize, FILE_FACTS, toFileSource, toJointSource } from "./schemaOrigin.ts";
+import { describePublicSize, listFileFacts, toFileSource, toJointSource } from "./schemaOrigin.ts";
 import { type Origin, precedes, sharesRecords, type TracedJob } from "./source.ts";
 
 /** Returns a job's signed specification, unless the node has left its federation. */
@@ -60,7 +60,7 @@ export async function reconstructSchemaOrigin(
 			],
 			notProtected: [
 				...(joint.length === 0 ? [] : listExactOfJoint(schema)),
-				...(ofFile.length === 0 ? [] : listExactOfFile(schema)),
+				...(ofFile.length === 0 ? [] : listExactOfFile(schema, ofFile)),
 			],
 			planned: joint.find((one) => isFirstTraining(job, one, releases))?.planned,
 		};
@@ -114,11 +114,11 @@ function listExactOfJoint(schema: DatasetSchema): string[] {
 	];
 }
 
-function listExactOfFile(schema: DatasetSchema): string[] {
+function listExactOfFile(schema: DatasetSchema, measurements: readonly FileMeasurement[]): string[] {
 	return [
 		"the column names",
 		`the file's number of ${privacyUnitOf(schema)}s rounded to two digits`,
 		"any bounds and categories that were declared",
-		...FILE_FACTS,
+		...listFileFacts(measurements),
 	];
 }

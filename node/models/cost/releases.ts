@@ -16,7 +16,10 @@ interface RecordedRelease {
 }
 
 /** The measurement of one organization's file. */
-export type FileMeasurement = RecordedRelease;
+export interface FileMeasurement extends RecordedRelease {
+	/** False for those of releases up to 0.5.0, whose schemas show whether any label is missing. */
+	readonly hidesMissingLabels: boolean;
+}
 
 /** A federated query of the kind that measures the members' files. */
 export interface ColumnsQuery extends Omit<RecordedRelease, "at"> {
@@ -51,9 +54,10 @@ const queryPrivacy = z.object({
 });
 
 export async function readReleases(store: ReleaseStore): Promise<Releases> {
-	const measurements = (await readExecutions(store, "schema-")).map(
-		({ parameters: _, ...release }) => release,
-	);
+	const measurements = (await readExecutions(store, "schema-")).map(({ parameters, ...release }) => ({
+		...release,
+		hidesMissingLabels: parameters.hidesMissingLabels === true,
+	}));
 
 	const tunings = (await readExecutions(store, "tuning-")).flatMap(({ parameters, ...release }) => {
 		const { candidates = [], outcome, hiddenUntil } = tuningParameters.safeParse(parameters).data ?? {};

@@ -35,19 +35,21 @@ export function findSchemaOrigin(
 		notProtected: [
 			...listPublicFields(sources),
 			...listProposedFields(job, sources),
-			...(ofFiles.length === 0 ? [] : FILE_FACTS),
+			...(ofFiles.length === 0 ? [] : listFileFacts(ofFiles)),
 			describePublicSize(schema),
 		],
 	};
 }
 
-/** What measuring a file shows of it without noise, besides its header and its size. */
-export const FILE_FACTS = [
-	"whether any label is missing",
-	"the file's format (separator, encoding, decimal mark, order of day and month, labels or codes)",
-	"the column types that the command suggested declaring",
-	"the fact that the command accepted the file",
-];
+/** Lists what measuring a file shows of it without noise, besides its header and its size. */
+export function listFileFacts(measurements: readonly FileMeasurement[]): string[] {
+	return [
+		...(measurements.every((one) => one.hidesMissingLabels) ? [] : ["whether any label is missing"]),
+		"the file's format (separator, encoding, decimal mark, order of day and month, labels or codes)",
+		"the column types that the command suggested declaring",
+		"the fact that the command accepted the file",
+	];
+}
 
 export function describePublicSize(schema: DatasetSchema): string {
 	return `each dataset's public size (its capacity, or its number of ${privacyUnitOf(schema)}s rounded to two digits)`;

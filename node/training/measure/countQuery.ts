@@ -3,6 +3,7 @@ import { derivationKeysOf } from "#src/data/derivation/effectiveSchema.ts";
 import type { RowCountsAnswer } from "#src/techniques/queries/rowCounts.ts";
 import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../../api/common.ts";
+import { hasCohortFlags } from "../cohort.ts";
 import { type Prepared, paying, type Run } from "../run.ts";
 import { buildCountQuery, selectLabeled } from "../shares.ts";
 import type { Training } from "../train/trainingJob.ts";
@@ -36,7 +37,7 @@ async function measureSize(run: Run, prepared: Prepared): Promise<number | undef
 	const size = cells.reduce((sum, cell) => sum + cell, 0);
 
 	// Three standard deviations of the sum of the counts' Laplace noise.
-	if (prepared.schema.derivation !== undefined && size < (3 * Math.sqrt(2 * cells.length)) / sizeEpsilon)
+	if (hasCohortFlags(run.options) && size < (3 * Math.sqrt(2 * cells.length)) / sizeEpsilon)
 		run.warnings.push(
 			"The cohort may be empty, because its noisy count cannot be distinguished from zero. Check --where and the label.",
 		);

@@ -13,7 +13,7 @@ import { missingCodesBeside, readingNotices } from "../../data/describing/distin
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import { FORMS } from "../../data/measuring/forms.ts";
 import { MAX_NUMERIC_CLASSES } from "../../data/measuring/labelFinding.ts";
-import { labelFeatureOf } from "../../data/measuring/measuredSchema.ts";
+import { labelFeatureOf, UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
 import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import { inspectFirstCells } from "../read/kindCheck.ts";
 import { leftOutWarnings, MAX_LISTED, partlyUsedWarnings, unnamedValuesOf } from "./unusedColumns.ts";
@@ -26,9 +26,8 @@ const FLAG_LIKE_SHARE = 0.75;
 interface Estimate {
 	readonly plan: MeasuringPlan;
 	readonly tallies: FileTallies;
-	/** With its label, even if that is registered as a feature. */
+	/** With its label, although that is registered as a feature. */
 	readonly schema: DatasetSchema;
-	readonly isLabelOptional: boolean;
 }
 
 /** @param registered the node's answer to the registration, which has counted the cells of every row */
@@ -226,14 +225,14 @@ function lostSpellings({
 	});
 }
 
-function lostLabels({ plan, tallies, schema: { label }, isLabelOptional }: Estimate): string[] {
+function lostLabels({ plan, tallies, schema: { label } }: Estimate): string[] {
 	const atLeast = atLeastIn(plan);
 	const warnings: string[] = [];
 	const classes = label.kind === "class" ? label.classes : [];
 	const missing = tallies.wholeLabel?.missingBeside(classes) ?? tallies.missingLabels;
 	if (missing > 0)
 		warnings.push(
-			`Label "${plan.label}" is missing in ${missing} of ${tallies.allRows} records, which are left out. The model card shows that labels may be missing, but not how many.${label.kind === "class" ? " If a word such as NA is a class, list all classes with --categories." : ""}`,
+			`Label "${plan.label}" is missing in ${missing} of ${tallies.allRows} records, which are left out.${label.kind === "class" ? " If a word such as NA is a class, list all classes with --categories." : ""}`,
 		);
 	const fitting =
 		tallies.readable.get(plan.label ?? "") ??
@@ -247,7 +246,7 @@ function lostLabels({ plan, tallies, schema: { label }, isLabelOptional }: Estim
 	const tally = tallies.columns.get(label.column);
 	if (tally === undefined) return warnings;
 	const unselected = tallies.rows - tally.missingBeside(label.classes) - tally.countOf(label.classes);
-	const fate = isLabelOptional ? "are left out" : `count as "${label.otherwise}"`;
+	const fate = label.otherwise === UNNAMED_CLASS ? `count as "${UNNAMED_CLASS}"` : "are left out";
 	if (unselected > 0)
 		warnings.push(
 			`${atLeast && "At least "}${unselected} records have a class that is too rare to be named, and ${fate}. To keep such classes, list all of them with --categories.`,

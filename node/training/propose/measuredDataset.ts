@@ -52,7 +52,7 @@ export async function addMeasured(
 	beforeUse: () => Promise<void>,
 ): Promise<Prepared> {
 	const { client, node, path, options } = run;
-	const { dataset: name, plan, tallies, isLabelOptional, hidden, doubts } = counted;
+	const { dataset: name, plan, tallies, mergesRareClasses, hidden, doubts } = counted;
 
 	const { label } = plan;
 	const { reading, file } = describeOpening(run, counted);
@@ -70,19 +70,13 @@ export async function addMeasured(
 			const measured = schemaOf(
 				name,
 				plan,
-				isLabelOptional ? withNamedClassesOnly(findings) : findings,
+				mergesRareClasses ? findings : withNamedClassesOnly(findings),
 				limit,
 			);
-			if (measured === undefined)
-				throw tooFewRecords(name, plan, tallies, {
-					open: undeclaredColumns(plan, tallies),
-					isLabelOptional,
-				});
+			if (measured === undefined) throw tooFewRecords(name, plan, tallies, undeclaredColumns(plan, tallies));
+			// Even if no label is missing, or else the schema would reveal a single record without one.
 			const { schema: registered, unlisted } = detachLongIgnore(
-				withDurationUnit(
-					isLabelOptional ? withLabelAsFeature(measured, plan.isShared || isExact) : measured,
-					tallies.durations,
-				),
+				withDurationUnit(withLabelAsFeature(measured, plan.isShared || isExact), tallies.durations),
 			);
 			const trained = withCohort(registered, options, refusal);
 			const schema = before.measurement === undefined ? trained : anonymizeSchema(trained);
@@ -128,6 +122,7 @@ export async function addMeasured(
 		dataset: name,
 		schema,
 		label,
+		...(mergesRareClasses && { isDefaultLabel: true }),
 		ranges,
 		...(isExact && { smallestCell: plan.minimumCount }),
 	});
@@ -146,7 +141,7 @@ export async function addMeasured(
 	if (!isMeasured) await beforeUse();
 	run.warnings.push(
 		...rowWarnings(added),
-		...lossWarnings({ plan, tallies, schema: measured, isLabelOptional }, added),
+		...lossWarnings({ plan, tallies, schema: measured }, added),
 		...(options.time === undefined ? warnOfPositiveClass(plan, tallies, measured) : []),
 	);
 	const hasCodes = columnsOf(schema.features).some((column) => "codes" in column && column.codes);

@@ -18,14 +18,7 @@ import {
 	planMeasuring,
 	undeclaredFeatures,
 } from "../../data/measuring/measuringPlan.ts";
-import {
-	choosePredictedFlag,
-	excludesNullLabel,
-	fileLabel,
-	isCohortError,
-	namedColumns,
-	trainedSchema,
-} from "../cohort.ts";
+import { choosePredictedFlag, fileLabel, isCohortError, namedColumns, trainedSchema } from "../cohort.ts";
 import { badDeclaration, declarationsOf, noColumn } from "../declarations.ts";
 import { derivedColumnOf } from "../derivationArguments.ts";
 import { labelKindFor, statedModel } from "../models.ts";
@@ -45,11 +38,8 @@ const CAUTION_SIGMAS = -2;
 export interface Planned {
 	readonly plan: MeasuringPlan;
 	readonly tallies: FileTallies;
-	/**
-	 * Whether the label is registered as a feature, which may be missing. Unless `--where` decides this, it tells
-	 * whether any label is missing, which every model card lists as not protected.
-	 */
-	readonly isLabelOptional: boolean;
+	/** Whether the label's classes that are too rare to be named may form a class of their own. */
+	readonly mergesRareClasses: boolean;
 	/** The rare JSON keys that no flag names. The plan lacks them, because every name in a schema is public. */
 	readonly hidden: readonly string[];
 	/** Warnings to show before the charge, while a flag can still settle them for free. */
@@ -130,29 +120,27 @@ export async function planFile(
 	const plan = planned();
 	await beforeTally?.({ plan, hidden });
 	const tallies = await file.tally(plan);
-	// Any member's labels may be missing, so a proposal does not tell whether the proposer's are.
-	const isAlwaysOptional = isShared || options.exact || time !== undefined || excludesNullLabel(options);
 	requireUsable(
 		plan,
 		tallies,
 		isShared || options.exact ? MAX_STRAY_LABEL_SHARE : 0,
 		choosePredictedFlag(options),
 	);
-	const isLabelOptional = isAlwaysOptional || tallies.missingLabels > 0;
+	const mergesRareClasses = !isShared && !options.exact && time === undefined;
 	const cautious = rehearseColumns(plan, tallies, CAUTION_SIGMAS);
-	const findings = isLabelOptional ? withNamedClassesOnly(cautious) : cautious;
+	const findings = mergesRareClasses ? cautious : withNamedClassesOnly(cautious);
 	const open = openColumns(plan, tallies, findings, named);
 	// The members find the range of the time together, and a model without noise finds it by itself.
 	const needsRange = time !== undefined && !isShared && !options.exact && findings.get(time)?.isWide;
 	if (needsRange && !open.some(({ name }) => name === time)) open.push({ name: time, kind: "number" });
-	if (open.length > 0) throw tooFewRecords(name, plan, tallies, { open, isLabelOptional });
+	if (open.length > 0) throw tooFewRecords(name, plan, tallies, open);
 
 	const lucky = rehearseColumns(plan, tallies, LUCKY_SIGMAS);
 	if (schemaOf(name, plan, lucky) === undefined) throw noFeatures();
 	requireNoCodes(tallies, lucky);
 	const expected = schemaOf(name, plan, findings);
-	requireCohort(expected && isLabelOptional ? withLabelAsFeature(expected) : expected, options);
-	return { plan, tallies, isLabelOptional, hidden, doubts: kindWarnings(tallies, lucky, label) };
+	requireCohort(expected && withLabelAsFeature(expected), options);
+	return { plan, tallies, mergesRareClasses, hidden, doubts: kindWarnings(tallies, lucky, label) };
 }
 
 /** Whether the flags leave the default model, which is the only one that learns codes. */

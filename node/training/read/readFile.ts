@@ -91,7 +91,7 @@ export async function read(request: FileRequest, caller: Caller): Promise<{ run:
 
 		run.warnings.push(
 			...reuseWarnings(detail, schema, options),
-			...measuredClassWarnings(ofFile, options),
+			...measuredClassWarnings(ofFile, options, reading?.label),
 			...rowWarnings(detail),
 			...(given === undefined ? [] : listSchemaLosses(detail)),
 		);

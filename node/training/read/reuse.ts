@@ -166,7 +166,8 @@ function withoutDays(column: FeatureColumn | undefined): FeatureColumn | undefin
 function offersLabel(schema: DatasetSchema, options: TrainOptions, measuredLabel?: string): boolean {
 	const label = fileLabel(options);
 	if (label === undefined || labelName(schema) === normalText(label)) return true;
-	if (!hasCohortFlags(options) && schema.person === undefined && schema.label.kind !== "none") return false;
+	const hasOtherLabel = schema.label.kind !== "none" || (measuredLabel ?? label) !== label;
+	if (!hasCohortFlags(options) && schema.person === undefined && hasOtherLabel) return false;
 	const feature = columnsOf(schema.features).find(({ name }) => name === label);
 	if (feature === undefined) return false;
 	return label === measuredLabel || !(feature.kind === "number" && isLenient(feature));
@@ -224,12 +225,16 @@ export function reuseWarnings(
 	];
 }
 
-/** Warns if the label is a feature whose categories were measured, because nothing has checked for a missed class. */
-export function measuredClassWarnings(schema: DatasetSchema, options: TrainOptions): string[] {
+/** Warns if the label's categories were measured as a feature's, because nothing has checked for a missed class. */
+export function measuredClassWarnings(
+	schema: DatasetSchema,
+	options: TrainOptions,
+	measuredLabel?: string,
+): string[] {
 	const label = fileLabel(options);
 	const feature = columnsOf(schema.features).find(({ name }) => name === label);
 	if (feature?.kind !== "category" || options.description !== undefined || !looksMeasured(schema)) return [];
-	if (declarationsOf(options, headerOf(schema)).has(feature.name)) return [];
+	if (label === measuredLabel || declarationsOf(options, headerOf(schema)).has(feature.name)) return [];
 
 	return [
 		`Label "${label}" uses the ${feature.values.length} classes listed in the file's earlier schema. Records with another class or no label are left out. If the label has more classes, list all of them with --categories.`,

@@ -13,7 +13,7 @@ import { MIDDLE } from "#src/data/features/middles.ts";
 import { isCodeName } from "#src/data/identifierNames.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import { valuesAmong } from "../../data/describing/distinctValues.ts";
-import { type ColumnChoice, labelChoice, proposalText } from "../../data/describing/proposal.ts";
+import { type ColumnChoice, proposalText } from "../../data/describing/proposal.ts";
 import { isYesOrNo, PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import type { ColumnTally } from "../../data/measuring/columnTally.ts";
 import { type Findings, ROW_NUMBER_PAIRS } from "../../data/measuring/featureFinding.ts";
@@ -185,7 +185,7 @@ export function tooFewRecords(
 	name: string,
 	plan: MeasuringPlan,
 	tallies: FileTallies,
-	{ open, isLabelOptional }: { readonly open: readonly OpenColumn[]; readonly isLabelOptional: boolean },
+	open: readonly OpenColumn[],
 ): AlthingError {
 	const columns = open.map((column) => column.name);
 	const listed = columns.map((column) => `"${column}"`).join(", ");
@@ -199,7 +199,7 @@ export function tooFewRecords(
 	const cause = isExactReading(plan)
 		? `${few}. A class, a category or a range is named only if at least ${plan.minimumCount} ${units} have it.`
 		: `${few} to find bounds, categories or classes privately at this epsilon.${fewer}`;
-	const template = templateOf(name, plan, tallies, isLabelOptional);
+	const template = templateOf(name, plan, tallies);
 	const facts: Undeclared = { columns, open, label: plan.label, cause, name, template };
 	return new AlthingError(
 		"train.too_few_records",
@@ -210,15 +210,9 @@ export function tooFewRecords(
 
 /**
  * Builds a schema template from the header, declarations and suggested kinds. It contains no value, bound or
- * count from the records.
- * @param isLabelOptional lists the label among the features, where it may be missing
+ * count from the records. It lists the label among the features, where it may be missing.
  */
-function templateOf(
-	name: string,
-	plan: MeasuringPlan,
-	tallies: FileTallies,
-	isLabelOptional: boolean,
-): string {
+function templateOf(name: string, plan: MeasuringPlan, tallies: FileTallies): string {
 	const kinds = new Map(undeclaredColumns(plan, tallies).map((column) => [column.name, column.kind]));
 	const embedded = [...plan.declared].flatMap(([column, entry]) =>
 		isEmbedded(entry) ? { name: column, ...entry } : [],
@@ -238,9 +232,7 @@ function templateOf(
 			...given,
 		};
 	});
-	const label = labelChoice(
-		isLabelOptional ? undefined : columns.find((column) => column.name === plan.label),
-	);
+	const label = { kind: "none" } as const;
 	const note =
 		"# Check each kind, and the list under `ignore`: they are suggested by what most cells of a column hold.\n";
 	return `${note}${proposalText({ name, label, person: plan.person, columns, embedded, omitsLongIgnore: true })}`;

@@ -46,7 +46,7 @@ function describeLabel(
 			],
 		};
 	const name = labelName({ label });
-	const usable = label.kind === "class" ? "is null or unlisted" : "is null";
+	const usable = label.kind === "class" && label.otherwise === undefined ? "is null or unlisted" : "is null";
 	return {
 		dropped: name === registeredName ? "" : `, except those in which the label ${name} ${usable}`,
 		facts: name === undefined ? [] : [{ label: "label", value: name }],

@@ -77,6 +77,10 @@ export function buildLabelReader(schema: DatasetSchema): LabelReader {
 	const { label } = schema;
 	if (label.kind === "none") return (_, rows) => new Float64Array(rows);
 	const name = labelName(schema)!;
+	if (label.kind === "class" && label.otherwise !== undefined) {
+		const otherCode = label.classes.indexOf(label.otherwise);
+		return (codesOf) => codesOf(name).map((code) => (code < 0 ? otherCode : code));
+	}
 	if (label.kind !== "survival") return (codesOf) => codesOf(name);
 
 	const { column, value } = findEvent(schema);

@@ -102,6 +102,17 @@ export function labelName({ label }: Pick<DatasetSchema, "label">): string | und
 	return label.kind === "none" ? undefined : normalText(label.column);
 }
 
+/**
+ * Whether a job's keys choose the rows that it works on, so that its running time must be hidden. The rows that have a
+ * value in the schema's last column are its owner's choice: a label stands there, even if it is listed as a feature.
+ */
+export function choosesRows({ label, derivation }: DatasetSchema): boolean {
+	if (derivation === undefined) return false;
+	if (derivation.where !== undefined || derivation.columns.length > 0 || label.kind === "survival")
+		return true;
+	return labelName({ label }) !== readableColumns(derivation.from).at(-1)!.name;
+}
+
 /** Returns the columns that make up a schema's label: none, the label, or the time and then the event. */
 export function listLabelColumns(schema: Pick<DatasetSchema, "label" | "derivation">): string[] {
 	const { label } = schema;
@@ -184,7 +195,12 @@ function labelOf(from: RegisteredSchema, column: FeatureColumn): DatasetSchema["
 					`${name} is hashed, so its classes have no names. Derive the label, such as ${name} = 'value'.`,
 				);
 			if (column.values.length < 2) throw invalidDerivation("label", `${name} needs at least two values.`);
-			return { kind: "class", column: name, classes: column.values };
+			return {
+				kind: "class",
+				column: name,
+				classes: column.values,
+				...(column.otherwise !== undefined && { otherwise: column.otherwise }),
+			};
 		case "date":
 		case "timestamp":
 			throw invalidDerivation(

@@ -89,6 +89,11 @@ const categoryColumn = z.strictObject({
 		.describe(
 			"The entries of `values` are hash buckets, such as #0123. A value in the file matches the bucket that it hashes to.",
 		),
+	otherwise: normalizedText
+		.optional()
+		.describe(
+			"If a job chooses this column as its label, the entry of `values` that unlisted values count as. Without this key, their rows are left out.",
+		),
 	codes,
 	missingValues,
 });

@@ -77,7 +77,9 @@ export async function predictorOf(portable: PortableModel, fit: Fit = "tested"):
 		return { form, outputs: async ({ codes }) => run(codes), dispose: async () => {} };
 	}
 	const { spec, parameters, form } = portable;
-	const trainer = await createTrainer({ model: modelOf(spec), backend: chooseBackend(spec) });
+	// The backends round differently, and stored models must keep their predictions.
+	const backend = spec.data.description.derivation === undefined ? chooseBackend(spec) : "onnx";
+	const trainer = await createTrainer({ model: modelOf(spec), backend });
 	const outputs = networkOutputs(spec, trainer, parameters);
 	return { form, outputs: ({ features }) => outputs(features), dispose: () => trainer.dispose() };
 }

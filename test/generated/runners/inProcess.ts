@@ -9,7 +9,7 @@ import { JobReports } from "#node/jobs/reporting/jobReports.ts";
 import { ownSchema } from "#src/catalog/ownSchema.ts";
 import { presentJob, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
 import { gather } from "#src/data/dataset.ts";
-import { isEffective } from "#src/data/schema.ts";
+import { choosesRows } from "#src/data/derivation/effectiveSchema.ts";
 import type { LocalJob } from "#src/jobs/localJob.ts";
 import type { StreamedPart } from "#src/jobs/passes.ts";
 import { isQueryPasses } from "#src/techniques/queries/passes.ts";
@@ -110,7 +110,7 @@ async function readPart(
 		submitted: own.submitted,
 		peer: own.peer!,
 		paddedTo:
-			traitsOf(spec).promise && isEffective(description) ? paddedSizes(registered as never) : undefined,
+			traitsOf(spec).promise && choosesRows(description) ? paddedSizes(registered as never) : undefined,
 		splitKey: set.splitKey,
 		threads: 1,
 	};

@@ -369,6 +369,15 @@ describe("a training on a file", () => {
 		expect(model.cost.notProtected).toContain("whether any label is missing");
 	});
 
+	it("protects whether a label is missing, unless an earlier release measured its schema", async () => {
+		await release("schema-a", 0.46, { hidesMissingLabels: true });
+		await register("visits", MEASURED, measuredBy("schema-a"));
+
+		const { notProtected } = (await train(1.7)).cost;
+		expect(notProtected).toContain("the fact that the command accepted the file");
+		expect(notProtected).not.toContain("whether any label is missing");
+	});
+
 	it("has them if release 0.4.0 stored it", async () => {
 		await release("schema-a", 0.46);
 		const model = await train(1.65, { description: OF_0_4_0 });

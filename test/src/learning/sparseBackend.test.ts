@@ -68,7 +68,7 @@ it("refuses gradients and other networks", async () => {
 
 it.each([
 	["additive", {}, "sparse"],
-	["additive", { derivation: {} }, "onnx"],
+	["additive", { derivation: { where: "age > 65" } }, "onnx"],
 	["multilayer_perceptron", {}, "onnx"],
 ])("is chosen only for an additive model whose work is not padded: %s %j", (kind, description, expected) => {
 	expect(chooseBackend({ model: { kind }, data: { description } } as never)).toBe(expected);

@@ -55,7 +55,7 @@ export interface Trained extends ExportedModel {
 	readonly rowsPerPerson?: number | undefined;
 	/** In a federation with the unit `person`, the number of participants at which the guarantee covers a person. */
 	readonly sitesPerPerson?: number | undefined;
-	/** With a cohort flag: the cohort, label and features in words and, for a file, its noisy size. */
+	/** If the job chooses its label or cohort: the cohort, label and features in words and, for a file, its noisy size. */
 	readonly cohort?: { readonly size?: number; readonly facts: readonly DerivationFact[] } | undefined;
 	/** The parts of the command's epsilon. `size` includes the median number of rows per person. */
 	readonly epsilon: Readonly<Spent>;

@@ -1,5 +1,5 @@
 /** Chooses the backend that computes a job's network. */
-import { isEffective } from "#src/data/schema.ts";
+import { choosesRows } from "#src/data/derivation/effectiveSchema.ts";
 import type { BackendName } from "#src/learning/trainer.ts";
 import { isAdditive } from "./additiveChoice.ts";
 import type { ResolvedJobSpec } from "./jobSpec.ts";
@@ -9,5 +9,5 @@ import type { ResolvedJobSpec } from "./jobSpec.ts";
  * other parameters, so it needs a backend whose time does not depend on them.
  */
 export function chooseBackend(spec: Pick<ResolvedJobSpec, "model" | "data">): BackendName {
-	return isAdditive(spec) && !isEffective(spec.data.description) ? "sparse" : "onnx";
+	return isAdditive(spec) && !choosesRows(spec.data.description) ? "sparse" : "onnx";
 }

@@ -168,8 +168,11 @@ function samplingRateFor(
 }
 
 /** It follows the request's public values alone: neither the measured schema nor the count may decide it. */
-function compositionFor({ trainingRows = 0, countedRows }: TrainingRequest, isOfTrees: boolean) {
-	return trainingRows >= MANY_ROWS && countedRows === undefined && !isOfTrees ? "sum" : "filter";
+function compositionFor({ trainingRows = 0, countedRows, schema }: TrainingRequest, isOfTrees: boolean) {
+	const { derivation } = schema;
+	const usesMostRows =
+		countedRows === undefined || (derivation !== undefined && derivation.where === undefined);
+	return trainingRows >= MANY_ROWS && usesMostRows && !isOfTrees ? "sum" : "filter";
 }
 
 function roundsOf(model: PlannedModel, { rounds }: Pick<TrainingRequest, "rounds">): number {

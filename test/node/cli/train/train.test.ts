@@ -10,7 +10,7 @@ import type { TrainOptions } from "#node/cli/train/options.ts";
 import { train } from "#node/cli/train/train.ts";
 import { looksMeasured } from "#node/data/measuring/measuredSchema.ts";
 import { omittedLabelWarnings, reusedSchema } from "#node/training/cohort.ts";
-import { measuredClassWarnings } from "#node/training/read/reuse.ts";
+import { fitsFlags, measuredClassWarnings } from "#node/training/read/reuse.ts";
 import { columnsOf } from "#src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import { type Answers, OPENED, ScriptedNode } from "../../training/scriptedNode.ts";
@@ -129,13 +129,16 @@ it("counts no records if the public size is theirs, and gives the job the rest",
 			return failing("job.reached")();
 		},
 	};
-	await expect(trainWith(answers)).rejects.toMatchObject({ code: "job.reached" });
+	const schema = join(folder, "schema.json");
+	await expect(trainWith(answers, schema)).rejects.toMatchObject({ code: "job.reached" });
 	expect(submitted[0]!.privacy.epsilon).toBeGreaterThan(1.7);
 
 	const ofCapacity = () => ({ ...OPENED, publicTrainingRows: 1e6, hasCapacity: true });
-	await expect(trainWith({ ...answers, "train.open": ofCapacity })).rejects.toMatchObject({
+	await expect(trainWith({ ...answers, "train.open": ofCapacity }, schema)).rejects.toMatchObject({
 		code: "query.reached",
 	});
+	// With a measured schema, any number of labels may be missing.
+	await expect(trainWith(answers)).rejects.toMatchObject({ code: "query.reached" });
 });
 
 it("checks the smallest model that it may get before it spends anything", TEST, async () => {
@@ -254,6 +257,7 @@ const labelled = (label: (i: number) => string | number, rows = 1500) => [
 	"age,y",
 	...Array.from({ length: rows }, (_, i) => `${20 + (i % 40)},${label(i)}`),
 ];
+const withLabel = (label: object) => ({ data: { description: { label } } });
 const classes = (i: number) => (i % 2 ? "YES" : "NO");
 const amounts = (i: number) => 40 + (i % 800) / 10;
 
@@ -273,11 +277,29 @@ it.each<[string, typeof classes | typeof amounts, Partial<TrainOptions>]>([
 	expect([again.schema, again.error.code]).toEqual([undefined, "job.reached"]);
 });
 
-it("lets --where, and not the records, decide whether the label may be missing", TEST, async () => {
-	const labelKind = async (where: string) =>
-		(await attempt(labelled(classes), { where: [where] })).schema?.label.kind;
-	expect(await labelKind('age > 1 and "y" IS NOT NULL')).toBe("none");
-	expect(await labelKind("age is not null")).toBe("class");
+it.each<[string, typeof classes | typeof amounts, Partial<TrainOptions>]>([
+	["measured classes", classes, {}],
+	["declared classes", classes, { categories: ["y=NO,YES"] }],
+	["a number", amounts, { bounds: ["y=0,200"] }],
+])("sends the same schema and job with one more record that lacks %s", TEST, async (_, label, flags) => {
+	const lines = labelled(label, 1450);
+	// Noisy bounds would differ between any two runs.
+	const declared = { ...flags, bounds: ["age=0,100", ...(flags.bounds ?? [])] };
+	const { error, ...sent } = await attempt(lines, declared);
+
+	expect(error.code).toBe("job.reached");
+	expect(await attempt([...lines, "44,"], declared)).toEqual({ ...sent, error: expect.anything() });
+});
+
+it("measures the label for a plain command, and does not doubt it on a later run", TEST, async () => {
+	const options = { label: "y", epsilon: 8, delta: 1e-6, format: "onnx" } as const;
+	const schema = (
+		await attempt(labelled((i) => `${classes(i)},${i % 3 ? "east" : "west"}`).with(0, "age,y,ward"))
+	).schema!;
+
+	expect(fitsFlags(schema, options, "y")).toBe(true);
+	expect(measuredClassWarnings(schema, options, "y")).toEqual([]);
+	expect(fitsFlags(schema, { ...options, label: "ward" }, "y")).toBe(false);
 });
 
 it.each<[string, (i: number) => string | number, Partial<TrainOptions>]>([
@@ -324,8 +346,8 @@ it("warns that a label from a measured feature may lack classes", () => {
 
 it("takes a label for a quantity if it has fractions that are each rare", TEST, async () => {
 	const miles = (i: number) => (i % 10 === 0 ? 0.26 + i / 10_000 : 8 + (i % 3));
-	expect((await attempt(labelled(miles, 2000))).schema?.label.kind).toBe("number");
-	expect((await attempt(labelled((i) => i % 3, 2000))).schema?.label.kind).toBe("class");
+	expect((await attempt(labelled(miles, 2000))).spec).toMatchObject(withLabel({ kind: "number" }));
+	expect((await attempt(labelled((i) => i % 3, 2000))).spec).toMatchObject(withLabel({ kind: "class" }));
 });
 
 it.each<[string, (i: number) => number]>([
@@ -356,24 +378,30 @@ function wide(label: (row: number) => string): string[] {
 	return [header, ...Array.from({ length: 5000 }, (_, row) => [...cells(row), label(row)])].map(String);
 }
 
-it("keeps the categories of a wide table, and a class that is too rare to be named", TEST, async () => {
-	const { schema } = await attempt(
-		wide((row) => (row % 100 === 0 ? "fraud" : "honest")),
-		{ epsilon: 2 },
-	);
+it.each([
+	["no label", ["fraud"]],
+	["some labels", ["fraud", ""]],
+])(
+	"keeps a wide table's categories, and a class too rare to be named, with %s missing",
+	TEST,
+	async (_, rare) => {
+		const { schema, spec } = await attempt(
+			wide((row) => rare[row % 100] ?? "honest"),
+			{ epsilon: 2 },
+		);
 
-	expect(schema!.label).toMatchObject({ classes: ["(other)", "honest"], otherwise: "(other)" });
-	const categories = columnsOf(schema!.features).flatMap((column) =>
-		"values" in column ? column.values : [],
-	);
-	expect(categories.length).toBeGreaterThanOrEqual(48);
-	expect(looksMeasured(schema!)).toBe(true);
-});
+		expect(spec).toMatchObject(withLabel({ classes: ["(other)", "honest"], otherwise: "(other)" }));
+		const categories = columnsOf(schema!.features).flatMap((column) =>
+			"values" in column ? column.values : [],
+		);
+		expect(categories.length).toBeGreaterThanOrEqual(48);
+		expect(looksMeasured(schema!)).toBe(true);
+	},
+);
 
 it.each<[string, (row: number) => string]>([
 	["merging would leave one class", (row) => (row % 100 === 0 ? "maybe" : "no")],
 	["too many records have rare classes", (row) => (row % 4 === 0 ? `rare ${row % 400}` : "common")],
-	["a rare class would count as missing", (row) => ["fraud", ""][row % 100] ?? "honest"],
 ])("asks for the classes if %s", TEST, async (_, label) => {
 	const { error } = await attempt(wide(label), { epsilon: 2 });
 

@@ -55,7 +55,7 @@ async function measured(cells: readonly string[], label = "age") {
 		const plan = planMeasuring({ header, publicRows, declared: new Map(), label, epsilon: 3, delta: 1e-6 });
 		const tallies = await tally(plan);
 		const schema = schemaOf("table", plan, rehearseColumns(plan, tallies, 0))!;
-		const said = lossWarnings({ plan, tallies, schema, isLabelOptional: true }, {}).join("\n");
+		const said = lossWarnings({ plan, tallies, schema }, {}).join("\n");
 		const doubts = kindWarnings(tallies, rehearseColumns(plan, tallies, 0), label);
 		return { schema, column: columnsOf(schema.features)[0]!, said, doubts };
 	});

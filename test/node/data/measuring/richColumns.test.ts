@@ -210,7 +210,7 @@ describe("codes", () => {
 		const schema = draws[coded.indexOf(2)]!;
 
 		expect(Math.max(...coded)).toBe(2);
-		expect(lossWarnings({ plan, tallies, schema, isLabelOptional: false }, {})).toEqual([
+		expect(lossWarnings({ plan, tallies, schema }, {})).toEqual([
 			expect.stringMatching(/listed under differential privacy: [abc]\..*--categories/),
 			expect.stringMatching(/does not list: 1000 in "[abc]" \(0 listed\).*--categories/),
 		]);
@@ -278,7 +278,7 @@ describe("a small table", () => {
 			features: { scale: "symmetric", columns },
 		});
 
-		expect(lossWarnings({ plan, tallies, schema, isLabelOptional: false }, {})).toEqual([
+		expect(lossWarnings({ plan, tallies, schema }, {})).toEqual([
 			expect.stringMatching(/3 in "falls"\..*another run could read as yes and no: "stays"\.$/),
 		]);
 	});

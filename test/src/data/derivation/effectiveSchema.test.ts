@@ -4,8 +4,10 @@ import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { MAX_SPEC_BYTES } from "#protocols/agreement/messages.ts";
 import { catalog } from "#src/data/catalog.ts";
 import { derivationFacts, sourceColumnsOf } from "#src/data/derivation/derivationText.ts";
+import { ChunkDeriver } from "#src/data/derivation/deriveChunk.ts";
 import {
 	type ColumnUse,
+	choosesRows,
 	derivationKeysOf,
 	effectiveSchema,
 	MAX_POSITIONAL_COLUMNS,
@@ -106,6 +108,38 @@ it("takes any column as the label, and the registered label as a feature", () =>
 		column: "sex",
 		classes: ["F", "M"],
 	});
+});
+
+/** A schema whose last feature is its label, as `althing train` registers it. */
+const withLastFeature = (ill: object) =>
+	registeredSchemaShape.parse({
+		name: "visits",
+		features: {
+			scale: "none",
+			columns: { ward: { kind: "category", values: ["a", "b"] }, ill: { kind: "category", ...ill } },
+		},
+	});
+
+it("counts a chosen label's unlisted values as `otherwise`, and still leaves out missing ones", () => {
+	const labelsWith = (ill: object) => {
+		const schema = derived({ label: "ill" }, "model", withLastFeature({ values: ["flu", "rare"], ...ill }));
+		const columns = [new Float64Array(3), Float64Array.of(0, -1, Number.NaN)];
+		return [...new ChunkDeriver(schema as never).derive({ rows: 3, columns, labels: columns[0]! }).labels];
+	};
+
+	expect(labelsWith({})).toEqual([0]);
+	expect(labelsWith({ otherwise: "rare" })).toEqual([0, 1]);
+	expect(() => labelsWith({ otherwise: "absent" })).toThrow(/must be one of the classes/);
+});
+
+it.each<[object, boolean]>([
+	[{}, false],
+	[{ label: "ill" }, false],
+	[{ label: "ward" }, true],
+	[{ label: "ill", where: "ward = 'a'" }, true],
+	[{ label: "ill", derive: { first: { expression: "ward = 'a'" } } }, true],
+])("tells whether the keys %j choose the rows", (keys, expected) => {
+	expect(choosesRows(derived(keys, "model", withLastFeature({ values: ["no", "yes"] })))).toBe(expected);
 });
 
 const one = (column: object) => ({ derive: { x: column } });
