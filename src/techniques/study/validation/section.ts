@@ -80,8 +80,10 @@ export function performancesOf(
 function validationSection(result: Validation, context: Context): SectionBody {
 	const all = performancesOf(result, context.nameOf);
 	const measures = MEASURES.filter((measure) => all.some(({ performance }) => performance[measure]));
+	const hasInterval = (measure: Measure) =>
+		all.some(({ performance }) => typeof performance[measure]?.lower === "number");
 	const tableOf = (title: string, shown: readonly Measure[], hasCounts: boolean): PrintedTable => ({
-		title,
+		title: shown.some(hasInterval) ? `${title} (95% CI)` : title,
 		columns: ["Predictions", ...(hasCounts ? countTitles(result) : []), ...shown.map((one) => TITLES[one])],
 		rows: all.map(({ label, performance }) => [
 			label,
@@ -102,12 +104,12 @@ function validationSection(result: Validation, context: Context): SectionBody {
 		],
 		tables: [
 			tableOf(
-				"Discrimination (95% CI)",
+				"Discrimination",
 				measures.filter((one) => !CALIBRATION.includes(one)),
 				true,
 			),
 			tableOf(
-				"Calibration (95% CI)",
+				"Calibration",
 				measures.filter((one) => CALIBRATION.includes(one)),
 				false,
 			),

@@ -32,6 +32,15 @@ test("the tables and figures name the sites", () => {
 	expect(figures.filter(({ svg }) => svg.includes("NaN"))).toEqual([]);
 });
 
+test("a table's title promises intervals only if it has some", () => {
+	const linear = finishedStudy([{ kind: "validation", formula: "age ~ tgrade + log(pnodes)" }]);
+	const shown = presentation.parse(presentJob(linear.job, { ...outcome, answer: linear.answer })).result!;
+	const titlesOf = ({ sections }: typeof result) =>
+		sections!.flatMap(({ tables }) => tables).map(({ title }) => title);
+	expect(titlesOf(result)).toContain("Discrimination (95% CI)");
+	expect(titlesOf(shown)).toEqual(expect.arrayContaining(["Discrimination", "Calibration (95% CI)"]));
+});
+
 test("an excluded site is not counted as a contributor", () => {
 	const [meta] = finishedStudy([{ ...META, formula: "cens ~ tgrade" }], undefined, {
 		smallestCell: 27,
