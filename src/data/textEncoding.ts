@@ -5,8 +5,7 @@ import { type Encoding, encodingName } from "./encodingNames.ts";
 
 /**
  * Any Western European domain makes chardetng prefer Windows-1252. Without one, it takes `sì` or `Tromsø` for Baltic
- * text. With one, it never answers with another code page for Latin letters, such as Windows-1250, so tables
- * get a second check.
+ * text. With one, it never answers with another code page for Latin letters, such as Windows-1250.
  */
 const WESTERN_DOMAIN = "de";
 /** A word and the byte that ends it. A character's second byte may be an ASCII digit or sign. */
@@ -21,7 +20,9 @@ export function decodedText(bytes: Buffer): string {
 export function detectEncoding(bytes: Buffer): Encoding {
 	// The library gives the same answer for UTF-8, but reads only a few megabytes a second.
 	if (isUtf8(bytes)) return "utf-8";
-	return readByteOrderMark(bytes) ?? (encodingName(detect(listWords(bytes), WESTERN_DOMAIN)) as Encoding);
+	const encoding = readByteOrderMark(bytes) ?? encodingName(detect(listWords(bytes), WESTERN_DOMAIN));
+	// chardetng takes `£10–£20` for Russian text from DOS.
+	return encoding === "ibm866" ? "windows-1252" : (encoding as Encoding);
 }
 
 /**

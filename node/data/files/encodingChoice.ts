@@ -2,8 +2,8 @@
 import { isAscii } from "node:buffer";
 import { AlthingError } from "#crypto/error.ts";
 import { type Encoding, encodingTitle, hidesAscii, isCodePage } from "#src/data/encodingNames.ts";
-import { readByteOrderMark } from "#src/data/textEncoding.ts";
-import { detectTableEncoding } from "./codePage.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { detectEncoding, readByteOrderMark } from "#src/data/textEncoding.ts";
 import { CHUNK_BYTES } from "./fileCalls.ts";
 import { convertChunks, type PackedText, startOf, unpacked } from "./textBytes.ts";
 
@@ -18,7 +18,7 @@ export interface Choice {
 /**
  * @param stated what the operator has declared
  * @param earlier the encoding of the dataset's earlier files
- * @throws AlthingError `data.unreadable`, and `data.malformed` if the code page is unclear
+ * @throws AlthingError `data.unreadable`
  */
 export async function chooseEncoding(
 	text: PackedText,
@@ -29,14 +29,26 @@ export async function chooseEncoding(
 	const declared = readByteOrderMark(await startOf(text, 3)) ?? stated;
 	if (declared !== undefined) return { encoding: declared, isAssumed: false };
 
-	const [detected, other] = await detectTableEncoding(await sampleLetters(text));
+	const detected = detectEncoding(await sampleLetters(text));
 	if (!isCodePage(detected)) return { encoding: detected, isAssumed: false };
-	if (isCodePage(earlier)) return { encoding: earlier, isAssumed: detected !== earlier };
-	if (other === undefined) return { encoding: detected, isAssumed: true };
+	return { encoding: isCodePage(earlier) ? earlier : detected, isAssumed: detected !== earlier };
+}
+
+/**
+ * Refuses a guessed code page in which the schema's names and categories cannot be written, and so would never match.
+ * @throws AlthingError `data.malformed`
+ */
+export function requireLetters(path: string, encoding: Encoding, schema: DatasetSchema): void {
+	// These encodings have several bytes for a letter, so their letters cannot be listed this way.
+	if (hidesAscii(encoding)) return;
+	const known = new TextDecoder(encoding).decode(Uint8Array.from({ length: 256 }, (_, byte) => byte));
+	const words = JSON.stringify({ ...schema, name: "" }, (key, value) => (key === "description" ? "" : value));
+	const letter = words.match(/\p{L}/gu)?.find((one) => !known.includes(one));
+	if (letter === undefined) return;
 	throw new AlthingError(
 		"data.malformed",
-		`Data file ${text.path} is not in UTF-8, and its text fits two encodings that read some letters differently. Pass --encoding ${detected} or --encoding ${other}, or save the file in UTF-8.`,
-		{ path: text.path },
+		`Data file ${path} is not in UTF-8. It looks like ${encodingTitle(encoding)}, which lacks the letter "${letter}" of the schema's names or categories. Specify its encoding with --encoding, such as windows-1250 (Central European), windows-1254 (Turkish) or windows-1257 (Baltic), or save it in UTF-8.`,
+		{ path },
 	);
 }
 

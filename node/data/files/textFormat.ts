@@ -7,7 +7,7 @@ import { ENCODINGS, type Encoding } from "#src/data/encodingNames.ts";
 import type { StatedFormats, StatedLayout } from "#src/data/features/columnFormat.ts";
 import { normalText } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import { chooseEncoding } from "./encodingChoice.ts";
+import { chooseEncoding, requireLetters } from "./encodingChoice.ts";
 import { empty } from "./fileKind.ts";
 import { isBlank, lastFilled, looksLikeRecord } from "./header.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
@@ -91,6 +91,7 @@ export async function textFormat(
 ): Promise<TextFormat> {
 	const { path, gzip, sheet } = file;
 	const { encoding, isAssumed } = await chooseEncoding(file, stated, inherited?.encoding);
+	if (isAssumed && description !== undefined) requireLetters(path, encoding, description);
 	const sample = await sampleOf(file, encoding);
 	const layoutFor = (separator: string | undefined, literalQuotes: boolean | undefined) =>
 		layoutOf({ path, ...sample, separator, literalQuotes }, description, given, traits, inherited);

@@ -4,12 +4,11 @@ import { statedByFlags } from "#node/cli/data/formatOptions.ts";
 import { statedAs, textFormat } from "#node/data/files/textFormat.ts";
 import { recognized } from "#node/data/sources/location.ts";
 import { ENCODINGS } from "#src/data/encodingNames.ts";
+import { datasetSchemaShape } from "#src/data/schema.ts";
 import { scratch, tableIn } from "../files/tables.ts";
 
 const { saved } = scratch();
 const POLISH = "647a69656369ea6379";
-const POLISH_IN_ISO =
-	"6e61646369b66e69656e6965 6e69657779646f6c6e6fb6e6 6369b1bf61 647a69656369ea6379 706fb36fbf6e69637a79 a66cb1736b";
 const CAFE_IN_UTF8 = "636166c3a9";
 /** More rows than one chunk holds. */
 const LATE = 110_000;
@@ -41,45 +40,9 @@ describe("a code page", () => {
 			"50e464696174726965 4772f6df65 b5672f6c 6db2 6eb031 c0206a65756e d8",
 			["Pädiatrie", "Größe", "µg/l", "m²", "n°1", "À jeun", "Ø"],
 		],
-		[
-			"windows-1250",
-			"636869727572676961206f67f36c6e61 647a69656369ea6379 7765776eea74727a6e79 706fb36fbf6e69637a79 7a6170616c656e69652070b37563 6deabf637a797a6e61",
-			["chirurgia ogólna", "dziecięcy", "wewnętrzny", "położniczy", "zapalenie płuc", "mężczyzna"],
-		],
-		[
-			"windows-1250",
-			"64ec74736be9 6fe86eed 706c69636eed 73726465e86eed2073656c68e16eed 7a6c6f6d656e696e61206b72e86b75 6d6f7a6b6f76e12070f8ed686f6461",
-			["dětské", "oční", "plicní", "srdeční selhání", "zlomenina krčku", "mozková příhoda"],
-		],
-		[
-			"windows-1250",
-			"73fc7267f57373e96769 737afc6ce9737a6574 62f5726779f36779e1737a6174 74fc64f56779756c6c6164e173 6dfb74e974207574e16e692066657274f57ae973 6ef5 b5672f6c",
-			["sürgősségi", "szülészet", "bőrgyógyászat", "tüdőgyulladás", "műtét utáni fertőzés", "nő", "µg/l"],
-		],
-		[
-			"windows-1254",
-			"e76f63756b 69e72068617374616cfd6b6c6172fd 67f6f0fc73 796ff0756e2062616bfd6d fe656b65722068617374616cfdf0fd",
-			["çocuk", "iç hastalıkları", "göğüs", "yoğun bakım", "şeker hastalığı"],
-		],
-		[
-			"windows-1257",
-			"ed69727572ec696a61 62e7726e75 69656bf0edee67e27320736c696dee626173 757af2656df0616e61",
-			["ķirurģija", "bērnu", "iekšķīgās slimības", "uzņemšana"],
-		],
-		[
-			"windows-1257",
-			"7661696bf8206c6967f8 707269eb6d696d6f 706c6175e869f82075fe646567696d6173 6cfbfe6973 76ebfe7973",
-			["vaikų ligų", "priėmimo", "plaučių uždegimas", "lūžis", "vėžys"],
-		],
 		["windows-1252", "a3313030303096a33230303030", ["£10000–£20000"]],
 		["windows-1252", "6d69677261f161 6e65756d6f6eed61 73ed", ["migraña", "neumonía", "sí"]],
 		["windows-1252", "63617269eb73 70617469eb6e74", ["cariës", "patiënt"]],
-		[
-			"windows-1252",
-			"436175e3204d616365646f 416e61204afa6c6961204d656c6f 4a616e61ed6e61204d617274696e73 4c6176ed6e6961204d6f7265697261",
-			["Cauã Macedo", "Ana Júlia Melo", "Janaína Martins", "Lavínia Moreira"],
-		],
-		["ibm866", "e2a5e0a0afa8ef e5a8e0e3e0a3a8ef", ["терапия", "хирургия"]],
 		["windows-1252", "31322080", ["12 €"]],
 		["windows-1252", "80", ["€"]],
 		["windows-1252", "8467726fdf93", ["„groß“"]],
@@ -107,12 +70,27 @@ describe("a code page", () => {
 		expect((await textFormat(file)).encoding).toBe("windows-1252");
 	});
 
-	it("must be stated if the libraries contradict each other", async () => {
-		const file = wardsIn(POLISH_IN_ISO);
-		await expect(textFormat(file)).rejects.toThrow(/--encoding windows-1250 or --encoding iso-8859-2/);
-		expect((await textFormat(file, { encoding: "iso-8859-2" })).encoding).toBe("iso-8859-2");
-		const inherited = { separator: ",", encoding: "iso-8859-2" } as const;
-		expect((await textFormat(file, { inherited })).encoding).toBe("iso-8859-2");
+	it("must be stated for Central European text, which is assumed to be Windows-1252", async () => {
+		const file = wardsIn(POLISH);
+		expect(await textFormat(file)).toMatchObject({ encoding: "windows-1252", isEncodingAssumed: true });
+		expect((await textFormat(file, { encoding: "windows-1250" })).encoding).toBe("windows-1250");
+	});
+
+	it("is not assumed if it lacks a letter of the schema's categories", async () => {
+		const file = wardsIn(POLISH);
+		const listing = (ward: string) =>
+			datasetSchemaShape.parse({
+				name: "oddziały",
+				features: {
+					scale: "none",
+					columns: { ward: { kind: "category", values: [ward, "surgery"], description: "Oddział" } },
+				},
+			});
+		const description = listing("dziecięcy");
+		await expect(textFormat(file, { description })).rejects.toThrow(/lacks the letter "ę".*--encoding/);
+		for (const encoding of ["windows-1250", "windows-1252"] as const)
+			expect((await textFormat(file, { description, encoding })).encoding).toBe(encoding);
+		expect((await textFormat(file, { description: listing("Pädiatrie ≥2") })).encoding).toBe("windows-1252");
 	});
 
 	it("is detected after many lines of ASCII", async () => {
