@@ -13,6 +13,8 @@ export const REMOVALS: readonly RegExp[] = [
 	/^peer\.test answers members\[\] untested is no longer older_release$/,
 	// A job of an earlier version never opens its sums. An unfinished one ends with `job.other_version`.
 	/^error encryption\.old_encoding is gone$/,
+	// A duration depends on the records, so only their owner gets it.
+	/^budget\.report answers rows\[\] durationMs may be missing now$/,
 	// Studies have one revision.
 	/^error study\.unreleased_finding is gone$/,
 	// A fit's formula is an ordinary one.
