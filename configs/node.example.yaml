@@ -57,7 +57,7 @@ policy:
   dataSets: all # or a list of names
   maximumParameters: 30000000
   maximumMemoryMiB: 4096 # per job, estimated from its model and data
-  autoApproveJobs: false
+  autoApproveJobs: false # exact results still wait for a person, unless exactDisclosures is allow
   autoApproveMembers: false
 
 # Default privacy budget for a newly registered dataset.

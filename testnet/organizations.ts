@@ -129,6 +129,7 @@ export async function writeConfiguration(
 			...(job === undefined ? { exactResultsPerYear: REHEARSED_JOBS } : { dataSets: [job.spec.data.set] }),
 			...(job?.traits.countsRecordsLate && APP_LIMITS),
 			autoApproveJobs: true,
+			exactDisclosures: "allow",
 			autoApproveMembers: true,
 		},
 		budgets,

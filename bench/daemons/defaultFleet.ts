@@ -34,7 +34,12 @@ export async function federate({ daemons, signal }: DefaultFleet): Promise<numbe
 		const configuration = {
 			organization: { name: organization.name },
 			network: { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] },
-			policy: { autoApproveJobs: true, autoApproveMembers: true, maximumDelta: 1e-5 },
+			policy: {
+				autoApproveJobs: true,
+				exactDisclosures: "allow",
+				autoApproveMembers: true,
+				maximumDelta: 1e-5,
+			},
 			budgets: { epsilon: 20, delta: 1e-5 },
 			health: { port: ports.at(-1) },
 		};

@@ -47,6 +47,7 @@ async function start(
 			network: { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] },
 			policy: {
 				autoApproveJobs: true,
+				exactDisclosures: "allow",
 				autoApproveMembers: true,
 				...(allowsExact && { techniques: INITIAL_TECHNIQUES }),
 			},

@@ -54,7 +54,12 @@ async function configure({ name, configFile }: Organization, { running }: FleetS
 	const configuration = {
 		organization: { name },
 		network: { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] },
-		policy: { autoApproveJobs: true, autoApproveMembers: true, maximumDelta: DELTA },
+		policy: {
+			autoApproveJobs: true,
+			exactDisclosures: "allow",
+			autoApproveMembers: true,
+			maximumDelta: DELTA,
+		},
 		budgets: { epsilon: ACCOUNT_EPSILON, delta: 1e-3 },
 		jobs: { running },
 		health: { port: 0 },

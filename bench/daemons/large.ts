@@ -178,6 +178,7 @@ async function start(daemons: readonly Daemon[], job: JobSpec, signal: AbortSign
 				network: { listen: ["/ip4/127.0.0.1/tcp/0"] },
 				policy: {
 					autoApproveJobs: true,
+					exactDisclosures: "allow",
 					autoApproveMembers: true,
 					maximumDelta: 1e-5,
 					...largePolicy(parametersOf((job.model as { readonly hidden: readonly number[] }).hidden)),

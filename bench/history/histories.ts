@@ -124,6 +124,7 @@ async function federate(daemons: Partners, signal: AbortSignal): Promise<void> {
 			policy: {
 				techniques: ["query", "study", "federated_learning", "differential_privacy"],
 				autoApproveJobs: true,
+				exactDisclosures: "allow",
 				autoApproveMembers: true,
 				exactResultsPerYear: 1000,
 			},

@@ -240,9 +240,9 @@ const policy = z
 			),
 		exactDisclosures: z
 			.enum(EXACT_DISCLOSURE_RULES)
-			.default("allow")
+			.optional()
 			.describe(
-				"How to handle jobs that reveal anything without differential privacy, according to their disclosure statement. With `require_approval`, such a job waits for a privacy officer, even with autoApproveJobs and for this organization's own jobs, unless a standing approval covers the job. If the charter's rule is stricter, it applies instead.",
+				"How to handle jobs that reveal anything without differential privacy, according to their disclosure statement. By default, such a job waits for a privacy officer, even with autoApproveJobs, unless a standing approval covers it or an admin of this node submitted it. With `require_approval`, an admin's jobs wait too. With `allow`, it is treated like any other job. If the charter's rule is stricter, it applies instead.",
 			),
 		leftOutPerformance: z
 			.enum(["allow", "withhold"])
@@ -271,7 +271,9 @@ const policy = z
 		autoApproveJobs: z
 			.boolean()
 			.default(false)
-			.describe("Automatically accept jobs that satisfy this policy."),
+			.describe(
+				"Automatically accept jobs that satisfy this policy. For exact results, see exactDisclosures.",
+			),
 		autoApproveMembers: z
 			.boolean()
 			.default(false)

@@ -59,7 +59,7 @@ export class JobDrafts {
 		charter: Charter,
 		wishes?: Wishes,
 	): Promise<Draft> {
-		const draft = await this.draft(spec, charter, wishes);
+		const draft = { ...(await this.draft(spec, charter, wishes)), isFromAdmin: caller?.role === "admin" };
 		requireAdminForLocalExact(caller, draft.spec);
 		if (caller === undefined || draft.plan.total.length === 0) return draft;
 

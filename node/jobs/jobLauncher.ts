@@ -90,6 +90,7 @@ export class JobLauncher {
 				recordsOf: (kind) => this.recordsOf(kind),
 				startingParameters: (runtime) => this.#parts.starting.fetch(runtime),
 				boundTo: () => notes.of(notes.wholeOf(jobId)).part?.members,
+				isFromAdmin: (id) => notes.of(id).isFromAdmin === true,
 				declinedAnalyses: () => notes.of(jobId).declined?.analyses,
 				requireRecords: async (runtime) => {
 					requireSameRecords(runtime, notes, options.datasets);

@@ -20,6 +20,7 @@ import { rosterOf } from "../federation/roster.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
 import { DEFAULT_ABORT_REASON } from "./abortReason.ts";
 import { addReopeningAdvice } from "./admission/budgetOutlook.ts";
+import { exactDisclosureOf } from "./admission/charterFloor.ts";
 import { mayHavePart } from "./admission/partRules.ts";
 import type { Claim } from "./admission/standing.ts";
 import { partsIn } from "./admission/studyNotes.ts";
@@ -171,6 +172,8 @@ export class Jobs implements Omit<JobService, "check"> {
 			nonce: randomBytes(16),
 		});
 		if (draft.token !== undefined) await budgets.recordSubmitter(jobIdOf(proposal), draft.token);
+		if (draft.isFromAdmin && exactDisclosureOf(resolved) !== undefined)
+			await this.#parts.notes.add(jobIdOf(proposal), { isFromAdmin: true });
 		shutdown.refuseNewJobs();
 		const job = launcher.open(proposal, [], context?.caller);
 		return {

@@ -132,6 +132,7 @@ export class FleetNode {
 				// Another program may be an earlier release, which refuses the names that it does not know.
 				techniques: this.#program === undefined ? INITIAL_TECHNIQUES : [...UNWRITTEN_TECHNIQUES, "study"],
 				autoApproveJobs: true,
+				exactDisclosures: "allow",
 				autoApproveMembers: true,
 				maximumDelta: 1e-5,
 				...settings.policy,

@@ -29,6 +29,7 @@ export async function startMembers({ daemons, signal }: DefaultFleet): Promise<v
 			policy: {
 				techniques: ["federated_learning", "study"],
 				autoApproveJobs: true,
+				exactDisclosures: "allow",
 				autoApproveMembers: true,
 			},
 			health: { port: 0 },

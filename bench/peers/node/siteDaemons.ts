@@ -18,7 +18,7 @@ export async function startAtSite(
 	const configuration = {
 		organization: { name },
 		network: { listen: [`/ip4/${isDistant ? addressOf(site) : "127.0.0.1"}/tcp/${FIRST_PORT + site}`] },
-		policy: { autoApproveJobs: true, autoApproveMembers: true, ...policy },
+		policy: { autoApproveJobs: true, exactDisclosures: "allow", autoApproveMembers: true, ...policy },
 		budgets: { epsilon: 20, delta: 1e-5 },
 		health: { port: 0 },
 	};

@@ -10,7 +10,7 @@ const startSchema = z.object({
 	configuration: z.object({
 		policy: z.object({
 			techniques: z.array(z.string()),
-			exactDisclosures: z.string(),
+			exactDisclosures: z.string().optional(),
 			autoApproveJobs: z.boolean(),
 		}),
 	}),
@@ -33,7 +33,7 @@ export function policyNotes(
 			"This node's policy refuses exact results (policy.exactDisclosures), whatever the rules allow.",
 		autoApproveJobs &&
 			asksNobody &&
-			"This node has policy.autoApproveJobs, so it will release exact results without manual approval. To prevent that, set policy.exactDisclosures: require_approval.",
+			"This node has policy.autoApproveJobs, so it will release exact results without manual approval. To prevent that, remove policy.exactDisclosures: allow.",
 	].filter((note) => note !== false);
 }
 

@@ -25,7 +25,7 @@ import { declaredSize, sizedFor } from "./declaredSize.ts";
 import { refusalByTraining, withTrainingCosts } from "./followUps.ts";
 import { type Acceptance, type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
 import { refusalByMinimum } from "./minimumRecords.ts";
-import { refusalByExactResults, refusalByPolicy } from "./policyChecks.ts";
+import { chooseExactRule, refusalByExactResults, refusalByPolicy } from "./policyChecks.ts";
 import { listAskedMembers, refuseMarkedMember } from "./recipient.ts";
 import { refusalByMemory, requireDeltaRoom, requireMessageRoom } from "./resourceLimits.ts";
 import { isPair, requireSumProtection } from "./sumProtection.ts";
@@ -112,10 +112,10 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
  */
 function needsApproval(input: Judgement): boolean {
 	const { spec, charter, currentCharter, policy, self, submitter } = input;
-	// Submitting a job is not an approval, so this rule also applies to the organization's own jobs.
-	const rules = [charter.rules.privacyFloor, currentCharter?.rules.privacyFloor, policy].map(
-		(one) => one?.exactDisclosures,
-	);
+	const rules = [
+		...[charter, currentCharter].map((version) => version?.rules.privacyFloor.exactDisclosures),
+		chooseExactRule(policy, input.isFromAdmin),
+	];
 	if (rules.includes("require_approval") && exactDisclosureOf(spec) !== undefined) return true;
 	if (traitsOf(spec).identifying?.length && !techniqueOf(spec).alone) return true;
 	return submitter !== self && (!policy.autoApproveJobs || isUnforeseeable(input));

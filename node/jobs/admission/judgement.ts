@@ -28,8 +28,8 @@ export interface JobPolicy extends UnitRule {
 	 * approval.
 	 */
 	readonly keysQueriedPerYear?: number | undefined;
-	/** Defaults to `allow`. */
-	readonly exactDisclosures?: ExactDisclosureRule;
+	/** See `chooseExactRule` in policyChecks.ts for the default. */
+	readonly exactDisclosures?: ExactDisclosureRule | undefined;
 	/** Defaults to `allow`. */
 	readonly leftOutPerformance?: "allow" | "withhold" | undefined;
 	readonly maximumQueryEpsilon?: number | undefined;
@@ -88,6 +88,8 @@ export interface Judgement {
 	readonly submitter: PeerId;
 	/** The name of the access token that submits the job, on its own node. */
 	readonly token?: string | undefined;
+	/** Whether an admin of this node submitted the job, or the study that it is a part of. */
+	readonly isFromAdmin?: boolean | undefined;
 	readonly self: PeerId;
 	/** ISO time, for budgets that expire. */
 	readonly at: string;

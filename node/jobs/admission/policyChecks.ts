@@ -1,6 +1,7 @@
 /** Checks a job against the organization's own policy. */
 
 import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { ExactDisclosureRule } from "#protocols/federation/charter/rules.ts";
 import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { queryEpsilonOf, techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
 import { unitRefusalByPolicy } from "#src/jobs/keys/unitRules.ts";
@@ -54,6 +55,17 @@ export function refusalByPolicy(spec: ResolvedSpecification, policy: JobPolicy):
 		);
 	}
 	return undefined;
+}
+
+/**
+ * Returns the policy's rule for a job with an exact disclosure. By default, a person must decide. An admin who
+ * submits a job is such a person, because admins may read the records and approve any job.
+ */
+export function chooseExactRule(
+	{ exactDisclosures }: Pick<JobPolicy, "exactDisclosures">,
+	isFromAdmin = false,
+): ExactDisclosureRule {
+	return exactDisclosures ?? (isFromAdmin ? "allow" : "require_approval");
 }
 
 /**

@@ -6,6 +6,8 @@ import type { Collection, Store } from "../../store/index.ts";
 
 const analyses = z.array(z.int());
 const noteSchema = z.strictObject({
+	/** An admin of this node submitted the job. */
+	isFromAdmin: z.literal(true).optional(),
 	/** The job's place among those that this organization has accepted, from 1. */
 	order: z.int().optional(),
 	/** The findings that a person was shown and accepted, and the edition of the dataset that they are about. */

@@ -58,6 +58,8 @@ export type Judged = Pick<JobRuntime, "jobId" | "spec" | "charter"> & {
 	readonly proposal: { readonly submitter: PeerId };
 	/** The access token that would submit a draft. */
 	readonly token?: string | undefined;
+	/** Whether an admin of this node submits it. */
+	readonly isFromAdmin?: boolean | undefined;
 };
 
 /** A verdict, with the deliveries that it is about. */

@@ -58,6 +58,7 @@ export class JobJudge {
 			ledger: budgets.ledger,
 			dataset: (name) => datasets.forAdmission(dataset ?? name),
 			jobId,
+			isFromAdmin: job.isFromAdmin,
 			exactResults: () => this.#parts.exactResults(job),
 			at: new Date().toISOString(),
 		});

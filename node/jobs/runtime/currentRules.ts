@@ -10,6 +10,7 @@ import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { refusalByAmendment } from "../admission/amendedRules.ts";
 import type { JobPolicy } from "../admission/judgement.ts";
+import { chooseExactRule } from "../admission/policyChecks.ts";
 import { refuseMarkedMember } from "../admission/recipient.ts";
 import type { Standing } from "../admission/standing.ts";
 import { hasExactResult } from "./jobDisclosure.ts";
@@ -42,7 +43,7 @@ async function refusalByExactRule(
 	job: JobRuntime,
 	{ policy, charter, store }: CurrentRulesOptions,
 ): Promise<AlthingError | undefined> {
-	const rules = [charter().rules.privacyFloor.exactDisclosures, policy.exactDisclosures];
+	const rules = [charter().rules.privacyFloor.exactDisclosures, chooseExactRule(policy, job.isFromAdmin)];
 	const isRefused = rules.includes("refuse");
 	if (!(isRefused || rules.includes("require_approval")) || !hasExactResult(job)) return undefined;
 	const isCharters = rules[0] === (isRefused ? "refuse" : "require_approval");

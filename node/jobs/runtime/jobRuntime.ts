@@ -19,6 +19,7 @@ import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
 import { expiryMsOf } from "#src/jobs/keys/waitingKeys.ts";
 import type { Participation } from "#src/jobs/participation.ts";
+import { partOf } from "#src/techniques/study/held/studyPart.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import { messageIn, packetOf } from "../../network/longMessages.ts";
 import type { Packet } from "../../network/port.ts";
@@ -36,6 +37,8 @@ import type { JobSurroundings } from "./surroundings.ts";
 export class JobRuntime {
 	readonly jobId: string;
 	readonly proposal: JobProposal;
+	/** Whether an admin of this node submitted the job, or the study that it is a part of. */
+	readonly isFromAdmin: boolean;
 	readonly spec: ResolvedSpecification;
 	readonly agreement: JobAgreement;
 	/** The members that are asked to take part: those of the job's charter version, except any without records. */
@@ -136,6 +139,8 @@ export class JobRuntime {
 			},
 		);
 		this.jobId = this.agreement.jobId;
+		this.isFromAdmin =
+			proposal.submitter === around.self.peer && around.isFromAdmin(partOf(this.spec)?.job ?? this.jobId);
 		this.#agreementDriver = new MachineDriver(this.agreement, {
 			persist: async (record) => {
 				await around.journal.append(agreementKind(this.jobId), record);

@@ -38,6 +38,8 @@ export interface JobSurroundings<Job>
 	 * participants. The study may then start only with exactly those.
 	 */
 	readonly boundTo: () => readonly PeerId[] | undefined;
+	/** Whether an admin of this node submitted the job with this ID. */
+	readonly isFromAdmin: (jobId: string) => boolean;
 	/** Returns the analyses that this organization left out when it approved the study in part. */
 	readonly declinedAnalyses: () => readonly number[] | undefined;
 	/**

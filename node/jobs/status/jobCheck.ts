@@ -31,6 +31,8 @@ export interface Draft {
 	readonly submitter: PeerId;
 	/** The access token that would submit it. */
 	readonly token?: string | undefined;
+	/** Whether an admin would submit it. */
+	readonly isFromAdmin?: boolean;
 	readonly who: Participation;
 	readonly plan: JobPlan;
 	/** Warnings for the submitter. */
@@ -94,13 +96,8 @@ function isLeftToOthers({ problems, schemas }: JobCheck): boolean {
 	return lacksData && schemas !== undefined && schemas.needed < schemas.members.length;
 }
 
-function judgedOf({
-	spec,
-	charter,
-	submitter,
-	token,
-}: Pick<Draft, "spec" | "charter" | "submitter" | "token">) {
-	return { jobId: "draft", spec, charter, token, proposal: { submitter } };
+function judgedOf({ spec, charter, submitter, token, isFromAdmin }: Draft) {
+	return { jobId: "draft", spec, charter, token, isFromAdmin, proposal: { submitter } };
 }
 
 /**
@@ -130,20 +127,12 @@ export async function ownRefusal(
 
 /** Checks a draft against this organization's policy, data and budget. */
 export async function judgeDraft(
-	{
-		spec,
-		charter,
-		submitter,
-		token,
-		who: drafted,
-		plan,
-		notices: ofDraft,
-		notes: remarks = [],
-		planned,
-	}: Draft,
+	draft: Draft,
 	decisions: Pick<JobDecisions, "judge" | "costs">,
 ): Promise<JobCheck> {
-	const job = judgedOf({ spec, charter, submitter, token });
+	const { spec, charter, submitter, plan, planned } = draft;
+	const { who: drafted, notices: ofDraft, notes: remarks = [] } = draft;
+	const job = judgedOf(draft);
 	const verdict = await decisions.judge.judge(job, plan);
 	const { promise, rounds, finishesEarly, model } = traitsOf(spec);
 	const derivation = derivationOf(spec, (peer) => organizationOf(charter, peer));

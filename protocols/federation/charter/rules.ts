@@ -79,7 +79,9 @@ export const rulesSchema = z.strictObject({
 			exactDisclosures: z
 				.enum(EXACT_DISCLOSURE_RULES)
 				.optional()
-				.describe("How members treat a job that reveals exact results. Defaults to `allow`."),
+				.describe(
+					"How members treat a job that reveals exact results. Defaults to `allow`, which leaves the decision to each member's policy.",
+				),
 			smallestCell: z
 				.int()
 				.min(3)

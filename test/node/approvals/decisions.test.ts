@@ -173,7 +173,7 @@ it("fails an approval that a rejection has overtaken", async () => {
 
 it("does not record its own job with crafted starting parameters as approved", async () => {
 	const { decisions, approval } = nodeWith();
-	const job = jobOf(exact({ start: "ab".repeat(32) }), keys[0]!.peer);
+	const job = Object.assign(jobOf(exact({ start: "ab".repeat(32) }), keys[0]!.peer), { isFromAdmin: true });
 	await decisions.byPolicy.decide(job);
 	expect([job.agreement.ownResponse, approval.room]).toEqual([{ accept: true }, 1]);
 });

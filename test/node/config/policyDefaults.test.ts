@@ -24,7 +24,6 @@ it("keeps the meaning of an unwritten policy", () => {
 		maximumParameters: 30_000_000,
 		maximumMemoryMiB: 4096,
 		exactResultsPerYear: 100,
-		exactDisclosures: "allow",
 		retrainNeedsSecondPerson: false,
 		autoApproveJobs: false,
 		autoApproveMembers: false,

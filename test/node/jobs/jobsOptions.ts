@@ -56,6 +56,7 @@ export function jobsOptions({
 			exactResultsPerYear: 100,
 			keysQueriedPerYear: 50_000,
 			autoApproveJobs: true,
+			exactDisclosures: "allow",
 		},
 		characteristics: {},
 		// Nodes may take up two jobs in different orders, and each wait for the other's for minutes.

@@ -37,6 +37,7 @@ const POLICY: JobPolicy = {
 	exactResultsPerYear: 100,
 	keysQueriedPerYear: 50_000,
 	autoApproveJobs: true,
+	exactDisclosures: "allow",
 };
 
 export function spec(
@@ -79,6 +80,7 @@ export async function judge(
 		/** The registered schema, in place of that of the digits. */
 		description?: ReturnType<typeof spec>["data"]["description"];
 		submitter?: string;
+		isFromAdmin?: boolean;
 		exactResults?: number;
 		/** Replaces the ledger that has an account for the digits. */
 		ledger?: BudgetLedger;
@@ -121,6 +123,7 @@ export async function judge(
 		jobId: "job-1",
 		exactResults: () => overrides.exactResults ?? 0,
 		submitter: overrides.submitter ?? "somebody else",
+		isFromAdmin: overrides.isFromAdmin ?? false,
 		at: "2026-01-02T03:04:05.000Z",
 		self: "us",
 	});

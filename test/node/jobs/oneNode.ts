@@ -144,6 +144,7 @@ export class OneNode {
 				exactResultsPerYear: 100,
 				keysQueriedPerYear: 50_000,
 				autoApproveJobs: false,
+				exactDisclosures: "allow",
 			},
 			characteristics: {},
 			limits: { running: 2, taskSeconds: 60, messageBytes: 2 ** 26 },

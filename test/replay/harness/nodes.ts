@@ -130,6 +130,7 @@ export class Nodes {
 			health: { port: 0 },
 			policy: {
 				autoApproveJobs: true,
+				exactDisclosures: "allow",
 				autoApproveMembers: true,
 				techniques: techniqueNames,
 				maximumEpsilon: 100,

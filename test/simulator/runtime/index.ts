@@ -33,7 +33,9 @@ const DEFAULT_LATENCY_MS = [5, 25] as const;
 const RESERVE_FILE = "disk.reserve";
 
 /** The settings that differ from the product's defaults, so that no person has to approve each step. */
-export const DEFAULT_CONFIG = { policy: { autoApproveJobs: true, autoApproveMembers: true } };
+export const DEFAULT_CONFIG = {
+	policy: { autoApproveJobs: true, exactDisclosures: "allow", autoApproveMembers: true },
+};
 
 export interface ScenarioOptions extends Partial<Limits> {
 	readonly seed: number | string;

@@ -192,7 +192,7 @@ def _configure(directory: Path, name: str, more: Mapping[str, Any]) -> None:
         "health": {"port": 0},
         **more,
         "organization": {"name": name, **more.get("organization", {})},
-        "policy": {"techniques": _TECHNIQUES, "autoApproveJobs": True, "autoApproveMembers": True, **more.get("policy", {})},
+        "policy": {"techniques": _TECHNIQUES, "autoApproveJobs": True, "exactDisclosures": "allow", "autoApproveMembers": True, **more.get("policy", {})},
     }
     # JSON is YAML as well.
     (directory / "node.yaml").write_text(json.dumps(configuration, indent=2))

@@ -163,10 +163,10 @@ describe("a member's own policy", () => {
 	it("is named where it is at odds with the rules", () => {
 		expect(notesFor(INITIAL_POLICY)).toEqual([]);
 		expect(notesFor("")).toEqual([expect.stringContaining("--allow-technique study")]);
-		expect(notesFor(`${INITIAL_POLICY}  autoApproveJobs: true`)).toEqual([
-			expect.stringContaining("without manual approval"),
-		]);
-		expect(notesFor(`${INITIAL_POLICY}  autoApproveJobs: true`, PRIVATE)).toEqual([]);
+		expect(notesFor(`${INITIAL_POLICY}  autoApproveJobs: true`)).toEqual([]);
+		const unwatched = `${INITIAL_POLICY}  autoApproveJobs: true\n  exactDisclosures: allow`;
+		expect(notesFor(unwatched)).toEqual([expect.stringContaining("without manual approval")]);
+		expect(notesFor(unwatched, PRIVATE)).toEqual([]);
 	});
 
 	it.each([

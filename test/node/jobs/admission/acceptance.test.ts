@@ -86,6 +86,22 @@ describe("an organization's answer to a proposed job", () => {
 		expect(rulesSchema.parse({}).privacyFloor).not.toHaveProperty("exactDisclosures");
 	});
 
+	it("leaves an exact job to a person by default, unless an admin of this node submitted it", async () => {
+		const exact = { ...spec(), privacy: { mechanism: "none" as const } };
+		const floor = { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] };
+		const given = { spec: exact, rules: { privacyFloor: floor }, policy: { exactDisclosures: undefined } };
+		expect(await judge(given)).toEqual({ decision: "ask" });
+		expect(await judge({ ...given, spec: spec() })).toEqual({ decision: "accept" });
+		expect(await judge({ ...given, submitter: "us" })).toEqual({ decision: "ask" });
+
+		const ofAdmin = { ...given, submitter: "us", isFromAdmin: true };
+		expect(await judge(ofAdmin)).toEqual({ decision: "accept" });
+		const strict = { exactDisclosures: "require_approval" } as const;
+		expect(await judge({ ...ofAdmin, policy: strict })).toEqual({ decision: "ask" });
+		const rules = { privacyFloor: { ...floor, ...strict } };
+		expect(await judge({ ...ofAdmin, rules })).toEqual({ decision: "ask" });
+	});
+
 	it("is no to a query above the policy's epsilon for one query, which leaves training alone", async () => {
 		const query = (epsilon: number) =>
 			checkAnyJob({

@@ -48,7 +48,7 @@ async function budgetsOf({ journal }: Store, epsilon: number): Promise<Budgets> 
 async function answerTo(spec: typeof EXACT, store: Store, own: object = {}, exactResults = 0) {
 	const config = {
 		organization: { name: "Org" },
-		policy: { autoApproveJobs: true, techniques: ["study"], ...own },
+		policy: { autoApproveJobs: true, exactDisclosures: "allow", techniques: ["study"], ...own },
 	};
 	const answer = await judgeJob({
 		spec,
