@@ -40,6 +40,7 @@ const WITH_SMALL_CELLS = [
 		{ kind: "cox", formula: "Surv(time, cens) ~ age" },
 		{ kind: "kaplan_meier", ...CURVES },
 		{ kind: "table_one", columns: ["tgrade"] },
+		{ kind: "glm", formula: "tsize ~ 1" },
 	].map((analysis) => ({ ...analysis, where: "age >= 30" })),
 ];
 

@@ -121,11 +121,11 @@ export interface Technique<
 	 */
 	disclosure(spec: Resolved): Disclosure;
 	/**
-	 * Returns the answer as clients receive it, with the warnings that follow from its numbers. The
-	 * participants do not sign these warnings, so their wording may differ between builds. The result must
-	 * depend on the arguments only.
+	 * Returns the answer as clients receive it: without its small counts, and with the warnings that follow from its
+	 * numbers. The participants do not sign it, so it may differ between builds. The result must depend on the
+	 * arguments only.
 	 */
-	showAnswer?(spec: Resolved, answer: object): object;
+	showAnswer?(spec: Resolved, answer: object, earlier?: JobOutcome["earlier"]): object;
 	/**
 	 * Describes the job's main settings and its result for people. If this method is absent, clients list every
 	 * field of the answer. Every role that may see the job sees this description, so it must depend on the

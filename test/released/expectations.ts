@@ -7,6 +7,7 @@ import { parse } from "yaml";
 import type { JobDetail } from "../../node/index.ts";
 import { until } from "../../testnet/deadline.ts";
 import type { ReleasedCommit } from "./commits.ts";
+import { hideRecordedValues } from "./hiddenValues.ts";
 import type { ReleasedOrganizations } from "./organizations.ts";
 
 /** Returns what each command printed, by organization and command. A command that failed has `error` with its code. */
@@ -72,7 +73,7 @@ export async function expectAnswers(
 		const printed = await organizations.answer(slug, command).catch((error: unknown) => ({ error }));
 		expect
 			.soft(makeComparable(command, printed), `althing ${command}`)
-			.toMatchObject(lasting(makeComparable(command, endUnfinished(answer))));
+			.toMatchObject(lasting(makeComparable(command, hideRecordedValues(endUnfinished(answer)))));
 	}
 }
 

@@ -6,6 +6,7 @@ import { createPublicKey, verify } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { ModelDetail } from "../../node/api/jobs/models.ts";
+import { hideRecordedValues } from "./hiddenValues.ts";
 import type { ReleasedOrganizations } from "./organizations.ts";
 import { collectReadings, type Readings } from "./presentation/collect.ts";
 import { runCommand } from "./presentation/commandLine.ts";
@@ -45,7 +46,7 @@ describe.each(STORES)("the stores of %s", { timeout: TEST_MS }, (store) => {
 	afterAll(() => organizations?.end());
 
 	it("show the recorded data", () => {
-		expect(listLosses(recorded, current)).toEqual([]);
+		expect(listLosses(hideRecordedValues(recorded), current)).toEqual([]);
 	});
 
 	const signed = Object.keys(recorded).filter((name) => (recorded[name] as ModelDetail).signature);

@@ -7,13 +7,13 @@ import { describe, expect, it } from "vitest";
 import { checkSignedJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { datasetSchemaShape } from "../../src/data/schema.ts";
 import { readAnalysisIndex, restoreFacts } from "../../src/jobs/stored/studyAnswers.ts";
+import { withoutSmallCounts } from "../../src/techniques/study/cohort/countedWarnings.ts";
 import type { AnalysisResult } from "../../src/techniques/study/contract/answer.ts";
 import type { StudySetting } from "../../src/techniques/study/contract/table.ts";
 import { describeFinding } from "../../src/techniques/study/findings/shared.ts";
 import { writeSentences } from "../../src/techniques/study/findings/writeSentences.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import { presentStudy } from "../../src/techniques/study/results/presentStudy.ts";
-import { listShownWarnings } from "../../src/techniques/study/results/shownCounts.ts";
 import { readStudies } from "./studies/recording.ts";
 import { rewordCurrentTable } from "./studies/rewording.ts";
 
@@ -102,13 +102,16 @@ describe("a stored sentence", () => {
 
 			for (const warning of result.warnings) {
 				const count = COUNTS[warning.code]?.exec(warning.message!)?.[1];
-				const [shown] = listShownWarnings({ ...result, warnings: [warning] }, rules as StudySetting);
+				const [shown] = withoutSmallCounts(
+					{ ...result, warnings: [restoreFacts(warning)] },
+					{ setting: rules as StudySetting },
+				);
 				if (count === undefined || !isTelling(Number(count))) {
-					expect(shown!.message).toBe(warning.message);
+					expect(describeFinding(shown!)).toBe(warning.message);
 					continue;
 				}
 				hidden++;
-				expect(shown!.message).toMatch(/\bsome (of the )?records/);
+				expect(describeFinding(shown!)).toMatch(/\bsome (of the )?records/);
 			}
 		}
 		expect(hidden).toBeGreaterThan(0);

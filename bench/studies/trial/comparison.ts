@@ -1,6 +1,7 @@
 /** Compares the trial's study with R's results on the pooled table. */
 import { readFile } from "node:fs/promises";
 import { AlthingError } from "#crypto/error.ts";
+import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
 import type {
 	AnalysisAnswer,
 	Fit,
@@ -10,6 +11,7 @@ import type {
 	TableOne,
 	TableOneRow,
 } from "#src/techniques/study/contract/answer.ts";
+import { isSmall } from "#src/techniques/study/regression/smallCounts.ts";
 import { trialFile } from "./hospitals.ts";
 
 /** A quantity's name in pooled.json, and its value. `null` stands for R's `NA`. */
@@ -35,7 +37,12 @@ export async function compareWithPooled({ analyses }: StudyAnswer): Promise<Map<
 	return new Map(
 		analyses.map((analysis) => {
 			const values = new Map(quantitiesOf(analysis));
-			const rows = Object.entries(reference[analysis.kind]!).map(([quantity, [pooled, standardError]]) => {
+			const shown = Object.entries(reference[analysis.kind]!).filter(
+				// A small number at risk is hidden.
+				([quantity, [pooled]]) =>
+					!(quantity.startsWith("at risk") && isSmall(pooled!, DEFAULT_SMALLEST_CELL)),
+			);
+			const rows = shown.map(([quantity, [pooled, standardError]]) => {
 				const value = values.get(quantity);
 				if (value === undefined)
 					throw new AlthingError("bench.wrong_result", `The ${analysis.kind} has no "${quantity}".`);

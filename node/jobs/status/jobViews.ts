@@ -159,7 +159,7 @@ export function detailOf(job: JobRuntime, { history, answers, peers, earlierVers
 export function detailWithResult(job: JobRuntime, known: Known): Detail {
 	const answer = traitsOf(job.spec).answerFrom?.(known.history) as JsonObject | undefined;
 	const stored: Detail = { ...detailOf(job, known), ...(answer && { answer }), ...job.run?.view() };
-	const shown = stored.answer && techniqueOf(job.spec).showAnswer?.(job.spec, stored.answer);
+	const shown = stored.answer && techniqueOf(job.spec).showAnswer?.(job.spec, stored.answer, known.earlier);
 	const detail = shown ? { ...stored, answer: shown as JsonObject } : stored;
 
 	const { parts, ...presentation } = presentJob(job.spec, {

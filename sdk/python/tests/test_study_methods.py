@@ -187,11 +187,13 @@ class TestKinds(unittest.TestCase):
 
     def test_hides_what_the_tables_hide(self) -> None:
         study = quietly(JOB["withSmallCells"])
-        whole, fit, _, curves, table = study
+        whole, fit, _, curves, table, _ = study
         self.assertTrue(curves.medians[["records", "events"]].isna().all(axis=None))
         self.assertTrue(table.frame()["count"].isna().all())
         self.assertEqual(study.frame()["count"].sum(), whole.frame()["count"].sum())
-        self.assertEqual((whole.frame()["count"][0], fit.nobs), (686, 680))
+        self.assertEqual((whole.frame()["count"][0], fit.nobs), (686, 681))
+        self.assertIn("677–685 records", fit.summary().as_text())
+        self.assertEqual(len(fit.predict({"age": [50]})), 1)
 
     def test_refuses_durations_by_name(self) -> None:
         rows = {"age": [datetime.timedelta(days=18_000)], "tgrade": ["I"]}

@@ -125,13 +125,19 @@ measure_without <- function(fit, sets, node) {
   formulas <- vapply(sets[!isEmpty], function(set) {
     paste(c(own_analysis(fit)$formula, vapply(terms[set], `[[`, "", "term")), collapse = " - ")
   }, "")
-  smaller <- refit_all(fit, formulas, node)
-  require_comparable(c(list(fit), smaller))
+  # A fit whose size is a range cannot show that it has the records of another study's, so that study repeats it.
+  isBounded <- has_bounded_size(fit$answer)
+  smaller <- refit_all(fit, c(formulas, if (isBounded) own_analysis(fit)$formula), node)
+  repeated <- if (isBounded) smaller[[length(smaller)]] else fit
+  smaller <- smaller[seq_along(formulas)]
+  require_comparable(c(list(repeated), smaller))
+  if (!isTRUE(all.equal(stats::coef(repeated), stats::coef(fit)))) stop("The records have changed since the fit. Fit it again.", call. = FALSE)
 
   rows <- vector("list", length(sets))
   rows[!isEmpty] <- lapply(smaller, measure_fit)
   rows[isEmpty] <- if (any(isEmpty)) list(measure_empty_cox(fit, whole))
   rows <- stacked(rows)
+  rows$misfit[!isEmpty] <- rows$misfit[!isEmpty] + whole$misfit - measure_fit(repeated)$misfit
   removed <- vapply(sets, function(set) length(unlist(lapply(terms[set], `[[`, "coefficients"))), 0)
   if (any(whole$parameters - rows$parameters != removed)) {
     stop("Removing a term changes how the others are coded. Compare the fits of update() with anova() instead.", call. = FALSE)

@@ -19,7 +19,8 @@
 #' @param ... Not used.
 #' @return `tidy` has a row for each term, and `as.data.frame` adds the intervals and `withheld`. `glance` has one row, with
 #'   `NA` for what the node does not report. `logLik` and `AIC` are errors of class `study.no_likelihood` for a fit that
-#'   has none, such as a private fit. As in the package survival, `nobs` of a Cox model is the number of events.
+#'   has none, such as a private fit. As in the package survival, `nobs` of a Cox model is the number of events. If the
+#'   node gives a range for that count, `nobs` is its middle, and `df.residual` and `BIC` are approximate too.
 #'
 #'   A GLM and its summary have `df.residual`. For counts, an exact study also gives them `pearson`, a list with Pearson's
 #'   `dispersion` and `statistic`. If the dispersion is clearly above 1, the fit warns; then use `errors = "robust"`.
@@ -52,7 +53,7 @@ study_fit_of <- function(answer, spec, sites, shown = answer) {
     sample = c(
       spec[intersect(c("cohort", "where", "onePerPerson", "weights", "horizon", "step"), names(spec))],
       sub(" *~.*", "", answer$formula), regmatches(answer$formula, gregexpr("strata\\([^)]*\\)", answer$formula)),
-      mixed_method(answer)
+      mixed_method(answer), answer[["bounds"]][["sample"]]
     )
   )
   tests <- answer[["proportionalHazards"]]
@@ -74,8 +75,15 @@ study_fit_of <- function(answer, spec, sites, shown = answer) {
   }
   fit$working_correlation <- answer[["workingCorrelation"]]
   fit$parameters <- count_parameters(answer)
+  # The node leaves out this total, which would give the exact size. The approximate one serves to compare fits.
+  if (has_bounded_size(answer) && identical(answer[["family"]], "gaussian") && is.null(mixed_method(answer)) && !is.null(fit$df.residual)) {
+    fit$deviance <- answer[["dispersion"]] * fit$df.residual
+  }
   c(fit, comparison_frames(shown), answer[intersect(copied, names(answer))])
 }
+
+# Whether a range stands for the number of records, of which `records` is the middle.
+has_bounded_size <- function(answer) !is.null(answer[["bounds"]][["size"]])
 
 # Every answer with a formula, coefficients and a covariance becomes a fit of the classes althing_KIND_fit and althing_fit.
 # A kind's method adds fields of its own, or corrects `title`, `parameters` and `df.residual`.
@@ -122,7 +130,7 @@ confint.althing_fit <- function(object, parm, level = 0.95, ...) {
 
 #' @rdname study_fit
 #' @export
-nobs.althing_fit <- function(object, ...) if (object$kind == "cox") object$events else object$records
+nobs.althing_fit <- function(object, ...) number_in(object, if (object$kind == "cox") "events" else "records")
 
 #' @rdname study_fit
 #' @export

@@ -73,6 +73,7 @@ analysis_result <- function(answer, spec, section, about) {
   }
   shown <- shown_answer(answer, section, about$site_names)
   common <- c(common, answer[intersect(c("records", "dropped", "persons", "eventLevel"), names(answer))], shown["warnings"])
+  common$dropped <- number_in(answer, "dropped")
   common <- c(common, list(answer = answer, shown = shown, section = section, tables = section_tables(section)))
   result <- function(fields, class = answer$kind) {
     structure(c(common, fields), class = c(paste0("althing_", class), "althing_analysis"))
@@ -93,7 +94,7 @@ analysis_result <- function(answer, spec, section, about) {
   )
 }
 
-# The answer without the counts that the node's tables hide or round. Frames and printed summaries use it.
+# The answer without its approximate counts. Frames and printed summaries use it.
 shown_answer <- function(answer, section, sites) {
   fields <- rapply(as.list(section[["shown"]]), named_sites, how = "replace", sites = sites)
   answer[names(fields)] <- fields

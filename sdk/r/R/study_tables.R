@@ -53,7 +53,7 @@ incidence_of <- function(answer) {
 kaplan_meier_of <- function(answer) {
   groups <- cbind(
     frame_of(answer$curves, c(strata = "group")),
-    frame_of(answer[["groups"]] %||% answer$curves, numbers = c(records = "records", events = "events")),
+    frame_of(answer$curves, numbers = c(records = "records", events = "events")),
     frame_of(lapply(answer$curves, `[[`, "median"), numbers = c(median = "estimate", INTERVAL_FIELDS))
   )
   list(

@@ -52,7 +52,8 @@ the log scale.}
 \value{
 \code{tidy} has a row for each term, and \code{as.data.frame} adds the intervals and \code{withheld}. \code{glance} has one row, with
 \code{NA} for what the node does not report. \code{logLik} and \code{AIC} are errors of class \code{study.no_likelihood} for a fit that
-has none, such as a private fit. As in the package survival, \code{nobs} of a Cox model is the number of events.
+has none, such as a private fit. As in the package survival, \code{nobs} of a Cox model is the number of events. If the
+node gives a range for that count, \code{nobs} is its middle, and \code{df.residual} and \code{BIC} are approximate too.
 
 A GLM and its summary have \code{df.residual}. For counts, an exact study also gives them \code{pearson}, a list with Pearson's
 \code{dispersion} and \code{statistic}. If the dispersion is clearly above 1, the fit warns; then use \code{errors = "robust"}.

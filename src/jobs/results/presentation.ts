@@ -49,7 +49,7 @@ export interface ResultSection {
 	readonly notes: readonly string[];
 	/** The notes that say how the result differs from the same analysis of pooled records, for clients that print no others. */
 	readonly caveats?: readonly string[] | undefined;
-	/** The fields that replace the answer's in a client's own tables, so that those hide the same counts. */
+	/** The fields that replace the answer's in a client's own tables, which cannot mark a count as approximate. */
 	readonly shown?: Readonly<Record<string, unknown>> | undefined;
 	/** The terms, factors and columns of a fit, from which a client builds its own description of the model. */
 	readonly design?: Readonly<Record<string, unknown>> | undefined;

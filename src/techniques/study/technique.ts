@@ -41,7 +41,7 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	traits: traitsOf,
 	proposed,
 	disclosure: studyDisclosure,
-	showAnswer: (spec, answer) => showStudyAnswer(spec, answer as StudyAnswer),
+	showAnswer: (spec, answer, earlier) => showStudyAnswer(spec, answer as StudyAnswer, earlier),
 	present: presentStudy,
 	reporting: async () => (await import("./results/reporting.ts")).loadReporting(),
 	plan: planStudy,

@@ -174,14 +174,17 @@ test_that("a meta-analysis marks a site that omits terms", {
 
 test_that("frames and summaries hide what the node's tables hide", {
   hidden <- suppressWarnings(study_of(job$withSmallCells))
-  expect_identical(as.data.frame(hidden)$records, c(686, NA, NA, NA, NA))
-  expect_output(print(summary(hidden$glm)), "677.+685 records")
-  expect_true(all(is.na(glance.althing_fit(hidden$glm)[c("nobs", "BIC", "deviance")])))
+  expect_identical(as.data.frame(hidden)$records, c(686, NA, NA, NA, NA, NA))
+  expect_output(print(summary(hidden[[2]])), "677.+685 records")
+  expect_true(all(is.na(glance.althing_fit(hidden[[2]])[c("nobs", "BIC", "deviance")])))
   expect_true(all(is.na(glance.althing_fit(hidden$cox)[c("n", "nevent")])))
   expect_false(any(grepl(paste("events", hidden$cox$events), capture.output(summary(hidden$cox)))))
   expect_true(all(is.na(hidden$kaplan_meier$groups[c("records", "events")])))
   expect_identical(c(anyNA(hidden[[1]]$rows$count), all(is.na(hidden[[5]]$rows$count))), c(FALSE, TRUE))
-  expect_equal(nobs(hidden$glm), 680)
+  expect_equal(c(nobs(hidden[[2]]), hidden[[2]]$df.residual, hidden[[2]]$dropped), c(681, 679, 0))
+  expect_true(is.finite(nobs(hidden$cox)) && is.finite(predict(hidden[[2]], data.frame(age = 50), se.fit = TRUE)$se.fit))
+  expect_output(print(summary(hidden$cox)), "677.+685 records")
+  expect_equal(anova(hidden[[6]], hidden[[2]])$F[2], unname(coef(hidden[[2]])[2]^2 / vcov(hidden[[2]])[2, 2]), tolerance = 0.01)
 })
 
 test_that("frames mark a few missing values", {

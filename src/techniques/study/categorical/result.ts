@@ -9,7 +9,8 @@ export interface CategoricalFit extends Fit {
 	/** Minus twice the log likelihood. */
 	readonly deviance: number;
 	/** That of the model without terms. */
-	readonly nullDeviance: number;
+	/** Absent if a range stands for the size. */
+	readonly nullDeviance?: number;
 	/** Absent with propensity weights, like `logLikelihood`. */
 	readonly aic?: number;
 }

@@ -1,6 +1,5 @@
 /** Applies the rules for small cells across a study's analyses to the events of groups. */
-import type { Context } from "../contract/presentation.ts";
-import type { PrintedCounts } from "../contract/printedCounts.ts";
+import type { PrintedCounts, Rules } from "../contract/printedCounts.ts";
 import { columnsIn } from "../formula/variables.ts";
 import { listModelEvents } from "../presentation/groupCounts.ts";
 import { shownEvents } from "../presentation/smallCells.ts";
@@ -22,15 +21,15 @@ export function listGroupCounts(result: GroupedEvents<EventGroup>): PrintedCount
  * Returns which counts would make a small cell with another analysis's. Beside other analyses, one hidden group hides the
  * events of all, because a group that is shown could be subtracted from another analysis's wider group.
  */
-export function findHiddenCounts(result: GroupedEvents<EventGroup>, context: Context) {
-	const { setting, size, hiddenColumns = [], hiddenMissing = [], hasOthers = false } = context;
+export function findHiddenCounts(result: GroupedEvents<EventGroup>, rules: Rules) {
+	const { setting, size, hiddenColumns = [], hiddenMissing = [], hasOthers = false } = rules;
 	const { response, group } = readCellFormula(result.formula, "");
 	const isHidden = (node: typeof group) =>
 		node !== undefined &&
 		columnsIn(node, setting).some((name) => hiddenColumns.includes(name) || hiddenMissing.includes(name));
 
 	const hidesRecords = size !== undefined || isHidden(group);
-	const hidesTotal = hidesRecords || shownEvents(result, context) === null || isHidden(response);
+	const hidesTotal = hidesRecords || shownEvents(result, rules) === null || isHidden(response);
 	const hidesEvents = hidesTotal || (hasOthers && result.groups.some(({ events }) => events === null));
 	return { hidesRecords, hidesTotal, hidesEvents };
 }

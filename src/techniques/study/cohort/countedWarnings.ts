@@ -1,7 +1,7 @@
 /** Takes small counts out of the warnings that count records. */
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { Warning } from "../contract/finding.ts";
-import type { StudySetting } from "../contract/table.ts";
+import type { Rules } from "../contract/printedCounts.ts";
 import { isSmall } from "../regression/smallCounts.ts";
 
 /** The warnings whose fact `records` may be hidden. */
@@ -9,13 +9,15 @@ const COUNTED = ["study.negative_times", "study.late_times", "study.rounded_time
 
 export function withoutSmallCounts(
 	{ warnings, records, flow }: Pick<AnalysisResult, "warnings" | "records" | "flow">,
-	{ smallestCell, hasPersons }: StudySetting,
+	{ setting: { smallestCell, hasPersons }, size }: Pick<Rules, "setting" | "size">,
 ): Warning[] {
 	// The count may include dropped rows, so the flow's counts could be subtracted from it.
 	const others = [0, records, ...(flow ? [flow.selected, ...flow.dropped.map((one) => one.records)] : [])];
-	// Any number of rows may be a few persons'.
+	// Any number of rows may be a few persons', and a bounded size must not be restated.
 	const isTelling = (count: number) =>
-		hasPersons || others.some((other) => isSmall(Math.abs(count - other), smallestCell));
+		hasPersons ||
+		size !== undefined ||
+		others.some((other) => isSmall(Math.abs(count - other), smallestCell));
 
 	return warnings.map((warning) => {
 		if (!COUNTED.includes(warning.code)) return warning;

@@ -109,7 +109,7 @@ function exactOver<Result extends AnalysisResult>(
 
 /** A field of the result can be a result with warnings of its own, as the fit of a validation is. */
 function hideSmallCounts<Result extends AnalysisResult>(result: Result, setting: StudySetting): Result {
-	const hidden = ({ warnings }: AnalysisResult) => withoutSmallCounts({ ...result, warnings }, setting);
+	const hidden = ({ warnings }: AnalysisResult) => withoutSmallCounts({ ...result, warnings }, { setting });
 	const inner = Object.entries(result).flatMap(([field, value]) =>
 		Array.isArray(value?.warnings) ? [[field, { ...value, warnings: hidden(value) }]] : [],
 	);

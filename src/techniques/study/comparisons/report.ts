@@ -7,19 +7,16 @@ import { testRows } from "../presentation/commonRows.ts";
 import { effectName } from "../presentation/fitSection.ts";
 import { cellText, hiddenNotes } from "../presentation/smallCells.ts";
 import type { ComparedFit, CountedLevels } from "./result.ts";
-import { showCounts } from "./shownCounts.ts";
 import { describeSubgroups, listSubgroupViews, type SubgroupView } from "./subgroupSection.ts";
 
 export function extendReport<Result extends ComparedFit>(own: KindReport<Result>): KindReport<Result> {
-	const show = (fit: ComparedFit, context: Context) => ({ ...fit, ...showCounts(fit, context) });
 	return {
 		...own,
-		rows: (fit, context) => [...own.rows(fit, context), ...listRows(show(fit, context))],
+		rows: (fit, context) => [...own.rows(fit, context), ...listRows(fit)],
 		figures(fit, context) {
-			const shown = show(fit, context);
 			return [
 				...(own.figures?.(fit, context) ?? []),
-				...listSubgroupViews(shown, context).flatMap((view) => drawSubgroups(view, shown, context)),
+				...listSubgroupViews(fit, context).flatMap((view) => drawSubgroups(view, fit, context)),
 			];
 		},
 	};

@@ -11,7 +11,6 @@ import { cellText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
 import { type TermRow, termRows } from "../presentation/termRows.ts";
 import { termLabel } from "../presentation/termSection.ts";
 import type { ComparedFit, FurtherFit, LevelCount } from "./result.ts";
-import { showCounts } from "./shownCounts.ts";
 import { describeSubgroups, listSubgroupViews, type SubgroupView } from "./subgroupSection.ts";
 
 export function extendPresentation<Spec, Result extends ComparedFit>(
@@ -21,11 +20,10 @@ export function extendPresentation<Spec, Result extends ComparedFit>(
 		...own,
 		section(fit, context) {
 			const section = own.section(fit, context);
-			const shown = { ...fit, ...showCounts(fit, context) };
-			const tables = listTables(shown, context);
+			const tables = listTables(fit, context);
 			const notes = [
 				...describeComparisons(fit, context),
-				...describeSubgroups(shown, context),
+				...describeSubgroups(fit, context),
 				...hiddenNotes(
 					tables.flatMap(({ rows }) => rows),
 					context,

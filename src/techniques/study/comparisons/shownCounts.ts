@@ -1,6 +1,7 @@
 /** Applies the rules for small cells across a study's analyses to the counts of levels and subgroups. */
 import { sumOf } from "#src/statistics/sumOf.ts";
-import type { Context, SmallCells } from "../contract/presentation.ts";
+import type { SmallCells } from "../contract/presentation.ts";
+import type { Rules } from "../contract/printedCounts.ts";
 import { parseExpression, parseFormula } from "../formula/parse.ts";
 import { columnsIn } from "../formula/variables.ts";
 import { listModelEvents } from "../presentation/groupCounts.ts";
@@ -31,19 +32,16 @@ export function extendSmallCells<Result extends ComparedFit>(own: SmallCells<Res
 				events: counts.events.length > 0 ? counts.events : events,
 			};
 		},
-		hideFields: (fit, context) => ({ ...own.hideFields(fit, context), ...showCounts(fit, context) }),
+		hideFields: (fit, rules) => ({ ...own.hideFields(fit, rules), ...showCounts(fit, rules) }),
 	};
 }
 
 /** Returns the fit's fields that have counts, with null for those that another analysis would make a small cell of. */
-export function showCounts(
-	fit: ComparedFit,
-	context: Context,
-): Pick<ComparedFit, "levelCounts" | "subgroups"> {
+function showCounts(fit: ComparedFit, rules: Rules): Pick<ComparedFit, "levelCounts" | "subgroups"> {
 	const { levelCounts, subgroups } = fit;
 	const show = <Term extends CountedLevels>(term: Term): Term => ({
 		...term,
-		levels: showLevels(term, fit, context),
+		levels: showLevels(term, fit, rules),
 	});
 	return {
 		...(levelCounts && { levelCounts: levelCounts.map(show) }),
@@ -51,12 +49,8 @@ export function showCounts(
 	};
 }
 
-function showLevels(
-	{ term, levels }: CountedLevels,
-	{ formula }: ComparedFit,
-	context: Context,
-): LevelCount[] {
-	const { setting, size, events, hiddenColumns = [], hiddenMissing = [] } = context;
+function showLevels({ term, levels }: CountedLevels, { formula }: ComparedFit, rules: Rules): LevelCount[] {
+	const { setting, size, events, hiddenColumns = [], hiddenMissing = [] } = rules;
 	const isHidden = (columns: readonly string[]) =>
 		columns.some((name) => hiddenColumns.includes(name) || hiddenMissing.includes(name));
 
@@ -69,7 +63,7 @@ function showLevels(
 		...(hidesEvents && "events" in level && { events: null }),
 		// The study does not compare these cells with another analysis's, such as those of a Table 1.
 		...("arms" in level &&
-			(hidesEvents || context.hasOthers) && { arms: (level.arms as LevelCount[]).map(hideCounts) }),
+			(hidesEvents || rules.hasOthers) && { arms: (level.arms as LevelCount[]).map(hideCounts) }),
 	}));
 }
 

@@ -5,7 +5,7 @@ import { findColumn } from "../formula/columns.ts";
 import { type Context, findLabels, labelOf, levelLabel } from "../presentation/context.ts";
 import { createEffectFormat, effectName } from "../presentation/fitSection.ts";
 import { pText } from "../presentation/numbers.ts";
-import { cellText, shownEvents } from "../presentation/smallCells.ts";
+import { cellText } from "../presentation/smallCells.ts";
 import { termLabeler, termRows } from "../presentation/termRows.ts";
 import { termLabel } from "../presentation/termSection.ts";
 import type { ComparedFit, LevelCount } from "./result.ts";
@@ -100,7 +100,7 @@ function countAllRecords(fit: ComparedFit, context: Context): LevelCount & { arm
 	const complete = variables.filter((levels) => addCounts("all", levels).records === fit.records);
 	const total = { level: "all", records: context.size ? null : fit.records };
 	const events = context.statesEvents && "events" in fit ? fit.events : undefined;
-	const stated = typeof events === "number" ? shownEvents({ records: fit.records, events }, context) : null;
+	const stated = typeof events === "number" && !context.events ? events : null;
 	const summed = complete
 		.map((levels) => addCounts("all", levels).events)
 		.find((one) => typeof one === "number");
@@ -129,7 +129,7 @@ function addCounts(level: string, parts: readonly LevelCount[]): LevelCount {
 	};
 }
 
-/** Says what the effects are adjusted for, and why any counts by arm are absent. @param fit without its hidden counts */
+/** Says what the effects are adjusted for, and why any counts by arm are absent. */
 export function describeSubgroups(fit: ComparedFit, context: Context): string[] {
 	if (fit.subgroups === undefined) return [];
 	const { effect, by } = fit.subgroups;

@@ -1,10 +1,12 @@
 /** The records that an analysis has used and left out. */
 import type { Warning } from "./finding.ts";
+import type { Bounds } from "./printedCounts.ts";
 
+/** The [gate](../results/gate.ts) replaces each count that it hides with null, here and in the kinds' own fields. */
 export interface Counted {
 	/** The number of rows used. Like every count, it is noisy in a differentially private study. */
 	readonly records: number;
-	/** The number of rows dropped for missing values. Tables hide it if it is small. */
+	/** The number of rows dropped for missing values.  */
 	readonly dropped: number;
 	readonly persons?: number;
 	/** The number of organizations with a complete record. Like `flow`, it is only in an exact study. */
@@ -13,6 +15,8 @@ export interface Counted {
 	/** Present if `smallLevels: merge` has merged some. Each entry's levels count as one, named as in `III + IV`. */
 	readonly mergedLevels?: readonly { readonly factor: string; readonly levels: readonly string[] }[];
 	readonly warnings: readonly Warning[];
+	/** Present once the result has passed the gate. */
+	readonly bounds?: Bounds;
 }
 
 /** How the study's cohort becomes the records of an analysis. A count below the smallest cell is joined with others. */
@@ -30,8 +34,10 @@ export interface CohortFlow {
 	readonly dropped: readonly {
 		readonly reasons: readonly DropReason[];
 		readonly records: number;
-		/** Present if the records may be those of fewer persons than the smallest cell. Tables then hide their number. */
+		/** Present if the records may be those of fewer persons than the smallest cell. */
 		readonly hasFewPersons?: true;
+		/** Present if `records` is hidden, but exceeds this total of other counts in the result. */
+		readonly moreThan?: number;
 	}[];
 }
 

@@ -4,7 +4,7 @@ import type { Figure } from "#src/charts/figure.ts";
 import type { CsvValue } from "#src/csv.ts";
 import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import type { JobOutcome, ResultSection } from "#src/jobs/results/presentation.ts";
-import type { PrintedCounts, Rules } from "./printedCounts.ts";
+import type { Bounds, PrintedCounts, Rules } from "./printedCounts.ts";
 import type { AnalysisSpec, ClusterUse } from "./spec.ts";
 import type { EarlierStudy } from "./table.ts";
 
@@ -15,7 +15,7 @@ export interface ColumnLabels {
 }
 
 /** What the presentation of an analysis needs besides its result. */
-export interface Context extends Rules, ClusterUse {
+export interface Context extends Bounds, Pick<Rules, "setting" | "isPrivate" | "hasOthers">, ClusterUse {
 	readonly spec: AnalysisSpec & {
 		readonly ridge?: number;
 		readonly reference?: Readonly<Record<string, string | number | boolean>>;
@@ -60,17 +60,15 @@ export interface KindPresentation<Spec, Result> {
 	sortSites?(result: Result, context: Context): Result;
 }
 
-/** How the rules for small cells apply to a kind. There is no default, because only the kind knows what it prints. */
+/** How the rules for small cells apply to a kind. There is no default, because only the kind knows what its result holds. */
 export interface SmallCells<Result> {
-	/** Lists the counts that its tables, figures and rows print, so that the study can compare them with other analyses'. */
+	/** Lists the counts in its result, so that the study can compare them with other analyses'. */
 	listCounts(result: Result, rules: Rules): PrintedCounts;
 	/**
-	 * Returns the fields that replace the result's in the clients' frames, with null for each count that the tables hide
-	 * or round. The study itself handles `records`, `persons`, `dropped` and `events`.
+	 * Returns the fields that replace the result's before anyone sees it, with null for each hidden count. The
+	 * [gate](../results/gate.ts) itself handles the fields of `Counted` and `events`, and the parts of a bounded total.
 	 */
-	hideFields(result: Result, context: Context): Record<string, unknown>;
-	/** Removes the numbers from which the size follows. It is called if a range stands for the size. */
-	hideSize?(result: Result): Result;
+	hideFields(result: Result, rules: Rules): Record<string, unknown>;
 }
 
 export const TIDY_COLUMNS = [

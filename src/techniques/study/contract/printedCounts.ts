@@ -51,13 +51,18 @@ export interface PrintedCounts {
 	readonly externalRecords?: number;
 }
 
-/** The ranges that stand for counts from which another analysis's could be subtracted. An exact count has none. */
+/**
+ * The ranges that stand for counts from which another analysis's could be subtracted. An exact count has none. The result's
+ * `records` or `events` is then the middle of the range.
+ */
 export interface Bounds {
 	/** For the analyzed records, whose parts are then rounded. It is a single value if only they need hiding. */
 	readonly size?: string | undefined;
 	/** Likewise for all events, whose parts are then hidden. */
 	readonly events?: string | undefined;
 	readonly flowTexts?: FlowTexts | undefined;
+	/** Present with `size`: the index of the first analysis that has as many records. Only such fits' likelihoods compare. */
+	readonly sample?: number | undefined;
 }
 
 interface FlowTexts {
@@ -70,6 +75,7 @@ interface FlowTexts {
 	readonly incomplete: string | undefined;
 }
 
+/** What the gate hides counts by. */
 export interface Rules extends Bounds {
 	readonly setting: StudySetting;
 	/** Noisy counts need no hiding. */
@@ -80,6 +86,8 @@ export interface Rules extends Bounds {
 	readonly hiddenColumns?: readonly string[];
 	/** Likewise, the columns whose number of missing values it hides. */
 	readonly hiddenMissing?: readonly string[];
+	/** Whether the sums of some analyses of the study may be over nearly the same records. */
+	readonly hasNearSets?: boolean;
 	/** As in {@link PrintedCounts}. */
 	readonly externalRecords?: number | undefined;
 }

@@ -44,6 +44,8 @@ export interface KaplanMeier extends CurveAnalysis {
 	/** The level of the event column that counts as an event. */
 	readonly eventLevel?: string;
 	readonly curves: readonly SurvivalCurve[];
+	/** The events of all groups together. Present if the gate hides those of each group, but not their total. */
+	readonly totalEvents?: number;
 	readonly logRank?: HypothesisTest;
 	/** Present if the log-rank test is stratified, by these columns. The curves are not. */
 	readonly strata?: readonly string[];

@@ -7,7 +7,7 @@ import { curveFigures } from "../kaplanMeier/report.ts";
 import { COUNTS, fieldRows, pointRows, testRows } from "../presentation/commonRows.ts";
 import type { Context } from "../presentation/context.ts";
 import { pStatement } from "../presentation/numbers.ts";
-import { observed, shownCauses } from "./section.ts";
+import { observed } from "./section.ts";
 
 export const cumulativeIncidenceReport: KindReport<CumulativeIncidence> = {
 	rows: incidenceRows,
@@ -24,14 +24,12 @@ function incidenceFigures(result: CumulativeIncidence, context: Context): Figure
 	);
 }
 
-function incidenceRows(result: CumulativeIncidence, context: Context): TidyRow[] {
-	return result.causes.flatMap(({ cause, curves, test }, at) =>
+function incidenceRows(result: CumulativeIncidence): TidyRow[] {
+	return result.causes.flatMap(({ cause, curves, test }) =>
 		[
-			...curves.flatMap((curve, group) => [
+			...curves.flatMap((curve) => [
 				...pointRows(curve, "incidence"),
-				...fieldRows({ ...curve, events: shownCauses(result, group, context)[at] }, COUNTS, {
-					group: curve.group,
-				}),
+				...fieldRows(curve, COUNTS, { group: curve.group }),
 			]),
 			...testRows(test),
 		].map((row) => ({ ...row, level: cause })),

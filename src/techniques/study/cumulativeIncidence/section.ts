@@ -1,6 +1,6 @@
 /** The tables and the method of cumulative incidence curves. */
 
-import type { CumulativeIncidence } from "../contract/answer.ts";
+import type { CumulativeIncidence, Curve } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import {
 	type Curves,
@@ -18,6 +18,7 @@ import {
 	type SectionBody,
 	withUnit,
 } from "../presentation/context.ts";
+import { hideCurveCounts } from "../presentation/curveCounts.ts";
 import { listCurveCounts } from "../presentation/groupCounts.ts";
 import { NO_VALUE, testText } from "../presentation/numbers.ts";
 import { sortGroups } from "../presentation/siteOrder.ts";
@@ -46,13 +47,25 @@ export const cumulativeIncidenceCells: SmallCells<CumulativeIncidence> = {
 			result,
 			result.causes.map(({ curves }) => curves),
 		),
-	hideFields: () => ({}),
+	hideFields(result, rules) {
+		const byGroup = result.causes[0]!.curves.map((_, group) => shownCauses(result, group, rules));
+		// The exits of one cause's points would give those of another back.
+		const hideCurve = (curve: Curve, group: number, at: number) => ({
+			...hideCurveCounts(curve, byGroup[group]!.includes(null) ? null : curve.events, rules),
+			events: byGroup[group]![at],
+		});
+		const causes = result.causes.map((cause, at) => ({
+			...cause,
+			curves: cause.curves.map((curve, group) => hideCurve(curve, group, at)),
+		}));
+		return { causes };
+	},
 };
 
 /** A cause without events has no table or figure of its own. */
 export function observed(result: CumulativeIncidence, context: Context) {
 	return result.causes
-		.filter(({ curves }) => curves.some(({ events }) => events > 0))
+		.filter(({ curves }) => curves.some(({ points }) => points.some(({ estimate }) => estimate)))
 		.map((one) => ({ ...result, ...one, label: groupText(result.event, one.cause, context) }));
 }
 
@@ -65,7 +78,7 @@ function incidenceSection(result: CumulativeIncidence, context: Context): Sectio
 		rows: all.curves.map((curve, at) => [
 			groupLabel(all, curve, context),
 			partText(curve.records, context),
-			...shownCauses(result, at, context).map(cellText),
+			...causes.map(({ curves }) => cellText(curves[at]!.events)),
 		]),
 	};
 	const incidences = observed(result, context).map((one) =>
@@ -96,11 +109,7 @@ function incidenceMethod(result: CumulativeIncidence, context: Context): string 
 }
 
 /** Returns one group's events by cause. Beside other analyses, a cause is hidden in all groups or in none. */
-export function shownCauses(
-	{ causes, event }: CumulativeIncidence,
-	group: number,
-	rules: Rules,
-): (number | null)[] {
+function shownCauses({ causes, event }: CumulativeIncidence, group: number, rules: Rules): (number | null)[] {
 	if (rules.events) return causes.map(() => null);
 	const groups = causes[0]!.curves.map((_, at) => causesOf(causes, at, rules));
 	if (!rules.hasOthers) return groups[group]!;

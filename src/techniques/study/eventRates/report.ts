@@ -2,12 +2,10 @@
 import type { KindReport, TidyRow } from "../contract/presentation.ts";
 import { eventRows, fieldRows } from "../presentation/commonRows.ts";
 import type { EventRates } from "./eventRates.ts";
-import { showRates } from "./section.ts";
 
 export const eventRatesReport: KindReport<EventRates> = {
-	rows(result, context) {
-		const { groups, all } = showRates(result, context);
-		const ofGroups = groups.flatMap((one): TidyRow[] => {
+	rows(result) {
+		const ofGroups = result.groups.flatMap((one): TidyRow[] => {
 			const place = { term: result.by, group: one.group };
 			return [
 				...fieldRows(one, ["records", "events", "personTime"], place),
@@ -17,8 +15,8 @@ export const eventRatesReport: KindReport<EventRates> = {
 		});
 		return [
 			...eventRows(result.eventLevel),
-			...fieldRows({ per: result.per, personTime: all.personTime }, ["per", "personTime"]),
-			{ quantity: "rate", ...all.rate },
+			...fieldRows(result, ["per", "personTime"]),
+			{ quantity: "rate", ...result.rate },
 			...(result.by === undefined ? [] : ofGroups),
 		];
 	},

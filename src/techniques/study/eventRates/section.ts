@@ -1,7 +1,7 @@
 /** The table and the methods sentence of rates. */
 import { findHiddenCounts, listGroupCounts } from "../cells/shownCounts.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import type { Context, KindPresentation, SmallCells } from "../contract/presentation.ts";
+import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { labelOf, levelLabel } from "../presentation/context.ts";
 import { createEstimateFormat, decimalsOf, fixed, NO_VALUE, pText } from "../presentation/numbers.ts";
 import { cellText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
@@ -10,27 +10,28 @@ import { NO_ESTIMATE } from "./poisson.ts";
 
 type ShownGroup = Omit<RateGroup, "records" | "personTime"> & Record<"records" | "personTime", number | null>;
 
-/** Returns the groups, and all of them together, without what another analysis would make a small cell of. */
-export function showRates(result: EventRates, context: Context): { groups: ShownGroup[]; all: ShownGroup } {
-	const { hidesRecords, hidesTotal, hidesEvents } = findHiddenCounts(result, context);
-	const show = (one: RateGroup, isHidden: boolean): ShownGroup => ({
-		...one,
-		...(hidesRecords && { records: null, personTime: null }),
-		...(isHidden && { events: null, rate: NO_ESTIMATE }),
-		...(isHidden && one.ratio && { ratio: NO_ESTIMATE, pValue: null }),
-	});
-	const { records, events, personTime, rate } = result;
+/** Returns all groups together as one. Its events are hidden with its rate. */
+function joinGroups({ records, events, personTime, rate }: EventRates): ShownGroup {
 	return {
-		groups: result.groups.map((one) => show(one, hidesEvents)),
-		all: show({ group: "all", records, events, personTime, rate }, hidesTotal),
+		group: "all",
+		records: personTime === null ? null : records,
+		events: rate.estimate === null ? null : events,
+		personTime,
+		rate,
 	};
 }
 
 export const eventRatesCells: SmallCells<EventRates> = {
 	listCounts: listGroupCounts,
-	hideFields(result, context) {
-		const { groups, all } = showRates(result, context);
-		return { groups, personTime: all.personTime, rate: all.rate };
+	hideFields(result, rules) {
+		const { hidesRecords, hidesTotal, hidesEvents } = findHiddenCounts(result, rules);
+		const groups = result.groups.map((one) => ({
+			...one,
+			...(hidesRecords && { records: null, personTime: null }),
+			...(hidesEvents && { events: null, rate: NO_ESTIMATE }),
+			...(hidesEvents && one.ratio && { ratio: NO_ESTIMATE, pValue: null }),
+		}));
+		return { groups, ...(hidesRecords && { personTime: null }), ...(hidesTotal && { rate: NO_ESTIMATE }) };
 	},
 };
 
@@ -38,8 +39,8 @@ export const eventRatesPresentation: KindPresentation<AnalysisSpec, EventRates> 
 	title: () => "Event rates",
 	plainName: () => "rates of events",
 	section(result, context) {
-		const { by, per } = result;
-		const { groups, all } = showRates(result, context);
+		const { by, per, groups } = result;
+		const all = joinGroups(result);
 		const writeRate = createEstimateFormat(
 			[all, ...groups].map(({ rate }) => rate),
 			false,

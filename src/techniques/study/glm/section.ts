@@ -4,11 +4,7 @@ import { capitalized } from "#src/jobs/results/presentation.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { levelClause } from "../presentation/context.ts";
-import {
-	describeDispersion,
-	diagnoseDispersion,
-	hideDispersionFields,
-} from "../presentation/dispersionText.ts";
+import { describeDispersion, diagnoseDispersion } from "../presentation/dispersionText.ts";
 import { describeMeasures, fitSection, fitText } from "../presentation/fitSection.ts";
 import { decimalsOf, fixed } from "../presentation/numbers.ts";
 import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
@@ -51,17 +47,10 @@ export const glmPresentation: KindPresentation<StatedGlm, GlmFit> = {
 	sortSites: sortSiteCoefficients,
 };
 
-/** A linear model's sums of squares, beside its residual variance, would restate its size. */
+/** A linear model's sum of squares, beside its residual variance, would restate its size. */
 export const glmCells: SmallCells<GlmFit> = {
 	listCounts: () => ({ groups: [], events: [] }),
-	hideFields: (fit, context) => ({
-		...(context.size && fit.family === "gaussian" && { deviance: null, nullDeviance: null }),
-		...hideDispersionFields(fit, context),
-	}),
-	hideSize(fit) {
-		const { deviance: _, nullDeviance: __, ...rest } = fit;
-		return fit.family === "gaussian" ? rest : fit;
-	},
+	hideFields: ({ family }, { size }) => (size && family === "gaussian" ? { deviance: undefined } : {}),
 };
 
 function formatTitle(fit: GlmFit | undefined): string {

@@ -1,7 +1,13 @@
 /** The list of warnings at the top of a study's answer, which repeats those of its analyses. */
-import { warningsField } from "#src/jobs/results/answerWarnings.ts";
+import { type AnswerWarning, warningsField } from "#src/jobs/results/answerWarnings.ts";
 import { readAnalysisIndex } from "#src/jobs/stored/studyAnswers.ts";
-import { type AnalysisAnswer, HELD, type StudyAnswer, type StudyWarning } from "../contract/answer.ts";
+import {
+	type AnalysisAnswer,
+	type AnalysisResult,
+	HELD,
+	type StudyAnswer,
+	type StudyWarning,
+} from "../contract/answer.ts";
 import { describeFinding } from "../findings/shared.ts";
 import { analysisLabel } from "./analysisText.ts";
 
@@ -10,6 +16,10 @@ export function dropRepeatedWarnings<Warning extends { readonly message: string 
 	warnings: readonly Warning[],
 ): Warning[] {
 	return [...Map.groupBy(warnings, ({ message }) => message).values()].map(([first]) => first!);
+}
+
+export function listOwnWarnings({ warnings }: AnalysisResult): AnswerWarning[] {
+	return dropRepeatedWarnings(warnings.map((one) => ({ code: one.code, message: describeFinding(one) })));
 }
 
 /** Returns the warnings that are about the whole job. */
@@ -29,13 +39,11 @@ export function withLabeledWarnings(answer: StudyAnswer): StudyAnswer {
 function labelWarnings(answer: AnalysisAnswer, analysis: number): StudyWarning[] {
 	const label = analysisLabel(answer, analysis);
 	if (!("refused" in answer))
-		return dropRepeatedWarnings(
-			answer.warnings.map((one) => ({
-				code: one.code,
-				message: `${label}: ${describeFinding(one)}`,
-				analysis,
-			})),
-		);
+		return listOwnWarnings(answer).map(({ code, message }) => ({
+			code,
+			message: `${label}: ${message}`,
+			analysis,
+		}));
 
 	const { code } = answer.refused;
 	const outcome = code === HELD ? "has no result" : "was refused";

@@ -8,11 +8,10 @@ import { COUNTS, eventRows, fieldRows, pointRows, testRows } from "../presentati
 import { type Context, labelOf, withUnit } from "../presentation/context.ts";
 import { listComparisonRows } from "../presentation/contrastTables.ts";
 import { pStatement, timeText } from "../presentation/numbers.ts";
-import { shownGroupEvents } from "../presentation/smallCells.ts";
 import { atRiskTexts, type Curves, groupLabel, lastTime, riskTimes, weightNotes } from "./section.ts";
 
 export const kaplanMeierReport: KindReport<KaplanMeier> = {
-	rows: (result, context) => [...curveRows(result, context), ...eventRows(result.eventLevel)],
+	rows: (result) => [...curveRows(result), ...eventRows(result.eventLevel)],
 	figures: survivalFigures,
 };
 
@@ -57,17 +56,12 @@ export function curveFigures(
 	);
 }
 
-function curveRows(
-	{ curves, logRank, riskContrasts = [], restrictedMeans }: KaplanMeier,
-	context: Context,
-): TidyRow[] {
+function curveRows({ curves, logRank, riskContrasts = [], restrictedMeans }: KaplanMeier): TidyRow[] {
 	return [
 		...curves.flatMap((curve) => [
 			...pointRows(curve, "survival"),
 			{ quantity: "median", group: curve.group, ...curve.median },
-			...fieldRows({ ...curve, events: shownGroupEvents(curve, curves, context) }, COUNTS, {
-				group: curve.group,
-			}),
+			...fieldRows(curve, COUNTS, { group: curve.group }),
 		]),
 		...testRows(logRank),
 		...listComparisonRows("risk", { estimates: [], contrasts: riskContrasts }),

@@ -16,6 +16,7 @@ import {
 	withUnit,
 } from "../presentation/context.ts";
 import { tabulateContrasts, tabulateEstimates } from "../presentation/contrastTables.ts";
+import { hideCurveCounts } from "../presentation/curveCounts.ts";
 import { listCurveCounts } from "../presentation/groupCounts.ts";
 import {
 	countText,
@@ -28,7 +29,7 @@ import {
 } from "../presentation/numbers.ts";
 import { sortGroups } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
-import { cellText, hiddenNotes, isFew, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
+import { cellText, hiddenNotes, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
 import { estimateAt } from "../survival/chosenTimes.ts";
 import type { KaplanMeierSpec } from "../survival/survivalKeys.ts";
 
@@ -47,14 +48,14 @@ export const kaplanMeierPresentation: KindPresentation<KaplanMeierSpec, KaplanMe
 
 export const kaplanMeierCells: SmallCells<KaplanMeier> = {
 	listCounts: (result) => listCurveCounts(result, [result.curves]),
-	// The clients read the curves' counts from `groups`.
-	hideFields: ({ curves }, context) => ({
-		groups: curves.map((curve) => ({
-			group: curve.group,
-			records: context.size ? null : curve.records,
-			events: shownGroupEvents(curve, curves, context),
-		})),
-	}),
+	hideFields({ curves, records }, rules) {
+		const hidesGroups = rules.hasOthers && curves.some((one) => shownEvents(one, rules) === null);
+		const total = shownEvents({ records, events: sumOf(curves.map(({ events }) => events)) }, rules);
+		return {
+			curves: curves.map((curve) => hideCurveCounts(curve, shownGroupEvents(curve, curves, rules), rules)),
+			...(hidesGroups && total !== null && { totalEvents: total }),
+		};
+	},
 };
 
 export function lastTime({ curves }: Curves): number {
@@ -92,7 +93,7 @@ export function atRiskTexts({ points }: Curve, times: readonly number[], context
 			isPrivate && time > 0 ? point.time > time : point.time >= time * (1 - 1e-12),
 		);
 		if (next !== undefined)
-			return isFew(next.atRisk, context) ? `<${setting.smallestCell}` : partText(next.atRisk, context);
+			return next.atRisk === null ? `<${setting.smallestCell}` : partText(next.atRisk, context);
 		return isPrivate ? NO_VALUE : "0";
 	});
 }
@@ -158,7 +159,7 @@ function survivalSection(result: KaplanMeier, context: Context): SectionBody {
 		rows: curves.map((curve) => [
 			groupLabel(result, curve, context),
 			partText(curve.records, context),
-			cellText(shownGroupEvents(curve, curves, context)),
+			cellText(curve.events),
 			curve.points.length === 0 ? NO_VALUE : medianText(curve.median, context.isPrivate),
 		]),
 	};
@@ -209,11 +210,9 @@ function listContrastTables(
 }
 
 /** Gives the events of all groups together, if those of every group are hidden. */
-function totalNotes({ curves, records }: KaplanMeier, context: Context): string[] {
-	if (context.events) return [`All groups together have ${context.events} events.`];
-	if (!context.hasOthers || curves.every((one) => shownEvents(one, context) !== null)) return [];
-	const total = shownEvents({ records, events: sumOf(curves.map(({ events }) => events)) }, context);
-	return total === null ? [] : [`All groups together have ${countText(total)} events.`];
+function totalNotes({ totalEvents }: KaplanMeier, { events }: Context): string[] {
+	const total = totalEvents === undefined ? events : countText(totalEvents);
+	return total === undefined ? [] : [`All groups together have ${total} events.`];
 }
 
 function medianText({ estimate, lower, upper }: Estimate, isPrivate: boolean): string {

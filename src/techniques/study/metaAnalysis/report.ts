@@ -19,14 +19,13 @@ import {
 	omissionNotes,
 	predictionText,
 	type Site,
-	shownCounts,
 	siteLabel,
 	tauText,
 	UNADJUSTED,
 } from "./section.ts";
 
 export const metaAnalysisReport: KindReport<MetaAnalysis> = {
-	rows: (result, context) => [...metaAnalysisRows(result, context), ...listDispersionRows(result, context)],
+	rows: (result, context) => [...metaAnalysisRows(result), ...listDispersionRows(result, context)],
 	figures: metaAnalysisFigures,
 };
 
@@ -84,7 +83,7 @@ function pooledNote(sites: readonly Site[]): string | undefined {
 }
 
 /** A row's `group` is a site, `fixed`, `random`, `prediction`, `fixedFullyAdjusted` or `randomFullyAdjusted`. */
-function metaAnalysisRows(result: MetaAnalysis, context: Context) {
+function metaAnalysisRows(result: MetaAnalysis) {
 	const effectRows = (term: string, group: string, { ratio, ...values }: Estimate & { ratio?: Estimate }) => [
 		{ quantity: "coefficient", ...values, term, group },
 		...(ratio ? [{ quantity: `${result.ratio}Ratio`, ...ratio, term, group }] : []),
@@ -120,8 +119,6 @@ function metaAnalysisRows(result: MetaAnalysis, context: Context) {
 				: []),
 		]),
 		...result.references.map(({ column, level }) => ({ quantity: "reference", term: column, level })),
-		...result.sites.flatMap((one) =>
-			siteRows("excluded" in one ? one : shownCounts(one, result, context), one.site),
-		),
+		...result.sites.flatMap((one) => siteRows(one, one.site)),
 	];
 }

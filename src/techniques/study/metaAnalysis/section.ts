@@ -6,11 +6,7 @@ import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";
 import { SITE } from "../formula/columns.ts";
 import { type Context, groupText, labelOf, type SectionBody } from "../presentation/context.ts";
-import {
-	describeDispersion,
-	diagnoseDispersion,
-	hideDispersionFields,
-} from "../presentation/dispersionText.ts";
+import { describeDispersion, diagnoseDispersion } from "../presentation/dispersionText.ts";
 import {
 	createEffectFormat,
 	ERRORS,
@@ -23,7 +19,7 @@ import { listModelEvents } from "../presentation/groupCounts.ts";
 import { decimalsOf, estimateText, fixed, NO_VALUE, percentText, pText } from "../presentation/numbers.ts";
 import { sortBySite } from "../presentation/siteOrder.ts";
 import { countCells, countTitles, modelSentence, modelText } from "../presentation/siteTables.ts";
-import { hiddenNotes, isFew, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
+import { hiddenNotes, isFew, type Rules, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
 import { termLabeler } from "../presentation/termRows.ts";
 import type { MetaAnalysisSpec } from "./keys.ts";
 
@@ -52,10 +48,14 @@ export const metaAnalysisCells: SmallCells<MetaAnalysis> = {
 		groups: result.sites.flatMap((one) => ("records" in one ? { ...one, by: SITE, group: one.site } : [])),
 		events: listModelEvents(result),
 	}),
-	hideFields(result, context) {
+	hideFields(result, rules) {
 		// The total of events would give a site's hidden ones away.
-		const hidesEvents = result.sites.some((one) => "events" in one && shownEvents(one, context) === null);
-		return { ...(hidesEvents && { events: null }), ...hideDispersionFields(result, context) };
+		const hidesTotal =
+			!rules.events && result.sites.some((one) => "events" in one && shownEvents(one, rules) === null);
+		return {
+			...(hidesTotal && { events: null }),
+			sites: result.sites.map((one) => ("excluded" in one ? one : hideSiteCounts(one, result, rules))),
+		};
 	},
 };
 
@@ -76,20 +76,15 @@ export function omissionNotes(sites: readonly Site[], context: Context): string[
 }
 
 /** Hides small counts. If a site has dropped few records, the others' would give them away. Any number may be a few persons'. */
-export function shownCounts(site: FittedSite, { sites, dropped }: MetaAnalysis, context: Context) {
+function hideSiteCounts(site: FittedSite, { sites, dropped }: MetaAnalysis, rules: Rules) {
+	const fitted = sites.filter((one) => "records" in one);
 	const hidesDropped =
-		context.setting.hasPersons || context.flowTexts?.incomplete
+		rules.setting.hasPersons || rules.flowTexts?.incomplete
 			? dropped > 0
-			: sites.some((one) => "dropped" in one && isFew(one.dropped, context));
+			: fitted.some((one) => isFew(one.dropped, rules));
 	return {
 		...site,
-		...(site.events !== undefined && {
-			events: shownGroupEvents(
-				site,
-				sites.filter((one) => "records" in one),
-				context,
-			),
-		}),
+		...(site.events !== undefined && { events: shownGroupEvents(site, fitted, rules) }),
 		...(hidesDropped && { dropped: null }),
 	};
 }
@@ -220,7 +215,7 @@ function sitesTable(result: MetaAnalysis, context: Context): PrintedTable {
 		rows: result.sites.map((one) =>
 			"excluded" in one
 				? [nameOf(one.site), ...titles.map(() => NO_VALUE), `Excluded. ${describeFinding(one.excluded)}`]
-				: [nameOf(one.site), ...countCells(shownCounts(one, result, context), context), statusOf(one)],
+				: [nameOf(one.site), ...countCells(one, context), statusOf(one)],
 		),
 	};
 }

@@ -4,7 +4,7 @@ import { describeWithheld } from "#src/learning/performance/pooled/withheldText.
 import { type Estimate, MEASURES } from "#src/learning/performance/report.ts";
 import type { Context, KindReport, TidyRow } from "../contract/presentation.ts";
 import type { Figures, ModelPerformance } from "./result.ts";
-import { hideCounts, nameGroup, showPerformance } from "./shown.ts";
+import { nameGroup, showPerformance } from "./shown.ts";
 
 const AT_THRESHOLD = [
 	"positiveRate",
@@ -28,8 +28,7 @@ interface Part
 }
 
 export const performanceReport: KindReport<ModelPerformance> = {
-	rows(whole, context) {
-		const result = hideCounts(whole, context);
+	rows(result, context) {
 		const { by, groups = [], bySite = [] } = result;
 		const listPart = (group: string, part: Part) =>
 			[...listCounts(part, context), ...listFigures(part, context)].map((row) => ({ ...row, group }));

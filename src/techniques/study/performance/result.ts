@@ -35,6 +35,8 @@ export interface ModelPerformance extends Counted, Figures {
 	readonly positiveClass?: string;
 	/** Whether the predictions are not probabilities, so that there is no calibration. */
 	readonly ranksOnly?: true;
+	/** Whether the gate has hidden counts, and the shares that give them, because of another analysis. */
+	readonly hasHiddenCounts?: true;
 	readonly by?: string;
 	/** The subgroups that have records. It is empty if they are too small to be shown. */
 	readonly groups?: readonly GroupFigures[];

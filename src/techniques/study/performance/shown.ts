@@ -1,9 +1,10 @@
-/** A result as the shared tables and figures take it, without the counts that other analyses of the study make small. */
+/** Hides the counts that other analyses of the study make small, and gives a result the form of the shared tables and figures. */
 import { RANKS_ONLY } from "#src/jobs/results/performance/notes.ts";
 import type { ShownPart, ShownPerformance } from "#src/jobs/results/performance/shown.ts";
 import { describeWithheld } from "#src/learning/performance/pooled/withheldText.ts";
 import type { Measures } from "#src/learning/performance/report.ts";
 import type { Context, SmallCells } from "../contract/presentation.ts";
+import type { Rules } from "../contract/printedCounts.ts";
 import { SITE, SITE_SEPARATOR } from "../formula/columns.ts";
 import { labelOf, levelLabel } from "../presentation/context.ts";
 import { listModelEvents } from "../presentation/groupCounts.ts";
@@ -27,29 +28,18 @@ export const performanceCells: SmallCells<ModelPerformance> = {
 			),
 		};
 	},
-	hideFields(result, context) {
-		const shown = hideCounts(result, context);
-		const fields = Object.entries(shown).filter(
-			([key, value]) => value !== result[key as keyof ModelPerformance],
-		);
-		return Object.fromEntries(fields);
+	hideFields(result, rules) {
+		const { records, persons, events, dropped, flow, warnings, ...figures } = result;
+		if (
+			rules.size !== undefined ||
+			rules.events !== undefined ||
+			(rules.hasOthers && hidesLateEvents(result))
+		)
+			return { ...blankCounts(figures), hasHiddenCounts: true };
+		if (!hidesGroupCounts(result, rules)) return {};
+		return { ...blankCounts({ groups: result.groups!, ungrouped: 0 }), hasHiddenCounts: true };
 	},
 };
-
-/** Returns a result in which the counts that another analysis makes small are null, and the shares that give them absent. */
-export function hideCounts(result: ModelPerformance, context: Context): ModelPerformance {
-	if (context.isPrivate) return result;
-	const { records, persons, events, dropped, flow, warnings, ...figures } = result;
-	if (
-		context.size !== undefined ||
-		context.events !== undefined ||
-		(context.hasOthers && hidesLateEvents(result))
-	)
-		return { ...result, ...blankCounts(figures) };
-	return hidesGroupCounts(result, context)
-		? { ...result, ...blankCounts({ groups: result.groups!, ungrouped: 0 }) }
-		: result;
-}
 
 /** Another analysis may print the total of the events, from which a reader could subtract those up to a horizon. */
 function hidesLateEvents(result: ModelPerformance): boolean {
@@ -59,9 +49,9 @@ function hidesLateEvents(result: ModelPerformance): boolean {
 }
 
 /** Another analysis may hide a small subgroup together with a different one, and a reader could subtract the two. */
-function hidesGroupCounts({ by, groups = [], outcome }: ModelPerformance, context: Context): boolean {
+function hidesGroupCounts({ by, groups = [], outcome }: ModelPerformance, rules: Rules): boolean {
 	if (by === undefined || groups.length === 0) return false;
-	const { hasOthers, hiddenColumns = [], hiddenMissing = [] } = context;
+	const { hasOthers, hiddenColumns = [], hiddenMissing = [] } = rules;
 	const isJoined = groups.some(({ levels, hasUngrouped }) => levels.length > 1 || hasUngrouped);
 	return (
 		(hasOthers && isJoined) ||
@@ -78,17 +68,16 @@ function blankCounts<Value>(value: Value): Value {
 }
 
 /** Returns the result for the shared tables, notes and figures. */
-export function showPerformance(whole: ModelPerformance, context: Context): ShownPerformance {
-	const result = hideCounts(whole, context);
+export function showPerformance(result: ModelPerformance, context: Context): ShownPerformance {
 	const { measures, calibration, thresholds, decisionCurve, classes, horizons, by, groups, bySite } = result;
 	const { size, events, isPrivate, setting } = context;
 	const few = `${setting.smallestCell} records or persons`;
 	const hidesSiteCounts =
 		!isPrivate &&
-		whole.bySite?.some(
+		result.bySite?.some(
 			(one) =>
 				"measures" in one &&
-				(one.records === undefined || (whole.events !== undefined && one.events === undefined)),
+				(one.records === undefined || (result.events !== undefined && one.events === undefined)),
 		);
 	return {
 		records: size ?? result.records,
@@ -100,19 +89,19 @@ export function showPerformance(whole: ModelPerformance, context: Context): Show
 		classes,
 		horizons,
 		groups: groups?.map((group) => showPart(nameGroup(group, by!, context), group)),
-		sites: bySite?.map((site) => showSite(site, whole, context)),
+		sites: bySite?.map((site) => showSite(site, result, context)),
 		isNoised: isPrivate,
 		weights: setting.hasPersons ? "persons" : undefined,
 		notes: [
 			...(result.ranksOnly ? [RANKS_ONLY] : []),
 			...describeWithheld(result.suppressed, setting.smallestCell),
-			...describeGroupsWithheld(whole, context),
+			...describeGroupsWithheld(result, context),
 			...(hidesSiteCounts
 				? [
 						`The sites' counts are withheld, because a count of fewer than ${few} could be derived by subtraction.`,
 					]
 				: []),
-			...(result === whole
+			...(!result.hasHiddenCounts
 				? []
 				: [
 						`Some counts, and the proportions that would reveal them, are withheld, because a count of fewer than ${few} could be derived by combining them with another analysis.`,

@@ -9,13 +9,7 @@ import { nameLevel, YES_NO } from "../formula/levelNames.ts";
 import { findFactorColumn, isCondition, LOGICAL_LEVELS, spellTerm } from "../formula/termNames.ts";
 import { countText } from "./numbers.ts";
 import { partText } from "./sizes.ts";
-import {
-	boundOnExcluded,
-	hasFewDropped,
-	isAtExcludedSites,
-	isFewDropped,
-	shownEvents,
-} from "./smallCells.ts";
+import { isAtExcludedSites } from "./smallCells.ts";
 
 export type { Context, SectionBody };
 
@@ -101,20 +95,20 @@ export function countsText(result: AnalysisResult, context: Context): string {
 			? ""
 			: ` of ${size ? `${partText(result.persons, context)} persons` : count(result.persons, "person")}`;
 	const total = context.statesEvents && "events" in result ? result.events : undefined;
-	const hasEvents = total !== undefined && (context.events || shownEvents(result, context) !== null);
+	const hasEvents = total !== undefined && (total !== null || context.events !== undefined);
 	const events = hasEvents
 		? ` with ${count(total, countsOnlyPersons ? "weighted event" : "event", context.events)}`
 		: "";
-	const incomplete = hasFewDropped(result, context)
-		? few("incomplete record")
-		: count(result.dropped, "incomplete record", flowTexts?.incomplete);
+	const countLeftOut = (value: number | null, noun: string, range?: string) =>
+		value === null && range === undefined ? few(noun) : count(value!, noun, range);
+	const incomplete = countLeftOut(result.dropped, "incomplete record", flowTexts?.incomplete);
 	const dropped = result.dropped === 0 && !isPrivate ? "no record" : incomplete;
 	const from = result.contributors === undefined ? "" : ` from ${count(result.contributors, "organization")}`;
 	const lost = result.flow?.dropped.find(isAtExcludedSites);
 	const sites = "sites" in result ? result.sites.filter((site) => "excluded" in site).length : 0;
-	const bound = lost && boundOnExcluded(lost, context);
+	const bound = lost?.moreThan;
 	const excluded = lost
-		? ` there, and ${bound ? "more than " : ""}${isFewDropped(lost, context) ? few("record") : count(bound ?? lost.records, "record", flowTexts?.dropped[0])} left out at ${count(sites, "excluded site")}`
+		? ` there, and ${bound ? "more than " : ""}${countLeftOut(bound ?? lost.records, "record", flowTexts?.dropped[0])} left out at ${count(sites, "excluded site")}`
 		: "";
 	if (countsOnlyPersons) {
 		// A noisy count is 0 unless it stands out from the noise, so 0 does not mean that nobody was left out.

@@ -148,21 +148,11 @@ export function describeDispersion(result: CountModel, { isPrivate, size, nameOf
 		return [`${estimate} over all sites (${sites.join("; ")}). ${allowance}`];
 	}
 
-	// The degrees of freedom would restate a size for which a range stands.
+	// The degrees of freedom are approximate if a range stands for the size.
 	const degrees = size ? "" : ` on ${countText(pearson.degreesOfFreedom)} residual degrees of freedom`;
 	const given = result.randomIntercepts ? ", given the random intercepts" : "";
 	const copies = result.imputation ? ", averaged over the imputed copies" : "";
 	return [`${estimate}${degrees}${given}${copies}. ${allowance}`];
-}
-
-/** Keeps only the dispersion itself if the other numbers would restate a size for which a range stands. */
-function hidePearsonSize(pearson: Pearson, { size }: Context): Partial<Pearson> {
-	return size ? { dispersion: pearson.dispersion } : pearson;
-}
-
-/** Returns the field `pearson` for the clients' frames, if it differs from the result's. */
-export function hideDispersionFields({ pearson }: Pick<CountModel, "pearson">, context: Context) {
-	return context.size && pearson ? { pearson: hidePearsonSize(pearson, context) } : {};
 }
 
 /** Returns the tidy rows of a model and of its sites. */
@@ -170,8 +160,16 @@ export function listDispersionRows(result: Pick<CountModel, "pearson" | "sites">
 	const { sites = [] } = result;
 	return [result, ...sites].flatMap((one) => {
 		if (!("pearson" in one) || one.pearson === undefined) return [];
-		const { dispersion: estimate, statistic, degreesOfFreedom } = hidePearsonSize(one.pearson, context);
+		const { dispersion: estimate, statistic, degreesOfFreedom } = one.pearson;
 		const place = "site" in one && { group: one.site };
-		return [{ quantity: "pearsonDispersion", ...place, estimate, statistic, degreesOfFreedom }];
+		return [
+			{
+				quantity: "pearsonDispersion",
+				...place,
+				estimate,
+				statistic,
+				...(!context.size && { degreesOfFreedom }),
+			},
+		];
 	});
 }

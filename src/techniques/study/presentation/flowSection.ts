@@ -7,7 +7,7 @@ import type { AnalysisAnswer, AnalysisResult, CohortFlow, DropReason } from "../
 import type { AnalysisSpec } from "../contract/kind.ts";
 import { type Context, labelOf } from "./context.ts";
 import { countText } from "./numbers.ts";
-import { boundOnExcluded, fewText, isAtExcludedSites, isFewDropped } from "./smallCells.ts";
+import { fewText, isAtExcludedSites } from "./smallCells.ts";
 
 const CAUSES: Record<DropReason["cause"], (subject: string) => string> = {
 	excluded_site: () => "at excluded sites",
@@ -66,19 +66,16 @@ function stagesOf(result: AnalysisResult, context: Context): FlowStage[] {
 	const { flow, records } = result;
 	if (flow === undefined) return [];
 	const { size, flowTexts } = context;
-	const few = fewText(context);
+	const writeCount = ({ records, range }: { records: number | null; range: string | undefined }) =>
+		range ?? (records === null ? fewText(context) : countText(records));
 	const excluded = exclusionsOf(flow, context).map((one) => ({
 		label: `Excluded: ${one.text}`,
-		count: one.records === null ? few : (one.range ?? countText(one.records)),
+		count: writeCount(one),
 	}));
 	const dropped = droppedOf(result, context, (subject) => labelOf(subject, context));
 	const incomplete = dropped.map((one) => ({
 		label: `${one.isAtSites ? "Excluded" : "Dropped"}: ${one.text}`,
-		count: one.bound
-			? `>${countText(one.bound)}`
-			: one.records === null
-				? few
-				: (one.range ?? countText(one.records)),
+		count: one.bound ? `>${countText(one.bound)}` : writeCount(one),
 	}));
 
 	// A total counts only the steps that are shown, so it says nothing more.
@@ -102,20 +99,14 @@ function stagesOf(result: AnalysisResult, context: Context): FlowStage[] {
 	];
 }
 
-/** A hidden step names only its first reason, because it has a record for each. */
 function droppedOf(result: AnalysisResult, context: Context, nameOf: (subject: string) => string) {
 	return (result.flow?.dropped ?? []).map((step, at) => {
 		const texts = step.reasons.map(({ cause, subject = "" }) => CAUSES[cause](nameOf(subject)));
 		const isAtSites = isAtExcludedSites(step);
-		const bound = boundOnExcluded(step, context);
-		if (!bound && !isFewDropped(step, context))
-			return {
-				isAtSites,
-				text: texts.join(", or "),
-				records: step.records,
-				range: context.flowTexts?.dropped[at],
-			};
-		return { isAtSites, text: `${texts[0]}${isAtSites ? "" : ", or another reason"}`, records: null, bound };
+		const range = context.flowTexts?.dropped[at];
+		const mayHaveMore = step.records === null && range === undefined && !isAtSites;
+		const text = [...texts, ...(mayHaveMore ? ["another reason"] : [])].join(", or ");
+		return { isAtSites, text, records: step.records as number | null, range, bound: step.moreThan };
 	});
 }
 
@@ -166,10 +157,10 @@ export function flowRows(answer: AnalysisAnswer, context: Context) {
 			? { quantity, estimate: null, note: `${text}: ${range}` }
 			: { quantity, estimate: records, note: text };
 
-	const note = context.flowTexts?.cohort;
-	const cohort = note || dropped.some(({ records }) => records === null) ? null : flow.records;
 	return [
-		...(excluded.length > 0 ? [{ quantity: "cohort", estimate: cohort, note }] : []),
+		...(excluded.length > 0
+			? [{ quantity: "cohort", estimate: flow.records, note: context.flowTexts?.cohort }]
+			: []),
 		...excluded.map((step) => rowOf("excluded", step)),
 		...dropped.map((step) => rowOf("droppedByCause", step)),
 	];

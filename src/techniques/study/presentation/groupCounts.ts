@@ -3,7 +3,6 @@
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AnalysisResult, Curve, CurveAnalysis } from "../contract/answer.ts";
 import type { EventTotal, PrintedCounts } from "../contract/printedCounts.ts";
-import type { Rules } from "./smallCells.ts";
 
 export interface KeyedCount {
 	readonly key: string;
@@ -55,14 +54,6 @@ export function listCurveCounts(
 			count: sumOf(curves.map(({ events }) => events)),
 		})),
 	};
-}
-
-/** Returns the field `groups` without its sizes, if a range stands for their total. */
-export function hideGroupSizes(
-	{ groups }: { readonly groups: readonly { readonly group: string }[] },
-	{ size }: Rules,
-) {
-	return size ? { groups: groups.map(({ group }) => ({ group, records: null })) } : {};
 }
 
 /** Returns the column of an event such as `status == 2`. */

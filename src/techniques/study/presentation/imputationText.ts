@@ -3,13 +3,13 @@ import { listText } from "#src/jobs/results/methods.ts";
 import type { Fit } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import { type Imputing, imputingOf } from "../imputation/imputeKey.ts";
-import { countText } from "./numbers.ts";
+import { partText } from "./sizes.ts";
 import type { Rules } from "./smallCells.ts";
 
-export function imputationNotes({ imputation, coefficients }: Fit, { hiddenMissing }: Rules): string[] {
+export function imputationNotes({ imputation, coefficients }: Fit, rules: Rules): string[] {
 	if (imputation === undefined) return [];
 	const columns = imputation.columns.map(
-		({ column, missing }) => `${hiddenMissing?.includes(column) ? "some" : countText(missing)} of ${column}`,
+		({ column, missing }) => `${missing === null ? "some" : partText(missing, rules)} of ${column}`,
 	);
 	const largest = Math.max(...coefficients.map(({ missingInformation = 0 }) => missingInformation));
 	return [

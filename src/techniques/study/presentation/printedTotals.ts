@@ -7,8 +7,9 @@ import type { AnalysisSpec } from "../contract/kind.ts";
 import type { Bounds, CellCounts, EventTotal, PrintedCounts, Range } from "../contract/printedCounts.ts";
 import { areNested, flowTotals, type Total } from "./flowTotals.ts";
 import { groupEvents, groupSizes, type KeyedCount } from "./groupCounts.ts";
-import { exactly, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
-import { HIDDEN, isAtExcludedSites, type Rules, shownEvents } from "./smallCells.ts";
+import { exactly, findMiddle, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
+import { roundPart } from "./sizes.ts";
+import { isAtExcludedSites, isFew, type Rules, shownEvents } from "./smallCells.ts";
 
 interface Flow {
 	readonly result: AnalysisResult;
@@ -18,9 +19,17 @@ interface Flow {
 	readonly selectedAt: number;
 }
 
+const UNBOUNDED: Range = { low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY };
+
 interface Shown extends Range {
 	/** Absent if the total is exact. Totals that share it are off by the same amount, so their difference is printed. */
 	readonly unknown?: symbol | undefined;
+}
+
+export interface BoundedTotals {
+	readonly bounds: Bounds;
+	/** The numbers that replace the bounded totals, for programs that calculate with them. */
+	readonly middles: { readonly records?: number | undefined; readonly events?: number | undefined };
 }
 
 /**
@@ -34,7 +43,7 @@ export function boundTotals(
 	printedCounts: readonly (PrintedCounts | undefined)[],
 	earlier: readonly number[],
 	rules: Rules,
-): Bounds[] {
+): BoundedTotals[] {
 	const cohort = answers.flatMap((one) => ("flow" in one ? (one.flow?.records ?? []) : []))[0] ?? Number.NaN;
 	const flows = answers.map((result, at): Flow | undefined => {
 		if ("refused" in result || result.flow === undefined) return undefined;
@@ -48,7 +57,7 @@ export function boundTotals(
 	});
 
 	const printed = new PrintedTotals(rules);
-	const bounds = new Map<Flow | undefined, Bounds>();
+	const bounds = new Map<Flow | undefined, BoundedTotals>();
 	for (const report of [earlier, [...answers.keys()]]) {
 		const added = report.flatMap((at) => flows[at] ?? []).filter((flow) => !bounds.has(flow));
 		const hasSubgroups =
@@ -56,7 +65,7 @@ export function boundTotals(
 		for (const flow of added.sort((a, b) => turnOf(a) - turnOf(b)))
 			bounds.set(flow, printed.add(flow, hasSubgroups));
 	}
-	return flows.map((flow) => bounds.get(flow) ?? {});
+	return flows.map((flow) => bounds.get(flow) ?? { bounds: {}, middles: {} });
 }
 
 /** A Table 1 goes first, because all its cells must be rounded with its size. */
@@ -79,7 +88,7 @@ class PrintedTotals {
 		this.#rules = rules;
 	}
 
-	add(flow: Flow, hasSubgroups: boolean): Bounds {
+	add(flow: Flow, hasSubgroups: boolean): BoundedTotals {
 		const { result, counts, totals, selectedAt } = flow;
 		const { cells } = counts;
 		// What one subgroup excludes may be what another selects, so their totals cannot be kept back.
@@ -99,10 +108,18 @@ class PrintedTotals {
 		if (!isRounded) this.#addGroups(groupSizes(result, counts), total);
 		if (!isRounded && cells) this.#addTable(counts, cells, total);
 
+		const events = cells ? undefined : this.#addEvents(counts, total);
+		const flowTexts = this.#flowTexts(flow, shown);
 		return {
-			size: isRounded ? rangeText(analyzed) : undefined,
-			events: cells ? undefined : this.#addEvents(counts, total),
-			flowTexts: this.#flowTexts(flow, shown),
+			bounds: {
+				...(isRounded && { size: rangeText(analyzed) }),
+				...(events && { events: rangeText(events) }),
+				...(flowTexts && { flowTexts }),
+			},
+			middles: {
+				...(isRounded && { records: findMiddle(analyzed) ?? roundPart(total.records, this.#rules) }),
+				events: events && findMiddle(events),
+			},
 		};
 	}
 
@@ -227,28 +244,51 @@ class PrintedTotals {
 	}
 
 	/** Returns what stands for the events, if they or those of a group are close to printed ones. */
-	#addEvents(counts: PrintedCounts, own: Total): string | undefined {
+	#addEvents(counts: PrintedCounts, own: Total): Range | undefined {
 		const events = counts.events.filter(({ count }) =>
 			shownEvents({ records: own.records, events: count }, this.#rules),
 		);
 		const [range] = events.flatMap(({ column, count }) => {
 			const others = this.#events.filter((one) => one.column === column && areNested(one.total, own));
-			return (
-				rangeBeside(
-					count,
-					others.map((one) => one.count),
-					this.#rules.setting.smallestCell,
-				) ?? []
-			);
+			return this.#boundEvents(count, own, others) ?? [];
 		});
-		if (range) return events.length === 1 ? rangeText(range) : HIDDEN;
+		if (range) return events.length === 1 ? range : UNBOUNDED;
 
 		this.#events.push(...events.map((one) => ({ total: own, ...one })));
 		if (this.#tellsGroup(groupEvents(counts), own))
-			return events.length === 1 ? rangeText(exactly(events[0]!.count)) : HIDDEN;
+			return events.length === 1 ? exactly(events[0]!.count) : UNBOUNDED;
 
 		this.#addGroups(groupEvents(counts), own);
 		return undefined;
+	}
+
+	/**
+	 * Beside the events of nearly the same records, the range includes their count. Otherwise it would reveal whether the
+	 * few records in between have an event.
+	 */
+	#boundEvents(
+		count: number,
+		own: Total,
+		others: readonly (EventTotal & { total: Total })[],
+	): Range | undefined {
+		const { smallestCell } = this.#rules.setting;
+		const isPrinted = others.some((one) => one.total.records === own.records && one.count === count);
+		const ranges = others.flatMap(({ total, count: printed }) => {
+			if (!isFew(Math.abs(total.records - own.records), this.#rules)) return [];
+			return (own.records < total.records ? minus : plus)(exactly(printed), {
+				low: 0,
+				high: smallestCell - 1,
+			});
+		});
+		const near = isPrinted ? undefined : ranges.find(({ low, high }) => low <= count && count <= high);
+		return (
+			near ??
+			rangeBeside(
+				count,
+				others.map((one) => one.count),
+				smallestCell,
+			)
+		);
 	}
 
 	/** Returns nothing if the flow can be printed as it would be alone. */

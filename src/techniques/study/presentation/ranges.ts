@@ -27,6 +27,12 @@ export function rangeBeside(
 	return (count < near ? minus : plus)(exactly(near), { low: 1, high: smallestCell - 1 });
 }
 
+/** Returns a whole number that says no more than the range does, or undefined if it has no end. */
+export function findMiddle({ low, high }: Range): number | undefined {
+	const ends = [low, high].filter(Number.isFinite);
+	return ends.length === 0 ? undefined : Math.round((ends[0]! + ends.at(-1)!) / 2);
+}
+
 /** @param least what the count is known to reach anyway */
 export function rangeText({ low, high }: Range, least = 0): string {
 	if (low === high) return countText(low);

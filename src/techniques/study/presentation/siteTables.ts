@@ -6,7 +6,7 @@ import type { Estimate, ExcludedSite, MetaAnalysis, SiteCounts, Validation } fro
 import { describeFinding } from "../findings/shared.ts";
 import { levelClause } from "./context.ts";
 import { partText } from "./sizes.ts";
-import { cellText, HIDDEN, type Rules } from "./smallCells.ts";
+import { cellText, type Rules } from "./smallCells.ts";
 
 /** A null count is hidden. */
 type Counts = { readonly [Key in keyof SiteCounts]?: number | null };
@@ -35,7 +35,6 @@ export function countCells(counts: Counts, rules: Rules): string[] {
 	return COUNTS.flatMap((key) => {
 		const count = counts[key];
 		if (count === undefined) return [];
-		if (key === "events" && rules.events) return HIDDEN;
 		return count && key !== "events" ? partText(count, rules) : cellText(count);
 	});
 }

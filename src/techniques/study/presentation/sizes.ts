@@ -1,13 +1,17 @@
-/** Rounds or removes what would restate a size for which a range stands (printedTotals.ts). */
-import type { AnalysisAnswer, Fit } from "../contract/answer.ts";
+/** Rounds and marks what would restate a size for which a range stands (printedTotals.ts). */
 import { countText } from "./numbers.ts";
 import type { Rules } from "./smallCells.ts";
 
-/** The size of a group or a site. It is rounded if the whole is bounded. */
-export function partText(count: number, { size, setting: { smallestCell } }: Rules): string {
-	return size && count > 0
-		? `≈${countText(smallestCell * Math.round(count / smallestCell))}`
-		: countText(count);
+/** The fields that count a part of an analysis's records. */
+export const SIZE_FIELDS = ["records", "persons", "effectiveRecords", "count", "missing", "atRisk"];
+
+export function roundPart(count: number, { setting: { smallestCell } }: Rules): number {
+	return smallestCell * Math.round(count / smallestCell);
+}
+
+/** Writes the size of a group or a site, which is approximate if the whole is bounded. */
+export function partText(count: number, rules: Rules): string {
+	return rules.size && count > 0 ? `≈${countText(roundPart(count, rules))}` : countText(count);
 }
 
 export function sizeNotes({ size, flowTexts, events }: Rules): string[] {
@@ -18,7 +22,7 @@ export function sizeNotes({ size, flowTexts, events }: Rules): string[] {
 		: [];
 }
 
-/** Whether the degrees of freedom of t and F would restate a bounded size. Those of clusters do not. */
-export function hidesDegrees(answer: AnalysisAnswer | Fit, { size }: Rules): boolean {
+/** Whether the degrees of freedom of t and F follow from a bounded size, and so are approximate. Those of clusters do not. */
+export function hidesDegrees(answer: object, { size }: Rules): boolean {
 	return size !== undefined && !("errorClusters" in answer);
 }

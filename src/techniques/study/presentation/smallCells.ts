@@ -1,4 +1,4 @@
-/** Decides which of an exact answer's counts are not printed. The answer itself keeps them. */
+/** Decides which of an exact answer's counts the gate hides, and says how tables mark them. */
 
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AnalysisResult, CohortFlow, SiteCounts } from "../contract/answer.ts";

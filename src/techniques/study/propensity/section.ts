@@ -5,7 +5,6 @@ import type { Propensity } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { type Context, levelClause, levelLabel } from "../presentation/context.ts";
 import { describeMeasures, fitSection } from "../presentation/fitSection.ts";
-import { hideGroupSizes } from "../presentation/groupCounts.ts";
 import { fixed } from "../presentation/numbers.ts";
 import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
@@ -37,7 +36,7 @@ export const propensityCells: SmallCells<Propensity> = {
 		groups: fit.groups.map((one) => ({ ...one, by: readTreatment(fit) })),
 		events: [],
 	}),
-	hideFields: hideGroupSizes,
+	hideFields: () => ({}),
 };
 
 function readTreatment({ formula }: Propensity): string {

@@ -2,21 +2,21 @@
 
 import type { Figure } from "#src/charts/figure.ts";
 import type { Answered } from "#src/jobs/results/reporting.ts";
-import type { AnalysisResult, StudyAnswer } from "../contract/answer.ts";
+import type { AnalysisResult } from "../contract/answer.ts";
 import type { KindReport } from "../contract/presentation.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { flowFigures, repeatedFlows } from "../presentation/flowSection.ts";
-import { contextsOf, inOrderOfNames } from "./contexts.ts";
+import { inOrderOfNames, readOutcome } from "./contexts.ts";
 
 /** @param reports by the name of each kind */
 export function studyFigures(
 	job: ResolvedStudyJob,
-	{ answer, ...outcome }: Answered,
+	outcome: Answered,
 	reports: ReadonlyMap<string, KindReport<AnalysisResult>>,
 ): Figure[] {
-	const contexts = contextsOf(job, answer as StudyAnswer, outcome);
+	const { answer, contexts } = readOutcome(job, outcome);
 	const noisy = job.privacy.mechanism === "none" ? "" : ", with noise";
-	const { analyses } = answer as StudyAnswer;
+	const { analyses } = answer;
 	const repeated = repeatedFlows(analyses, contexts);
 	return analyses.flatMap((one, section) => {
 		const context = contexts[section]!;

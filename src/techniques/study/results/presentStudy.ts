@@ -13,7 +13,7 @@ import { describeFinding } from "../findings/shared.ts";
 import { analysesText } from "../held/studyPart.ts";
 import { kindOf } from "../job/analyses.ts";
 import { analysisText, analysisTitle } from "../job/analysisText.ts";
-import { dropRepeatedWarnings, listGeneralWarnings } from "../job/labeledWarnings.ts";
+import { dropRepeatedWarnings, listGeneralWarnings, listOwnWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { listUsableFits } from "../models/listFits.ts";
 import { listCaveats } from "../presentation/caveats.ts";
@@ -23,10 +23,9 @@ import { flowTables, repeatedFlows, selectionSentences, selectionText } from "..
 import { sizeNotes } from "../presentation/sizes.ts";
 import { namedTerm } from "../presentation/termRows.ts";
 import { termNotes, termTables } from "../presentation/termSection.ts";
-import { contextsOf, inOrderOfNames } from "./contexts.ts";
+import { inOrderOfNames, readOutcome } from "./contexts.ts";
+import { listFrameFields } from "./frameFields.ts";
 import { studyMethods } from "./methods.ts";
-import { showStudyAnswer } from "./shownAnswer.ts";
-import { listShownWarnings, shownFields, withoutSize } from "./shownCounts.ts";
 
 const NOISY = "All values include privacy noise, so counts may not add up.";
 
@@ -47,7 +46,7 @@ export function presentStudy(job: ResolvedStudyJob, outcome: JobOutcome): Presen
 				value: levels.join(", "),
 			})),
 		],
-		result: answer && readable(resultOf(job, showStudyAnswer(job, answer), outcome), outcome),
+		result: answer && readable(resultOf(job, outcome), outcome),
 		...(parts.length > 0 && { parts }),
 	};
 }
@@ -59,9 +58,9 @@ function readable(view: ResultView, outcome: JobOutcome): ResultView {
 	);
 }
 
-function resultOf(job: ResolvedStudyJob, answer: StudyAnswer, outcome: JobOutcome): ResultView {
+function resultOf(job: ResolvedStudyJob, outcome: JobOutcome): ResultView {
 	const { disclosure, earlier } = outcome;
-	const contexts = contextsOf(job, answer, outcome);
+	const { answer, contexts } = readOutcome(job, outcome);
 	const repeated = repeatedFlows(answer.analyses, contexts);
 	const models = listUsableFits(answer).map((index) => index + 1);
 	return {
@@ -69,11 +68,11 @@ function resultOf(job: ResolvedStudyJob, answer: StudyAnswer, outcome: JobOutcom
 		warnings: answer.warnings && listGeneralWarnings(answer),
 		sections: answer.analyses.map((one, at) => {
 			const context = contexts[at]!;
-			const shown = withoutSize(inOrderOfNames(one, context), context);
+			const shown = inOrderOfNames(one, context);
 			const section = sectionOf(shown, titleOf(answer.analyses, at, contexts), context, repeated[at]);
 			if ("refused" in one) return section;
 			const design = "covariance" in one ? describeDesign(one, context) : undefined;
-			return { ...section, ...(!context.isPrivate && { shown: shownFields(one, context) }), design };
+			return { ...section, ...(!context.isPrivate && { shown: listFrameFields(one, context) }), design };
 		}),
 		earlier,
 		...(models.length > 0 && { models }),
@@ -115,7 +114,7 @@ function sectionOf(
 	return {
 		title,
 		warnings: dropRepeatedWarnings([
-			...listShownWarnings(answer, context.setting),
+			...listOwnWarnings(answer),
 			...(presentation.sectionWarnings?.(answer, context) ?? []),
 		]),
 		summary: [

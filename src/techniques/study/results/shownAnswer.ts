@@ -7,13 +7,31 @@ import { kindOf } from "../job/analyses.ts";
 import { withLabeledWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { addRemedy } from "../remedies/remedies.ts";
+import { gateAnalyses } from "./gate.ts";
 
-/** Writes each finding's sentence, and adds the remedies of refusals and the warnings that follow from the numbers. A second call changes nothing. */
-export function showStudyAnswer(job: ResolvedStudyJob, answer: StudyAnswer): StudyAnswer {
+/**
+ * Passes the answer through the gate, writes each finding's sentence, and adds the remedies of refusals and the warnings
+ * that follow from the numbers. A second call changes nothing.
+ * @param earlier as in {@link gateAnalyses}
+ */
+export function showStudyAnswer(
+	job: ResolvedStudyJob,
+	answer: StudyAnswer,
+	earlier: readonly number[] = [],
+): StudyAnswer {
+	const write = (one: AnalysisAnswer) => writeSentences(one, kindOf(one).findings);
 	const analyses: AnalysisAnswer[] = [];
 	for (const one of answer.analyses)
-		analyses.push(addDiagnoses(job, writeSentences(one, kindOf(one).findings), analyses));
-	return withLabeledWarnings({ ...answer, analyses });
+		analyses.push(hasPassed(one) ? one : addDiagnoses(job, write(one), analyses));
+
+	const isGated = analyses.every((one) => "refused" in one || hasPassed(one));
+	// A warning that loses its count needs a new sentence.
+	const gated = isGated ? analyses : gateAnalyses(job, analyses, earlier).map(write);
+	return withLabeledWarnings({ ...answer, analyses: gated });
+}
+
+function hasPassed(answer: AnalysisAnswer): boolean {
+	return "bounds" in answer;
 }
 
 function addDiagnoses(

@@ -2,9 +2,10 @@
 
 import type { CsvValue } from "#src/csv.ts";
 import type { Answered } from "#src/jobs/results/reporting.ts";
-import type { AnalysisAnswer, AnalysisResult, StudyAnswer } from "../contract/answer.ts";
+import type { AnalysisAnswer, AnalysisResult } from "../contract/answer.ts";
 import { type KindReport, TIDY_COLUMNS, type TidyRow } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";
+import { listOwnWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { COUNTS, fieldRows } from "../presentation/commonRows.ts";
 import type { Context } from "../presentation/context.ts";
@@ -12,9 +13,7 @@ import { flowRows } from "../presentation/flowSection.ts";
 import { hidesDegrees, partText } from "../presentation/sizes.ts";
 import { namedTerm } from "../presentation/termRows.ts";
 import { termTidyRows } from "../presentation/termSection.ts";
-import { contextsOf } from "./contexts.ts";
-import { showStudyAnswer } from "./shownAnswer.ts";
-import { hiddenFields, listShownWarnings, withoutSize } from "./shownCounts.ts";
+import { readOutcome } from "./contexts.ts";
 
 const SIZES = [
 	"records",
@@ -29,20 +28,20 @@ const SIZES = [
 /** @param reports by the name of each kind */
 export function tidyRows(
 	job: ResolvedStudyJob,
-	{ answer, ...outcome }: Answered,
+	outcome: Answered,
 	reports: ReadonlyMap<string, KindReport<AnalysisResult>>,
 ): CsvValue[][] {
-	const contexts = contextsOf(job, answer as StudyAnswer, outcome);
+	const { answer, contexts } = readOutcome(job, outcome);
 	const named = (cell: TidyRow["term"]) => (typeof cell === "string" ? namedTerm(cell, outcome) : cell);
-	const rows = showStudyAnswer(job, answer as StudyAnswer).analyses.flatMap((one, at) =>
+	const rows = answer.analyses.flatMap((one, at) =>
 		[
-			...rowsOf(withoutSize(one, contexts[at]!), contexts[at]!, reports.get(one.kind)!),
+			...rowsOf(one, contexts[at]!, reports.get(one.kind)!),
 			...termTidyRows(one),
 			...flowRows(one, contexts[at]!),
 		].map((row) => {
 			const full: TidyRow = {
 				...row,
-				...hiddenSize(row, one, contexts[at]!),
+				...noteApproximation(row, one, contexts[at]!),
 				analysis: at + 1,
 				name: one.name,
 				kind: one.kind,
@@ -54,8 +53,8 @@ export function tidyRows(
 	return [[...TIDY_COLUMNS], ...rows];
 }
 
-/** Empties the cells that would give a bounded size. The note has what the tables print. */
-function hiddenSize(
+/** Moves a rounded count from its cell to the note, where it reads as in the tables. */
+function noteApproximation(
 	{ quantity, group, estimate }: TidyRow,
 	answer: AnalysisAnswer,
 	context: Context,
@@ -75,11 +74,11 @@ function hiddenSize(
 
 function rowsOf(answer: AnalysisAnswer, context: Context, report: KindReport<AnalysisResult>): TidyRow[] {
 	if ("refused" in answer) return [{ quantity: "refused", note: describeFinding(answer.refused) }];
-	const warnings = listShownWarnings(answer, context.setting).map(({ message }) => ({
+	const warnings = listOwnWarnings(answer).map(({ message }) => ({
 		quantity: "warning",
 		note: message,
 	}));
-	const counts = fieldRows({ ...answer, ...hiddenFields(answer, context) }, COUNTS).filter(
+	const counts = fieldRows(answer, COUNTS).filter(
 		({ quantity }) => !(context.countsOnlyPersons && quantity === "records"),
 	);
 	const own = report.rows(answer, context);

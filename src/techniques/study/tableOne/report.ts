@@ -4,10 +4,9 @@ import type { LevelSummary, NumberSummary, TableOne } from "../contract/answer.t
 import type { KindReport, TidyRow } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";
 import { COUNTS, fieldRows, testRows } from "../presentation/commonRows.ts";
-import { shownTable } from "./shownCells.ts";
 
 export const tableOneReport: KindReport<TableOne> = {
-	rows: (table, context) => tableRows(shownTable(table, context)),
+	rows: tableRows,
 	startsWithCounts: true,
 };
 

@@ -14,16 +14,15 @@ import {
 	type SectionBody,
 	withUnit,
 } from "../presentation/context.ts";
-import { countText, decimalsOf, fixed, NO_VALUE, percentText } from "../presentation/numbers.ts";
+import { countText, fixed, NO_VALUE, percentText } from "../presentation/numbers.ts";
 import { sortByName } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
 import { fewText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
 import { compareCounts } from "./exact/categoryRow.ts";
 import { describeBinnedRanks, describePValue, diagnoseRanks, findBounds } from "./rankSection.ts";
-import { shownTable } from "./shownCells.ts";
+import { chooseDecimals, type ShownRow as Shown } from "./shownCells.ts";
 import { wideBounds } from "./wideBounds.ts";
 
-type Shown = Exclude<TableOneRow, { kind: "withheld" }>;
 /** A label, and a cell for all records and for each group. */
 type Line = readonly string[];
 
@@ -49,11 +48,12 @@ function sortSites(table: TableOne, context: Context): TableOne {
 	return { ...table, groups: sortByName(table.groups, peerOf, context), rows: rows as TableOneRow[] };
 }
 
-/** Compares the printed counts of a row whose missing values are joined with a level. That reveals nothing more. */
+/** Compares the printed counts of a row whose missing values are joined with a level. Rounded counts would give a wrong test. */
 function comparisonOf(
 	row: Shown,
+	{ size }: Context,
 ): Pick<Shown, "standardizedDifference" | "test"> & { readonly mark?: string } {
-	if (row.kind !== "category" || !row.overall.hasFewMissing) return row;
+	if (row.kind !== "category" || !row.overall.hasFewMissing || size) return row;
 	const counts = row.groups.map(({ levels }) =>
 		levels.map(({ count, withMissing }) => withMissing?.count ?? count ?? Number.NaN),
 	);
@@ -63,8 +63,7 @@ function comparisonOf(
 	return isSparse ? row : { ...compared, mark: JOINED };
 }
 
-function tableOneSection(answer: TableOne, context: Context): SectionBody {
-	const table = shownTable(answer, context);
+function tableOneSection(table: TableOne, context: Context): SectionBody {
 	const hasComparison = table.groups.length > 1;
 	const size = (records: number) =>
 		context.size
@@ -90,7 +89,7 @@ function tableOneSection(answer: TableOne, context: Context): SectionBody {
 		);
 		rows.push(head);
 		if (row.kind === "withheld") continue;
-		const { standardizedDifference, test, mark = "" } = comparisonOf(row);
+		const { standardizedDifference, test, mark = "" } = comparisonOf(row, context);
 		if (hasComparison)
 			head.splice(
 				-2,
@@ -157,13 +156,9 @@ function levelLines(
 	]);
 }
 
-function numberLines(summaries: readonly NumberSummary[], { kind, isSkewed }: Shown): Line[] {
-	const isDate = kind === "date";
-	const { standardDeviation, mean, lowerQuartile, upperQuartile } =
-		summaries.find(({ count, hasFewMissing }) => count || hasFewMissing) ?? summaries[0]!;
-	// A long tail inflates the standard deviation, which would cost the quartiles their digits.
-	const spread = (isSkewed && upperQuartile! - lowerQuartile!) || standardDeviation;
-	const decimals = isDate ? 0 : decimalsOf(spread || mean, 3);
+function numberLines(summaries: readonly NumberSummary[], row: Shown): Line[] {
+	const isDate = row.kind === "date";
+	const decimals = chooseDecimals(summaries, row);
 	const text = (value: number | null, places = decimals) =>
 		isDate && value !== null ? dateText(Math.round(value)) : fixed(value, places);
 	const meanText = (one: NumberSummary) => {
@@ -178,7 +173,7 @@ function numberLines(summaries: readonly NumberSummary[], { kind, isSkewed }: Sh
 	];
 	const hasInterval = summaries.some(({ meanInterval }) => meanInterval !== undefined);
 	return [
-		...(isSkewed ? [] : [line(isDate ? "Mean (SD in days)" : "Mean (SD)", meanText)]),
+		...(row.isSkewed ? [] : [line(isDate ? "Mean (SD in days)" : "Mean (SD)", meanText)]),
 		...(hasInterval
 			? [
 					line(
@@ -197,8 +192,8 @@ function numberLines(summaries: readonly NumberSummary[], { kind, isSkewed }: Sh
 
 /** Such as `Welch's t-test (age and size)`, for each test that the table uses. */
 function testsUsed(table: TableOne, context: Context): string[] {
-	const tested = shownTable(table, context).rows.flatMap((row) => {
-		const test = row.kind === "withheld" ? undefined : comparisonOf(row).test;
+	const tested = table.rows.flatMap((row) => {
+		const test = row.kind === "withheld" ? undefined : comparisonOf(row, context).test;
 		return test ? [[test.name, labelOf(row.column, context)]] : [];
 	});
 	return [...Map.groupBy(tested, ([name]) => name)].map(

@@ -1,18 +1,20 @@
-/** The cells of a Table 1 as they are printed, for the rules that compare them with other analyses' counts. */
+/** Applies the rules for small cells across a study's analyses to a Table 1. */
 
-import type { TableOne, TableOneRow } from "../contract/answer.ts";
+import type { NumberSummary, TableOne, TableOneRow } from "../contract/answer.ts";
 import type { SmallCells } from "../contract/presentation.ts";
 import type { EventTotal, PrintedCounts, Range } from "../contract/printedCounts.ts";
-import type { Context } from "../presentation/context.ts";
 import { fewRecords } from "../presentation/flowTotals.ts";
-import { hideGroupSizes } from "../presentation/groupCounts.ts";
+import { decimalsOf } from "../presentation/numbers.ts";
 import { exactly, minus } from "../presentation/ranges.ts";
 import type { Rules } from "../presentation/smallCells.ts";
+import { placeOfDigit, roundedAt } from "../rounding.ts";
 import { withoutStoredMissing } from "./exact/fewMissing.ts";
+
+export type ShownRow = Exclude<TableOneRow, { kind: "withheld" }>;
 
 export const tableOneCells: SmallCells<TableOne> = {
 	listCounts: (table, rules) => listCounts(guardStored(table, rules), rules),
-	hideFields: (table, context) => ({ ...shownRows(table, context), ...hideGroupSizes(table, context) }),
+	hideFields: (table, rules) => ({ rows: guardStored(table, rules).rows.map((row) => roundRow(row, rules)) }),
 };
 
 /** A stored answer cannot change, so one that has small counts of missing values loses them when it is shown. */
@@ -20,20 +22,32 @@ function guardStored(table: TableOne, { setting }: Rules): TableOne {
 	return setting.earlier?.showedFewMissing ? withoutStoredMissing(table, setting) : table;
 }
 
-/** If a range stands for the table's size, its proportions are whole percents, because more digits would give the counts. */
-export function shownTable(answer: TableOne, context: Context): TableOne {
-	const table = guardStored(answer, context);
-	if (!context.size) return table;
-	return JSON.parse(JSON.stringify(table), (key, value) =>
-		key === "proportion" && value !== null ? Math.round(100 * value) / 100 : value,
-	);
+/** Returns the decimals with which a table prints a numeric row. */
+export function chooseDecimals(summaries: readonly NumberSummary[], { kind, isSkewed }: ShownRow): number {
+	const { standardDeviation, mean, lowerQuartile, upperQuartile } =
+		summaries.find(({ count, hasFewMissing }) => count || hasFewMissing) ?? summaries[0]!;
+	// A long tail inflates the standard deviation, which would cost the quartiles their digits.
+	const spread = (isSkewed && upperQuartile! - lowerQuartile!) || standardDeviation;
+	return kind === "date" ? 0 : decimalsOf(spread || mean, 3);
 }
 
-function shownRows(table: TableOne, context: Context): { rows?: unknown } {
-	const { rows } = shownTable(table, context);
-	if (!context.size) return rows === table.rows ? {} : { rows };
-	const isCount = (key: string) => key === "count" || key === "missing";
-	return { rows: JSON.parse(JSON.stringify(rows), (key, value) => (isCount(key) && value ? null : value)) };
+/**
+ * Rounds a row to the digits that are printed, if more would give a bounded size, or totals from which those of nearly the
+ * same records could be subtracted.
+ */
+function roundRow(row: TableOneRow, { size, hasNearSets }: Rules): TableOneRow {
+	if (row.kind === "withheld" || !(row.kind === "category" ? size : hasNearSets)) return row;
+	const place = row.kind === "category" ? 0 : -chooseDecimals([row.overall, ...row.groups], row);
+	return JSON.parse(JSON.stringify(row), (key, value) => {
+		// The last degrees of freedom of a test of means follow from the counts.
+		if (key === "degreesOfFreedom")
+			return size && row.kind !== "category" && !row.isSkewed ? value.slice(0, -1) : value;
+		if (typeof value !== "number") return value;
+		if (key === "proportion") return roundedAt(value, -2);
+		if (key === "mean" || key === "standardDeviation") return roundedAt(value, place);
+		if (key === "standardizedDifference") return roundedAt(value, -3);
+		return key === "statistic" || key === "pValue" ? roundedAt(value, placeOfDigit(value, 3)) : value;
+	});
 }
 
 /** Any level may be another analysis's group or event. */

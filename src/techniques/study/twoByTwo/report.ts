@@ -1,13 +1,12 @@
 /** The tidy rows of two-by-two tables. */
 import type { KindReport, TidyRow } from "../contract/presentation.ts";
 import { eventRows, fieldRows, testRows } from "../presentation/commonRows.ts";
-import { showGroups } from "./section.ts";
 import type { TwoByTwo } from "./twoByTwo.ts";
 
 export const twoByTwoReport: KindReport<TwoByTwo> = {
-	rows: (result, context) => [
+	rows: (result) => [
 		...eventRows(result.eventLevel),
-		...showGroups(result, context).flatMap(({ crude, mantelHaenszel: pooled, ...counts }) => {
+		...result.groups.flatMap(({ crude, mantelHaenszel: pooled, ...counts }) => {
 			const { test, ...measures } = crude ?? {};
 			const estimates = { ...measures, ...(pooled && { mantelHaenszelOddsRatio: pooled.oddsRatio }) };
 			const rows: TidyRow[] = [

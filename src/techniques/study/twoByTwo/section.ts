@@ -2,40 +2,37 @@
 import { findHiddenCounts, listGroupCounts } from "../cells/shownCounts.ts";
 import type { Estimate } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import type { Context, KindPresentation, SmallCells } from "../contract/presentation.ts";
+import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { labelOf, levelLabel } from "../presentation/context.ts";
 import { createEstimateFormat, estimateText, NO_VALUE, percentText, pText } from "../presentation/numbers.ts";
 import { cellText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
 import type { ExposureGroup, TwoByTwo } from "./twoByTwo.ts";
 
-type ShownGroup = Omit<ExposureGroup, "records"> & { readonly records: number | null };
-
-/** Returns the groups without what another analysis would make a small cell of. The crude measures give the counts. */
-export function showGroups(result: TwoByTwo, context: Context): ShownGroup[] {
-	const { hidesRecords, hidesEvents } = findHiddenCounts(result, context);
-	return result.groups.map(({ crude, ...one }) => ({
-		...one,
-		...(hidesRecords && { records: null }),
-		...(hidesEvents ? { events: null } : crude && { crude }),
-	}));
-}
-
 export const twoByTwoCells: SmallCells<TwoByTwo> = {
 	listCounts: listGroupCounts,
-	hideFields: (result, context) => ({ groups: showGroups(result, context) }),
+	hideFields(result, rules) {
+		const { hidesRecords, hidesEvents } = findHiddenCounts(result, rules);
+		// The crude measures give the counts.
+		const groups = result.groups.map(({ crude, ...one }) => ({
+			...one,
+			...(hidesRecords && { records: null }),
+			...(hidesEvents ? { events: null } : crude && { crude }),
+		}));
+		return { groups };
+	},
 };
 
 export const twoByTwoPresentation: KindPresentation<AnalysisSpec, TwoByTwo> = {
 	title: () => "Two-by-two table",
 	plainName: () => "counts of an outcome by group",
 	section(result, context) {
-		const groups = showGroups(result, context);
-		const nameOf = ({ group }: ShownGroup) => levelLabel(result.by, group, context);
+		const { groups } = result;
+		const nameOf = ({ group }: ExposureGroup) => levelLabel(result.by, group, context);
 		const heading = labelOf(result.by, context);
 
 		const counts = groups.map((one) => {
 			const { records, events } = one;
-			const risk = events === null ? HIDDEN : percentText(events / records!);
+			const risk = events === null ? HIDDEN : percentText(events / records);
 			return [nameOf(one), cellText(records), cellText(events), risk];
 		});
 		const measures = groups.slice(1).flatMap((one) => {
@@ -65,7 +62,7 @@ export const twoByTwoPresentation: KindPresentation<AnalysisSpec, TwoByTwo> = {
 };
 
 /** Returns the name, the estimate and the p-value of each measure of one group. */
-function listMeasures({ crude, mantelHaenszel }: ShownGroup, all: readonly ShownGroup[]): string[][] {
+function listMeasures({ crude, mantelHaenszel }: ExposureGroup, all: readonly ExposureGroup[]): string[][] {
 	const ratios = all.flatMap((one) =>
 		[one.crude?.riskRatio, one.crude?.oddsRatio, one.mantelHaenszel?.oddsRatio].flatMap(
 			(ratio) => ratio ?? [],

@@ -6,12 +6,11 @@ import { labelOf } from "#src/techniques/study/presentation/context.ts";
 import { fixed } from "#src/techniques/study/presentation/numbers.ts";
 import { forestPlace } from "#src/techniques/study/presentation/siteTables.ts";
 import type { Prevalence } from "./prevalence.ts";
-import { showShare } from "./section.ts";
 
 export const prevalenceReport: KindReport<Prevalence> = {
-	rows: (result, context) => [{ quantity: "prevalence", term: result.column, ...showShare(result, context) }],
+	rows: (result) => [{ quantity: "prevalence", term: result.column, ...result.share }],
 	figures(result, context) {
-		const share = showShare(result, context);
+		const { share } = result;
 		if (share.estimate === null) return [];
 
 		const label = labelOf(result.column, context);

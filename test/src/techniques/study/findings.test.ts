@@ -87,7 +87,7 @@ describe("the view of an answer", () => {
 			code: "study.negative_times",
 			message,
 		}));
-		expect(shown.sections![0]).toMatchObject({ warnings: expected, shown: { warnings: expected } });
+		expect(shown.sections![0]).toMatchObject({ warnings: expected });
 		expect(JSON.stringify(shown)).not.toContain('"facts"');
 	});
 

@@ -84,7 +84,7 @@ it("hides its counts if they differ from another analysis's by a small cell", ()
 
 	expect(text).toContain("ill | 50.0 (");
 	expect(text).toContain("ill | *");
-	expect(text).toContain("111–119 records with 51–59 events");
+	expect(text).toContain("111–119 records with 51–60 events");
 	expect(csv).toContain("2,,prevalence,prevalence,ill,,,,,");
 	expect(text + csv).not.toMatch(/\b117\b/);
 });

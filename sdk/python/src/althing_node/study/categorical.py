@@ -32,7 +32,7 @@ class CategoricalFit(Fit, ABC):
 
     @property
     def null_deviance(self) -> float:
-        return number(self.answer["nullDeviance"])
+        return number(self.answer.get("nullDeviance"))
 
     @property
     def aic(self) -> float:

@@ -324,7 +324,7 @@ class CoxFit(Fit):
 
     @property
     def events(self) -> float:
-        return self.answer["events"]
+        return number(self.answer["events"])
 
     @property
     def concordance(self) -> float:

@@ -54,7 +54,7 @@ class KaplanMeier(Curves):
         curves = self.answer["curves"]
         rows = [
             {"group": curve["group"], **numbers(counts, ("records", "events")), **numbers(curve["median"], ESTIMATE)}
-            for curve, counts in zip(curves, self._shown.get("groups", curves), strict=True)
+            for curve, counts in zip(curves, self._shown["curves"], strict=True)
         ]
         return self._by_site(data_frame(rows).set_index("group"))
 

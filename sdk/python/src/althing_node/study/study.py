@@ -67,7 +67,7 @@ class Study:
         schema = job.get("spec", {}).get("data", {}).get("description", {})
         self._columns: Sequence[Answer] = schema.get("features", {}).get("columns", [])
         self._analyses = with_site_names(self.answer["analyses"], names)
-        # The node says which counts its tables hide.
+        # The node says which counts are approximate, so that frames leave them out.
         hidden = [with_site_names(one.get("shown", {}), names) for one in self._view["sections"]]
         self._shown = [{**answer, **fields} for answer, fields in zip(self._analyses, hidden)]
 
@@ -151,8 +151,9 @@ class Analysis:
     Attributes:
         job: the study that it belongs to.
         answer: its entry in the `answer.analyses` of `job.show`, with organizations' names for their peer IDs.
-        nobs: the number of rows used. Like every count, it is noisy in a differentially private study.
-        dropped: the number of rows dropped for missing values. These attributes are exact, even if tables and frames hide them.
+        nobs: the number of rows used. Like every count, it is noisy in a differentially private study. If the tables give a range,
+            it is the middle of that range.
+        dropped: the number of rows dropped for missing values. It is NaN if the tables hide it.
     """
 
     def __init__(self, job: Study, answer: Answer, summary: Summary, shown: Answer | None = None):

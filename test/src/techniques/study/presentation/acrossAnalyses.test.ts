@@ -136,7 +136,7 @@ it("a fit's dropped records do not give Table 1's hidden missing values", () => 
 });
 
 it("events do not differ by a few", () => {
-	expect(printed(cohort(3), [TABLE, COX])).toContain("with 142–150 events");
+	expect(printed(cohort(3), [TABLE, COX])).toContain("with 142–151 events");
 	expect(printed(cohort(3), [CURVE, COX])).not.toMatch(anyOf(148));
 	expect(printed(cohort(10), [TABLE, COX])).toContain("with 141 events");
 });

@@ -2,6 +2,7 @@
 import type { JobDetail } from "#node/api/jobs/jobs.ts";
 import { stateDisclosure } from "#src/catalog/disclosureText.ts";
 import { presentJob } from "#src/catalog/techniques.ts";
+import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
 import type { finishedStudy } from "./studies.ts";
 
 export function detailOfStudy({ job, answer }: ReturnType<typeof finishedStudy>): JobDetail {
@@ -25,7 +26,7 @@ export function detailOfStudy({ job, answer }: ReturnType<typeof finishedStudy>)
 		spec: JSON.parse(JSON.stringify(job)),
 		participants,
 		history: [],
-		answer: JSON.parse(JSON.stringify(answer)),
+		answer: JSON.parse(JSON.stringify(showStudyAnswer(job, answer))),
 		disclosure: stateDisclosure(job, { self: "site-0", submitter: "site-0", nameOf }),
 		presentation: presentJob(job, { answer, contributors: participants.length, nameOf }),
 	};

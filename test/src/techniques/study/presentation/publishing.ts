@@ -3,6 +3,7 @@ import type { AnalysisResult } from "#src/techniques/study/contract/answer.ts";
 import { kindOf, settingOf } from "#src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
+import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { jobOf, schemaOf } from "../trial/trying.ts";
 import { studyFigures, tidyRows } from "./reporting.ts";
@@ -49,7 +50,8 @@ export function publish<Result extends AnalysisResult>(
 	});
 
 	const answer = { analyses, organizations: tables.length, rounds: totals.length };
-	const outcome = { answer, contributors: tables.length, nameOf: String, earlier };
+	const shown = showStudyAnswer(job, answer, earlier);
+	const outcome = { answer: shown, contributors: tables.length, nameOf: String, earlier };
 	const { sections = [], methods } = presentStudy(job, outcome).result!;
 	const text = sections
 		.flatMap((section) => [
@@ -61,6 +63,7 @@ export function publish<Result extends AnalysisResult>(
 		.join("\n");
 	return {
 		result: analyses[0]!,
+		shown,
 		titles: sections.map(({ title }) => title),
 		totals,
 		text,

@@ -3,8 +3,6 @@ import { describe, expect, it } from "vitest";
 import { disclosureOf } from "#src/catalog/techniques.ts";
 import type { GlmFit, MetaAnalysis, Pearson, StudyAnswer } from "#src/techniques/study/contract/answer.ts";
 import { describeDispersion } from "#src/techniques/study/presentation/dispersionText.ts";
-import { contextsOf } from "#src/techniques/study/results/contexts.ts";
-import { shownFields } from "#src/techniques/study/results/shownCounts.ts";
 import { studies } from "#src/techniques/study/technique.ts";
 import { fitOn, jobOn } from "../mixed/hospitals.ts";
 import { vector } from "../pooledTable.ts";
@@ -206,14 +204,17 @@ describe("the sum of the squared residuals", () => {
 	});
 
 	it("does not restate a size that the tables only bound", () => {
-		const analysis = poisson("days ~ arm");
-		const { result } = publish<GlmFit>(ROWS, analysis);
-		const answer = { analyses: [result], organizations: 3, rounds: 9 };
-		const [context] = contextsOf(jobOf(schema, { analyses: [analysis] }), answer, { nameOf: String });
-		const bounded = { ...context!, size: "231 to 240" };
+		const rows = ROWS.with(0, { ...ROWS[0], days: null });
+		const { shown, text, csv } = publish(rows, [
+			{ kind: "table_one", columns: ["arm"] },
+			poisson("days ~ arm"),
+		]);
 
-		expect(shownFields(result, bounded).pearson).toEqual({ dispersion: result.pearson!.dispersion });
-		expect(describeDispersion(result, bounded).join()).not.toContain("238");
+		expect((shown.analyses[1] as GlmFit).pearson).toEqual({
+			dispersion: expect.any(Number),
+			degreesOfFreedom: 233,
+		});
+		expect(text + csv).not.toMatch(/(?<![\d.])237(?![\d.])/);
 	});
 
 	it("is flagged by the trial if two models differ in one count", async () => {

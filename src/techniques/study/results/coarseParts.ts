@@ -1,0 +1,67 @@
+/**
+ * Rounds or removes the numbers from which a hidden total follows, at any depth of a result. It goes by the fields' names,
+ * which the kinds share, so it also covers a nested fit, a site's part and a new kind.
+ */
+import type { AnalysisResult, Pearson } from "../contract/answer.ts";
+import type { ColumnMean } from "../contract/modelTerms.ts";
+import type { Rules } from "../contract/printedCounts.ts";
+import { hidesDegrees, roundPart, SIZE_FIELDS } from "../presentation/sizes.ts";
+import { placeOfDigit, roundedAt } from "../rounding.ts";
+
+type Warnings = AnalysisResult["warnings"];
+
+interface Totals {
+	/** What the answer gives as the result's `records`. */
+	readonly records: number;
+	readonly hidesDropped: boolean;
+	hideWarnings(warnings: Warnings): Warnings;
+}
+
+/** As in a Table 1, a mean ends at this significant digit of its standard deviation. */
+const MEAN_DIGITS = 3;
+
+export function coarsenParts(result: Pick<AnalysisResult, "records">, rules: Rules, totals: Totals): object {
+	return JSON.parse(JSON.stringify(result), function (this: object, key, value) {
+		if (key === "warnings") return totals.hideWarnings(value);
+		if (key === "means" && "coefficients" in this) return value.map(roundMean);
+		if (key === "dropped" && totals.hidesDropped) return null;
+		if (key === "events" && rules.events && typeof value === "number") return null;
+		if (key === "missing" && "column" in this && rules.hiddenMissing?.includes(String(this.column)))
+			return null;
+		if (rules.size === undefined || value === null) return value;
+
+		if (SIZE_FIELDS.includes(key) && typeof value === "number")
+			return value === result.records && key !== "persons" ? totals.records : roundPart(value, rules);
+		// A null deviance is a function of the records and the events, or a total of the outcome's squares.
+		if (key === "nullDeviance") return undefined;
+		if (key === "pearson") return hidePearson(value, "site" in this);
+		// Those of Cochran's Q count sites.
+		if (key !== "degreesOfFreedom" || "q" in this || !hidesDegrees(result, rules)) return value;
+
+		// The residual degrees of freedom keep their distance from the records, so they reveal nothing more.
+		const shift = (degrees: number) => Math.max(1, Math.round(degrees) + totals.records - result.records);
+		if (typeof value === "number") return shift(value);
+		return value.map((degrees: number, at: number) => (at === 0 ? degrees : shift(degrees)));
+	});
+}
+
+function hidePearson({ dispersion, degreesOfFreedom }: Pearson, isOfSite: boolean): Partial<Pearson> {
+	return isOfSite ? { dispersion } : { dispersion, degreesOfFreedom };
+}
+
+/** With all its digits, a mean gives the column's total, from which that of any other fit could be subtracted. */
+function roundMean({ column, mean, standardDeviation: deviation }: ColumnMean): ColumnMean {
+	const place = placeOfDigit(deviation || mean, MEAN_DIGITS);
+	const rounded = roundedAt(mean, place);
+	if (deviation === undefined) return { column, mean: rounded };
+
+	// Clients recognize a column of two adjacent integers by this relation, so it must survive the rounding.
+	const deviateTwoValues = (average: number) =>
+		Math.sqrt((average - Math.floor(average)) * (Math.floor(average) + 1 - average));
+	const hasTwoValues = Math.abs(deviation - deviateTwoValues(mean)) < 1e-7 * deviation;
+	return {
+		column,
+		mean: rounded,
+		standardDeviation: hasTwoValues ? deviateTwoValues(rounded) : roundedAt(deviation, place),
+	};
+}

@@ -1,0 +1,45 @@
+/** The values that releases up to 0.5.0 gave to every role, and that a study's gate now hides. No other value may be lost. */
+
+const SMALLEST_CELL = 10;
+
+interface Point {
+	readonly atRisk: number;
+}
+
+interface Mean {
+	readonly column: string;
+	readonly mean: number;
+	readonly standardDeviation: number;
+}
+
+/** Returns a recording as it is expected now. */
+export function hideRecordedValues<Recorded>(recorded: Recorded): Recorded {
+	return JSON.parse(JSON.stringify(recorded), (key, value) => {
+		if (key === "analyses" && Array.isArray(value)) return value.map(hideInAnalysis);
+		// These repeated some of the answer's fields, without their small counts.
+		if (key === "shown" && value?.countsText !== undefined) return { countsText: value.countsText };
+		return value;
+	});
+}
+
+function hideInAnalysis(analysis: { readonly flow?: object }): object {
+	// A private analysis has no flow.
+	if (analysis?.flow === undefined) return analysis;
+	return JSON.parse(JSON.stringify(analysis), (key, value) => {
+		if (key === "means" && value[0]?.column !== undefined) return value.map(roundMean);
+		return key === "points" && value[0]?.atRisk !== undefined ? value.map(hideTail) : value;
+	});
+}
+
+function roundMean({ column, mean, standardDeviation }: Mean): Mean {
+	const decimals = 2 - Math.floor(Math.log10(standardDeviation));
+	const round = (value: number) => Number(value.toFixed(decimals));
+	return { column, mean: round(mean), standardDeviation: round(standardDeviation) };
+}
+
+/** The last few at risk are hidden, and so are the exits that lead to them. */
+function hideTail(point: Point, at: number, points: readonly Point[]): object {
+	const isFew = (one: Point | undefined) => one !== undefined && one.atRisk < SMALLEST_CELL;
+	if (isFew(point)) return { ...point, atRisk: null, events: null, censored: null };
+	return isFew(points[at + 1]) ? { ...point, events: null, censored: null } : point;
+}
