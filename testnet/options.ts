@@ -40,7 +40,8 @@ export interface OwnDataOptions extends FormatFlags {
 	readonly headerLine?: number | undefined;
 	readonly siteColumn?: string | undefined;
 	readonly label?: string | undefined;
-	readonly person?: string | undefined;
+	/** False for `--no-person`. */
+	readonly person?: string | false | undefined;
 	readonly clusters?: readonly string[] | undefined;
 	readonly key?: string | undefined;
 	readonly ignore: readonly string[];
@@ -137,7 +138,8 @@ removed at the end, unless you pass both --keep and --directory:
   --no-job           with --keep, load all records into the nodes without running a job
   --name NAME        the dataset's name (default: the job's, or ${DEFAULT_NAME})
   --ignore A,B       columns to leave out
-  --person COLUMN    the column that identifies persons with several rows
+  --person COLUMN    the column that identifies persons (default: a column named like patient_id)
+  --no-person        protect single rows, even if a column seems to identify persons
   --cluster COLUMN   the column that identifies clusters, such as hospitals; a random split keeps each together
   --key COLUMN       the column by which sites match records; each file then has its own columns
   --categories-file FILE
@@ -210,6 +212,7 @@ const OWN_DATA_FLAGS = {
 	name: { type: "string" },
 	ignore: { type: "string", multiple: true },
 	person: { type: "string" },
+	"no-person": { type: "boolean" },
 	cluster: { type: "string", multiple: true },
 	key: { type: "string" },
 	schema: { type: "string" },
@@ -268,11 +271,13 @@ function ownData(flags: Flags, more: readonly string[], nodes: number | undefine
 	);
 	if (new Set(named).size < named.length)
 		throw invalid("--site-column, --label, --person and --ignore must name different columns");
+	if (flags["no-person"] && person !== undefined) throw invalid("Pass either --person or --no-person");
 	const clusters = flags.cluster && [...new Set(flags.cluster.map(normalText))];
 	if (clusters?.some((column) => [label, person, ...ignore].includes(column)))
 		throw invalid("--cluster cannot name the label, the person or an ignored column");
 	return {
-		...{ files, name, nodes, job, runsJob: !flags["no-job"], schema, siteColumn, label, person, key, ignore },
+		...{ files, name, nodes, job, runsJob: !flags["no-job"], schema, siteColumn, label, key, ignore },
+		person: flags["no-person"] ? false : person,
 		...{ sheet, decimal, encoding, dateFormat: flags["date-format"], missingValues: flags["missing-values"] },
 		...{ out, clusters, headerLine, layout: flags.layout },
 		mappings: mapping && new Map(files.map((file, at) => [file, mapping[at] ?? mapping[0]!])),

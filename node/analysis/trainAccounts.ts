@@ -311,6 +311,6 @@ function refused({ code, reason }: { readonly code: string; readonly reason: str
 function buildReservation(name: string, file: OpenedFile): Reservation {
 	const { path, header, label, person, decimal, encoding, layout, mapping, sheet, stream } = file;
 	const only = label ?? header.find((column) => column !== person && !isIdentifierName(column));
-	const description = headerSchema(name, header, { only, person });
+	const description = { ...headerSchema(name, header, { only, person: person || undefined }), person };
 	return { name, path, description, decimal, encoding, layout, mapping, sheet, stream };
 }

@@ -13,6 +13,13 @@ import { roles } from "./roles.ts";
 export const role = z.enum(roles);
 
 /** The name of a federation, dataset or token. It is safe to use in file names. */
+export const personChoice = z
+	.union([z.string().min(1), z.literal(false)])
+	.optional()
+	.describe(
+		"The column that identifies persons, or false to protect single rows. By default, a column that is named like a person's identifier",
+	);
+
 export const shortName = z
 	.string()
 	.regex(

@@ -18,6 +18,7 @@ import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema
 import { explainIssues, issueText } from "../../src/yaml/issues.ts";
 import { countedByNode } from "../trainers/appRecords.ts";
 import type { BudgetOverride } from "./accounts/budgetChoice.ts";
+import { withoutRowChoice } from "./describing/personChoice.ts";
 import type { UnreadDataset } from "./firstReading.ts";
 import { requireCompleteSources } from "./schemaHistory.ts";
 import { isAddress } from "./sources/address.ts";
@@ -28,6 +29,8 @@ export interface NewDataset extends BudgetOverride, StatedFormats {
 	readonly description: string | Record<string, unknown>;
 	/** Maps the source's own names, units and codes to the schema (src/data/mapping). */
 	readonly mapping?: Record<string, unknown> | undefined;
+	/** Protects single rows even if an identifier repeats, as `person: false` in the schema does. */
+	readonly person?: false | undefined;
 	/** Stream the dataset regardless of its size. */
 	readonly stream?: boolean | undefined;
 	readonly table?: string | undefined;
@@ -58,6 +61,8 @@ export function declaredDataset(params: NewDataset, splitKey: Uint8Array): Decla
 	if (params.sources !== undefined) requireCompleteSources(schema, params.sources);
 	const mapping = mappingFrom(params.mapping, schema);
 	const stated = overriding(formatsIn(fileSchema(schema, mapping)), withFileNames(params, mapping));
+	const isPerRow =
+		params.person === false || (typeof description === "object" && description.person === false);
 	const columnDescriptions = descriptionsIn(schema);
 	return {
 		name,
@@ -72,6 +77,7 @@ export function declaredDataset(params: NewDataset, splitKey: Uint8Array): Decla
 		...(capacity === undefined ? {} : { capacity }),
 		...(params.records === undefined ? {} : { statedRecords: params.records }),
 		...(safeHarbor === true ? { safeHarbor } : {}),
+		...(isPerRow && { isPerRow }),
 	};
 }
 
@@ -88,7 +94,8 @@ export function schemaFrom(given: string | Record<string, unknown>): DatasetSche
 			`There is no built-in schema "${given}". Choose one of ${[...catalog.keys()].join(", ")}, or provide your own schema.`,
 		);
 	}
-	return validated(withMiddles(given), registeredSchemaShape, "data.bad_description", "schema");
+	const written = withMiddles(withoutRowChoice(given));
+	return validated(written, registeredSchemaShape, "data.bad_description", "schema");
 }
 
 /** @throws AlthingError `data.bad_mapping` */

@@ -11,6 +11,7 @@ import { type DataSummary, withWarnings } from "../../src/data/survey/recordSurv
 import { countedByNode } from "../trainers/appRecords.ts";
 import type { HeldSurvey } from "../trainers/attachedJobs.ts";
 import { type HeldSplit, type HeldUnit, heldSplitName, heldSplitOf } from "../trainers/heldRecords.ts";
+import { createUnitError, findRepeatedId } from "./describing/personChoice.ts";
 import { personSketchOfDigests } from "./overlap/personSketch.ts";
 import { type Sketch, sketchOfDigests } from "./overlap/sketch.ts";
 import { locationOf, type RegisteredDataset } from "./registered.ts";
@@ -41,6 +42,7 @@ export type UnreadDataset = Pick<
 	| "statedRecords"
 	| "capacity"
 	| "safeHarbor"
+	| "isPerRow"
 	| "stated"
 >;
 
@@ -136,6 +138,8 @@ export async function readTable(
 		return isLost ? await survey(splitKey, newSplit(unread)) : surveyed;
 	};
 	const first = await splitLike(before);
+	const repeated = unread.isPerRow ? undefined : findRepeatedId(first.summary.repetitions);
+	if (repeated !== undefined) throw createUnitError(repeated.problem, repeated.column);
 	const { twin, earlier: byRecords } = twinOf({ ...first, name, path }, [...registered(), ...copiable()]);
 	const byPersons = samePersonsAs(name, await withSamePersons(first.sketch!), registered());
 	const earlier = byPersons ?? byRecords;

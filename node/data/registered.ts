@@ -64,6 +64,8 @@ export const registeredSchema = z.strictObject({
 	statedRecords: z.int().optional(),
 	/** Declared as de-identified by HIPAA's safe harbor. */
 	safeHarbor: z.literal(true).optional(),
+	/** Set if the operator has chosen to protect single rows, so that a repeated identifier stops nothing. */
+	isPerRow: z.literal(true).optional(),
 	trainingRows: z.int(),
 	heldOutRows: z.int(),
 	/** The exact number of persons in each part, if the schema names a person. */

@@ -3,16 +3,17 @@ import { AlthingError } from "../../crypto/error.ts";
 import { isPositionalName } from "../../src/data/columnOrder.ts";
 import { ANY_NUMBER } from "../../src/data/features/cellCodes.ts";
 import type { EmbeddedColumn } from "../../src/data/features/embeddedColumns.ts";
-import { type FeatureColumn, featuresSchema } from "../../src/data/features/featureColumns.ts";
+import { columnsOf, type FeatureColumn, featuresSchema } from "../../src/data/features/featureColumns.ts";
 import { normalText } from "../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import type { PersonChoice } from "../data/describing/personChoice.ts";
 import { rowsOf } from "../data/files/separator.ts";
 import { NAME_THE_HEADER } from "../data/files/textLayout.ts";
 import type { Declaration } from "../data/measuring/measuringPlan.ts";
 
 interface Declaring {
 	readonly label: string | undefined;
-	readonly person?: string | undefined;
+	readonly person?: PersonChoice | undefined;
 	readonly bounds?: readonly string[] | undefined;
 	readonly categories?: readonly string[] | undefined;
 	readonly ignore?: readonly string[] | undefined;
@@ -79,6 +80,12 @@ export function sketchDeclaredSchema({
 		...bounds.map((text): FeatureColumn => ({ ...ANY_NUMBER, name: split(text).name })),
 	];
 	return { name: "declared", label: { kind: "none" }, features: { scale: "none", columns } };
+}
+
+/** Returns the columns that may become the person, because no flag makes them the label or declares their values. */
+export function listPersonCandidates(header: readonly string[], flags: Declaring): string[] {
+	const declared = [...columnsOf(sketchDeclaredSchema(flags).features), ...(flags.embedded ?? [])];
+	return header.filter((name) => name !== flags.label && !declared.some((one) => one.name === name));
 }
 
 /** Reads `0,110` or `1920-01-01,2030-12-31`. @throws AlthingError `train.bad_declaration` */

@@ -21,7 +21,6 @@ export interface CommonOptions extends CohortOptions, ModelFlags {
 	/** Column that the model predicts, from the records or derived. */
 	readonly label?: string | undefined;
 	readonly features?: readonly string[] | undefined;
-	/** If absent, a file's noisy median or a job's default is used. */
 	readonly rowsPerPerson?: number | undefined;
 	/** The total epsilon of the command. Absent with `exact`. */
 	readonly epsilon?: number | undefined;

@@ -6,7 +6,7 @@ import { parseQuerySpec } from "../../src/techniques/queries/spec.ts";
 import type { Release } from "../../src/techniques/training/job/epsilonFit.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { SchemaMeasurement } from "../data/measuring/schemaMeasurements.ts";
-import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts";
+import { sizeQueryEvent } from "../data/measuring/sizeQueries.ts";
 import type { TrainOptions } from "./options.ts";
 
 export type Measurement = Pick<SchemaMeasurement, "epsilon" | "delta" | "noiseMultiplier">;
@@ -16,24 +16,17 @@ export interface Shares {
 	readonly measurements: readonly Measurement[];
 	/** The epsilon of the record count, if the public size cannot stand in for it. */
 	readonly sizeEpsilon?: number | undefined;
-	/** The epsilon of the median number of rows per person, if it is measured. */
-	readonly medianEpsilon?: number | undefined;
 }
 
 const SIZE_SHARE = 0.05;
 /** It gives a count an error of about 35 records, which is precise enough for any job. */
 const MAX_SIZE_EPSILON = 0.04;
-const MEDIAN_SHARE = 0.025;
-/** Below this product of persons and epsilon, the query for the median is likely to withhold its answer. */
-const MIN_MEDIAN_SIGNAL = 50;
-/** The smallest epsilon of a query. */
-const MIN_MEDIAN_EPSILON = 1e-3;
 
 /** @throws AlthingError `query.invalid` if the node would refuse the count */
 export function planShares(
-	{ epsilon, rowsPerPerson, federation }: Pick<TrainOptions, "epsilon" | "rowsPerPerson" | "federation">,
+	{ epsilon, federation }: Pick<TrainOptions, "epsilon" | "federation">,
 	schema: DatasetSchema,
-	size: { readonly publicTrainingRows: number; readonly hasCapacity: boolean },
+	size: { readonly hasCapacity: boolean },
 	measurements: readonly Measurement[] = [],
 ): Shares {
 	// In a federation, the members count their records together.
@@ -44,27 +37,20 @@ export function planShares(
 		hasCohort || size.hasCapacity ? decimal(Math.min(SIZE_SHARE * epsilon, MAX_SIZE_EPSILON)) : undefined;
 	if (sizeEpsilon !== undefined) parseQuerySpec(buildCountQuery(schema, sizeEpsilon));
 
-	const medianEpsilon = decimal(MEDIAN_SHARE * epsilon);
-	const hasMedian =
-		schema.person !== undefined &&
-		rowsPerPerson === undefined &&
-		medianEpsilon >= MIN_MEDIAN_EPSILON &&
-		size.publicTrainingRows * medianEpsilon >= MIN_MEDIAN_SIGNAL;
-	return { measurements, ...(sizeEpsilon && { sizeEpsilon }), ...(hasMedian && { medianEpsilon }) };
+	return { measurements, ...(sizeEpsilon && { sizeEpsilon }) };
 }
 
 /** @throws AlthingError `query.invalid` if a query's epsilon is out of range */
-export function listReleases({ measurements, sizeEpsilon, medianEpsilon }: Shares): Release[] {
-	const query = (kind: SizeQuery, epsilon: number | undefined) =>
-		epsilon === undefined ? [] : [{ event: sizeQueryEvent(kind, epsilon), epsilon, delta: 0 }];
+export function listReleases({ measurements, sizeEpsilon }: Shares): Release[] {
 	return [
 		...measurements.map(({ noiseMultiplier, epsilon, delta }) => ({
 			event: gaussian(noiseMultiplier),
 			epsilon,
 			delta,
 		})),
-		...query("count", sizeEpsilon),
-		...query("rowsPerPerson", medianEpsilon),
+		...(sizeEpsilon === undefined
+			? []
+			: [{ event: sizeQueryEvent("count", sizeEpsilon), epsilon: sizeEpsilon, delta: 0 }]),
 	];
 }
 

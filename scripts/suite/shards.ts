@@ -70,7 +70,7 @@ export const ALWAYS = {
 		"node/jobs/{admission/*,containment/*,machineDriver}",
 		"node/workers/ending",
 		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",
-		"daemon/{alone,budgets,exactApproval,growingData,policy,registry,startingModel,train}",
+		"daemon/{alone,budgets,exactApproval,growingData,personChoice,policy,registry,startingModel,train}",
 		// Those that alone notice a reverted fix.
 		"node/{encoders/externalWeights,network/memberAddresses}",
 		"node/{lifecycle/startup,network/socketListener,data/s3/transfers,data/passes/threadPool}",

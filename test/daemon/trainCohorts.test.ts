@@ -43,11 +43,11 @@ const train = (file: string, ...flags: string[]) =>
 
 it("learns per person, and releases nothing of a person with 1,000 extreme rows", TEST, async () => {
 	const file = await written("visits.csv", visits("P", 1500));
-	const trained = await train(file, "--label", "trend", "--person", "patient_id");
+	const trained = await train(file, "--label", "trend");
 	expect(trained).toMatchObject({
 		unit: "person",
-		rowsPerPerson: 3,
-		epsilon: { description: 0.68, size: expect.closeTo(0.14, 9), training: expect.closeTo(3.5, 1) },
+		rowsPerPerson: 8,
+		epsilon: { description: 0.68, size: 0.04, training: expect.closeTo(3.5, 1) },
 		budget: { unit: "person" },
 	});
 	expect(trained.budget.spent).toBeLessThanOrEqual(4);
@@ -112,7 +112,7 @@ it("trains a cohort on a derived label, and its model predicts from the file's c
 		].join();
 	});
 	const file = await written("bodies.csv", ["mrn,weight,height,wing,risk", ...rows]);
-	const flags = ["--derive", "ill=risk > 0", "--label", "ill", "--features", "bmi"];
+	const flags = ["--derive", "ill=risk > 0", "--label", "ill", "--features", "bmi", "--no-person"];
 	const bmi = "weight / (height * height)";
 	for (const [code, detail, ...more] of [
 		["train.bad_declaration", "bmi:MIN..MAX=", "--derive", `bmi=${bmi}`],
@@ -165,7 +165,7 @@ it("refuses what does not fit a person before any charge", { ...TEST, tags: "ext
 	const unlabeled = await written("unlabeled.csv", [...lines, "QX,50,icu,"]);
 	const person = ["--label", "trend", "--person", "patient_id"];
 	for (const [code, path, ...flags] of [
-		["usage.invalid", file, "--label", "trend", "--rows-per-person", "2"],
+		["usage.invalid", file, "--label", "trend", "--no-person", "--rows-per-person", "2"],
 		["usage.invalid", file, "--label", "trend", "--person", "trend"],
 		["usage.invalid", file, ...person, "--mapping", "mapping.yaml"],
 		["data.no_person", file, "--label", "trend", "--person", "nobody"],

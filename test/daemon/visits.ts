@@ -57,7 +57,7 @@ export function isInCohort({ age, ward }: Visit): boolean {
 function schemaOf(unit: "person" | "record") {
 	return {
 		name: "admissions",
-		...(unit === "person" ? { person: "patient_id" } : { ignore: ["patient_id"] }),
+		...(unit === "person" ? { person: "patient_id" } : { person: false, ignore: ["patient_id"] }),
 		features: {
 			scale: "symmetric",
 			columns: {

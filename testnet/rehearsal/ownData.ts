@@ -7,6 +7,8 @@ import { printable } from "../../node/cli/common/text.ts";
 import { readSchemaFile } from "../../node/cli/data/schemaFile.ts";
 import { planText } from "../../node/cli/jobs/planText.ts";
 import { formatOf } from "../../node/cli/jobs/reportFile.ts";
+import { schemaFrom } from "../../node/data/declarations.ts";
+import { recognizeIgnoredPerson, withPerson } from "../../node/data/describing/personChoice.ts";
 import { registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
@@ -44,16 +46,27 @@ export async function ownDataRehearsal(
 		description,
 		label,
 	} = (job?.data ?? {}) as Partial<Specification["data"]> & { label?: string };
-	const given = own.schema === undefined ? description : (await readSchemaFile(own.schema)).description;
+	const written = own.schema === undefined ? undefined : (await readSchemaFile(own.schema)).written;
+	const person = own.person ?? recognizeIgnoredPerson(written);
+	const given = written === undefined ? description : schemaFrom(withPerson(written, person));
 	if (
 		given !== undefined &&
-		(own.label ?? own.person ?? own.clusters ?? own.key ?? own.categoriesFile ?? own.ignore[0]) !== undefined
+		(own.label ??
+			(written === undefined && own.person ? own.person : undefined) ??
+			own.clusters ??
+			own.key ??
+			own.categoriesFile ??
+			own.ignore[0]) !== undefined
 	)
 		throw unusable(
 			"--label, --person, --cluster, --key, --categories-file and --ignore apply only to an inferred schema. Omit them, because a schema is given.",
 		);
 
-	const all = await readSites(own, given && registeredSchemaOf(given), notify);
+	const all = await readSites(
+		{ ...own, ...(written?.person === false && { person: false }) },
+		given && registeredSchemaOf(given),
+		notify,
+	);
 	const [{ schema }] = all as [Site];
 	const trains = own.runsJob && (job === undefined || job.technique === "federated_learning");
 	if (trains && schema.label.kind === "none" && label === undefined)

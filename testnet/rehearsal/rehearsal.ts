@@ -56,7 +56,8 @@ export async function registerSites({ set, sites }: Rehearsal, daemons: readonly
 			addDataset(client, {
 				name: set,
 				path: organization.dataFile,
-				description: sites[at]!.schema as unknown as JsonObject,
+				// The unit was chosen when the user's files were read.
+				description: { person: false, ...(sites[at]!.schema as unknown as JsonObject) },
 				decimal: "point",
 				accept: true,
 			}),

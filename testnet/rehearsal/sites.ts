@@ -6,6 +6,12 @@ import { statedByFlags } from "../../node/cli/data/formatOptions.ts";
 import { readMappingFile } from "../../node/cli/data/mappingFile.ts";
 import { isDictionary } from "../../node/cli/data/redcap.ts";
 import { durationLook } from "../../node/data/describing/columnLook.ts";
+import {
+	createLikelyError,
+	describeRecognized,
+	recognizePerson,
+} from "../../node/data/describing/personChoice.ts";
+import { groupsRecords, isRepeatedId, suggestsPerson } from "../../node/data/describing/repeatedIds.ts";
 import { durationNotice } from "../../node/data/sources/durationUnits.ts";
 import { readableColumns } from "../../src/data/derivation/compile.ts";
 import { inputColumns } from "../../src/data/derivation/modelInputs.ts";
@@ -19,13 +25,13 @@ import { sameName, sharedSchema } from "../../src/data/formats/statedFormats.ts"
 import { fileNamer, ignoredBy } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
-import { formatOption } from "../../src/shell.ts";
 import { organizationName } from "../names.ts";
 import { DEFAULT_NODES, MAX_NODES, MIN_NODES, type OwnDataOptions } from "../options.ts";
 import { readCategories } from "./declaredCategories.ts";
 import { durationUnit, requireOnlyDurations } from "./durations.ts";
 import {
 	anyValueOf,
+	countsOf,
 	declaredLook,
 	inferredSchema,
 	inOrder,
@@ -134,7 +140,7 @@ async function readFiles(
 	notify: Notify,
 	mayLackLabel = false,
 ): Promise<{ readonly tables: readonly Table[]; readonly schema: DatasetSchema }> {
-	const { files, sheet, siteColumn, person, key, clusters, ignore } = options;
+	const { files, sheet, siteColumn, key, clusters, ignore } = options;
 	if (given !== undefined) requireNamedColumns(given);
 	else if (options.mappings !== undefined)
 		throw unusable(
@@ -142,7 +148,9 @@ async function readFiles(
 		);
 	const flags = await statedByFlags(options);
 	const categories = await readCategories(options.categoriesFile);
-	const named = [options.label, person, key, siteColumn].filter((name) => name !== undefined);
+	const named = [options.label, options.person || undefined, key, siteColumn].filter(
+		(name) => name !== undefined,
+	);
 	const header = { columns: named, line: options.headerLine };
 	const dictionary = (await isDictionary(options.schema)) ? options.schema : undefined;
 	const found: (FileTable & { readonly source: Source })[] = [];
@@ -163,6 +171,10 @@ async function readFiles(
 	const read = found.map(({ table }) => table);
 
 	const label = mayLackLabel && !read[0]!.has(options.label ?? "") ? undefined : options.label;
+	const others = [...read[0]!.keys()].filter(
+		(name) => ![label, siteColumn, ...(clusters ?? [])].includes(name),
+	);
+	const person = (options.person ?? choosePerson(read, others, { given, key }, notify)) || undefined;
 	const roles = [label, person, key, siteColumn, ...(clusters ?? [])].filter((name) => name !== undefined);
 	for (const [at, table] of read.entries())
 		requireColumns(files[at]!, table, [...roles, ...(given ? usedColumns(given) : [])]);
@@ -204,11 +216,6 @@ async function readFiles(
 		const look = lookAt(name, cells, notify);
 		return options.label === undefined ? withoutDoubtfulId(look, cells.flat()) : look;
 	});
-	for (const { name, isRepeatedId } of looks)
-		if (isRepeatedId && person === undefined)
-			notify(
-				`Column "${name}" seems to identify persons with several rows. If so, pass ${formatOption("--person", name)}.`,
-			);
 	const typed = given
 		? inputColumns(withClusterColumns(given))
 		: looks.flatMap((look) => anyValueOf(look) ?? []);
@@ -235,6 +242,34 @@ async function readFiles(
 		: inferredSchema(stacked(tables, common), looks, { label, person, clusters, key }, notify);
 	const kept = new Set([...usedColumns(schema), ...(siteColumn === undefined ? [] : [siteColumn])]);
 	return { schema, tables: tables.map((table) => stacked([table], kept)) };
+}
+
+/**
+ * Applies the node's rule to the user's files, because the nodes get only the columns that the schema uses.
+ * @throws AlthingError `data.choose_unit`
+ */
+function choosePerson(
+	tables: readonly Table[],
+	names: readonly string[],
+	{ given, key }: { readonly given: DatasetSchema | undefined; readonly key: string | undefined },
+	notify: Notify,
+): string | undefined {
+	if (given?.person !== undefined) return undefined;
+	const common = names.filter((name) => tables.every((table) => table.has(name)));
+	const person = (given ?? key) === undefined ? recognizePerson(common) : undefined;
+	if (person !== undefined) {
+		notify(describeRecognized(person));
+		return person;
+	}
+
+	const used = given === undefined ? new Set<string>() : usedColumns(given);
+	const repeats = (name: string) =>
+		tables.some((table) => isRepeatedId(name, countsOf(table.get(name) ?? [])));
+	const likely = names.find(
+		(name) => (suggestsPerson(name) || !used.has(name)) && !groupsRecords(name, names) && repeats(name),
+	);
+	if (likely !== undefined) throw createLikelyError(likely);
+	return undefined;
 }
 
 function requireNamedColumns({ name, features }: DatasetSchema): void {

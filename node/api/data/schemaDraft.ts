@@ -1,7 +1,7 @@
 /** The parameters and the result of `data.draft`. */
 import { z } from "zod";
 import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
-import { jsonObject, shortName } from "../common.ts";
+import { jsonObject, personChoice, shortName } from "../common.ts";
 
 const column = z.string().min(1);
 const texts = z.array(z.string().min(1)).max(10_000).optional();
@@ -13,7 +13,7 @@ export const draftRequest = z.strictObject({
 	...statedFormatsSchema.shape,
 	name: shortName.optional().describe("The schema's name; by default, it is made from the file's"),
 	label: column.optional().describe("The column that models will predict"),
-	person: column.optional().describe("The column that identifies persons"),
+	person: personChoice,
 	bounds: texts.describe("Public bounds, such as age=0,110"),
 	defaultBounds: z
 		.string()
@@ -50,7 +50,7 @@ export const schemaDraft = z.object({
 		.string()
 		.optional()
 		.describe("The likely label column, guessed from the columns' names and order"),
-	likelyPerson: z.string().optional().describe("A column that seems to identify persons with several rows"),
+	likelyPerson: z.string().optional().describe("A column that seems to identify persons"),
 	text: z
 		.string()
 		.describe("The schema as YAML, with placeholders for bounds and categories that must still be declared"),

@@ -6,7 +6,7 @@ import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
 import { MAX_ROWS_PER_PERSON } from "#src/jobs/keys/personLimits.ts";
 import { MODEL_KINDS } from "#src/learning/modelKinds.ts";
 import type { CallContext } from "../call.ts";
-import { jsonObject, shortName } from "../common.ts";
+import { jsonObject, personChoice, shortName } from "../common.ts";
 import { deliveryRange, extended } from "../data/deliveries.ts";
 import { fileFit, fitChoiceKeys } from "./fileFit.ts";
 import { modelFormats } from "./modelFormats.ts";
@@ -37,7 +37,7 @@ const model = z.enum(MODEL_KINDS).optional();
 export const outlineRequest = z.strictObject({
 	...fileKeys,
 	label: column,
-	person: column.optional(),
+	person: personChoice,
 	model,
 	headerLine: z.int().min(1).optional(),
 	bounds: columns.describe("Public bounds, such as age=0,110"),
@@ -122,6 +122,10 @@ export const nameFileRequest = z.strictObject({
 		.optional()
 		.describe("If true, the training waits for a second approval, so that the warnings can be read first"),
 	...fitChoiceKeys,
+	person: z
+		.literal(false)
+		.optional()
+		.describe("If the job's schema names no person, protect single rows even if an identifier repeats"),
 });
 
 /** The submitter's own file for a federated validation. */

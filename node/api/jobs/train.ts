@@ -13,8 +13,8 @@ export const trainOpenRequest = z.strictObject({
 			header: z.array(z.string().min(1)).min(1),
 			/** The label column. Absent if the label is derived. */
 			label: z.string().min(1).optional(),
-			/** The person column. The account and the measurement then protect persons. */
-			person: z.string().min(1).optional(),
+			/** The person column. The account and the measurement then protect persons. With false, an identifier may repeat. */
+			person: z.union([z.string().min(1), z.literal(false)]).optional(),
 			stream: z.boolean().optional(),
 			decimal: z.enum(["point", "comma"]).optional(),
 			encoding: encodingSchema.optional(),

@@ -8,7 +8,7 @@ import { imageColumn, textColumn } from "#src/data/features/embeddedColumns.ts";
 import { rowsPerPerson, sitesPerPerson } from "#src/jobs/keys/privacyUnit.ts";
 import { MODEL_KINDS } from "#src/learning/modelKinds.ts";
 import type { CallContext } from "../call.ts";
-import { count, jsonObject, shortName } from "../common.ts";
+import { count, jsonObject, personChoice, shortName } from "../common.ts";
 import { fileFormat } from "../data/fileFormat.ts";
 import type { DraftRequest, SchemaDraft } from "../data/schemaDraft.ts";
 import { type FileFit, fitChoiceKeys, type MatchRequest } from "./fileFit.ts";
@@ -102,7 +102,7 @@ const trainingFile = z.strictObject({
 	/** The name of the schema in error messages. `mappingName` is the name of the mapping. */
 	schemaName: z.string().optional(),
 	mappingName: z.string().optional(),
-	person: column.optional(),
+	person: personChoice,
 	/** Public bounds, each written like `age=0,110`. */
 	bounds: texts.optional(),
 	/** Public categories, each written like `ward=east,west`. */

@@ -22,6 +22,7 @@ import { withEmbeddingProgress, withPassProgress } from "../data/passProgress.ts
 import { publishAdded, registerPublishing } from "../data/publishing.ts";
 import { type Grounds, withGroundsFlags } from "../data/statement/flags.ts";
 import { summaryText } from "../data/summaryText.ts";
+import { NO_PERSON_OPTION } from "../train/joint/fileFlags.ts";
 
 export function registerData(program: Command, bind: Bind): void {
 	const data = program.command("data").description("manage this organization's datasets");
@@ -33,7 +34,7 @@ export function registerData(program: Command, bind: Bind): void {
 				description?: string;
 				schemaFrom?: string;
 				wait?: number;
-				person?: string;
+				person?: string | false;
 				mapping?: string;
 				stream?: true;
 				table?: string;
@@ -60,13 +61,14 @@ export function registerData(program: Command, bind: Bind): void {
 				new Option(
 					"--schema-from <member>",
 					"use the schema that this member published for the same dataset name; columns not in that schema are ignored",
-				).conflicts(["description", "person"]),
+				).conflicts("description"),
 			)
 			.addOption(waitOption("this node's admission and for the --schema-from schema"))
 			.option(
 				"--person <column>",
-				"column that identifies the person of each row; same as `person` in the schema",
+				"column that identifies the person of each row; same as `person` in the schema (default: an ignored column named like patient_id)",
 			)
+			.option(...NO_PERSON_OPTION)
 			.option(
 				"--mapping <file>",
 				"YAML file or REDCap data dictionary that maps your column names, units and codes to the schema",
@@ -112,7 +114,7 @@ export function registerData(program: Command, bind: Bind): void {
 				options.schemaFrom === undefined
 					? (copied ??
 						(await namedSchema(options.description, options.person, describeHeldRecords(name, path))))
-					: await publishedSchema(session, name, options.schemaFrom, options.wait);
+					: await publishedSchema(session, name, options.schemaFrom, options.wait, options.person);
 			const { mappingParam } = await import("../data/mappingFile.ts");
 			const warn = (warning: string) => out.note(`warning: ${warning}`);
 			const stated = await statedByFlags(options);
@@ -141,10 +143,10 @@ export function registerData(program: Command, bind: Bind): void {
 			const addOwn = () => (copied === undefined ? add(mapped) : addWithoutOthers(add, mapped, out));
 			const adding = options.schemaFrom === undefined ? addOwn() : addToPublished(add, mapped, out);
 			let added = await withPassProgress(node, out, {}, withEmbeddingProgress(node, out, name, adding));
-			if (options.schemaFrom !== undefined && typeof description !== "string") {
+			if (options.schemaFrom !== undefined) {
 				const { publishedWarnings, unitText } = await import("../data/publishedUnit.ts");
-				out.note(unitText(description, options.schemaFrom));
-				const warnings = publishedWarnings(added, description, options.schemaFrom);
+				out.note(unitText(added.records!, options.schemaFrom));
+				const warnings = publishedWarnings(added, added.records!, options.schemaFrom);
 				if (warnings.length > 0) added = { ...added, warnings };
 			}
 			for (const warning of added.warnings ?? []) out.note(`warning: ${warning}`);
@@ -165,7 +167,11 @@ export function registerData(program: Command, bind: Bind): void {
 			.option("--columns <names>", "comma-separated columns to describe; the others are ignored", (list) => [
 				list,
 			])
-			.option("--person <column>", "column that identifies the person of each row")
+			.option(
+				"--person <column>",
+				"column that identifies the person of each row (default: a column named like patient_id)",
+			)
+			.option(...NO_PERSON_OPTION)
 			.option(
 				"--cluster <column>",
 				"column that identifies clusters within an organization, such as hospitals; repeatable",

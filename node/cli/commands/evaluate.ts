@@ -24,7 +24,7 @@ import {
 	requireNone,
 } from "../models/evaluateOptions.ts";
 import { warnAboutModel } from "../models/modelWarnings.ts";
-import { ACCEPT_MAPPING_OPTION, ANSWER_OPTION } from "../train/joint/fileFlags.ts";
+import { ACCEPT_MAPPING_OPTION, ANSWER_OPTION, NO_PERSON_OPTION } from "../train/joint/fileFlags.ts";
 import { chooseFit, createAnalysisOption, createHorizonsOption } from "./predict.ts";
 
 export function registerEvaluate(model: Command, bind: Bind): void {
@@ -111,6 +111,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 						"with --federation, run the full validation even if --delta is given, which otherwise selects a one-round evaluation on the test sets",
 					).conflicts(["against", "maximumRecords"]),
 				)
+				.option(...NO_PERSON_OPTION)
 				.option(...ACCEPT_MAPPING_OPTION)
 				.option(...ANSWER_OPTION, repeated)
 				.option("--sites", "report metrics per organization, which reveals them to all participants")

@@ -125,7 +125,7 @@ async function namedColumns({ person, features }: Pick<TrainOptions, "person" | 
 	const { normalText } = await import("#src/data/features/text.ts");
 	const { rowsOf } = await import("../../data/files/separator.ts");
 	return {
-		...(person === undefined ? {} : { person: normalText(person) }),
+		...(person && { person: normalText(person) }),
 		...(features && { features: features.flatMap((text) => rowsOf(text, ",", true).flat()) }),
 	};
 }

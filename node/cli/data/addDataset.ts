@@ -2,7 +2,7 @@
 import { AlthingError } from "#crypto/error.ts";
 import { catalog } from "#src/data/catalog.ts";
 import { type JsonObject, shortName } from "../../api/common.ts";
-import { withPerson } from "../../training/read/schemaPerson.ts";
+import { type PersonChoice, withPerson } from "../../data/describing/personChoice.ts";
 import type { Session } from "../common/session.ts";
 import { isDictionary } from "./redcap.ts";
 import { registeredSchema } from "./registeredSchema.ts";
@@ -23,7 +23,7 @@ async function namesFile(option: string): Promise<boolean> {
  */
 export async function namedSchema(
 	option: string | undefined,
-	person?: string,
+	person?: PersonChoice,
 	fallback?: JsonObject,
 ): Promise<string | JsonObject> {
 	if (option === undefined && fallback !== undefined) return withPerson(fallback, person);
@@ -42,7 +42,7 @@ export async function namedSchema(
 export async function copiedSchema(
 	{ client }: Pick<Session, "client">,
 	option = "",
-	person?: string,
+	person?: PersonChoice,
 ): Promise<string | JsonObject | undefined> {
 	if ((await namesFile(option)) || catalog.has(option) || !shortName.safeParse(option).success)
 		return undefined;

@@ -5,11 +5,18 @@ import { join } from "node:path";
 import { AlthingError } from "#crypto/error.ts";
 import { quoteForShell } from "#src/shell.ts";
 import { CONFIG_FILE } from "../../api/paths.ts";
+import {
+	createLikelyError,
+	describeRecognized,
+	recognizePerson,
+} from "../../data/describing/personChoice.ts";
 import { openIn } from "../../data/describing/proposal.ts";
 import type { RemoteSettings } from "../../data/sources/remoteSettings.ts";
 import {
 	chooseAsDeclared,
 	type DraftOptions,
+	findLikelyPerson,
+	type InspectedFile,
 	inspectFile,
 	renderDraft,
 } from "../../training/draft/draftSchema.ts";
@@ -59,9 +66,14 @@ export async function describeFile(
 	const { name, looks, cells, declaredFor } = file;
 	const isTerminal = isInteractive(out);
 	const choice = isTerminal
-		? await askingOnTerminal((ask) => askSchema(name, looks, ask, options, declaredFor), "cancel")
-		: chooseAsDeclared(file);
+		? await askingOnTerminal(
+				(ask) =>
+					askSchema(name, looks, ask, { ...options, likelyPerson: findLikelyPerson(file) }, declaredFor),
+				"cancel",
+			)
+		: chooseAsDeclared(file, options.person ?? choosePerson(file));
 	const { text, schema } = await renderDraft(file, choice, messages);
+	if (choice.person && !isTerminal && !options.person) messages.note(describeRecognized(choice.person));
 	if (choice.label.kind === "none") out.note(NO_LABEL);
 
 	await writeDraft(text, options);
@@ -79,6 +91,13 @@ export async function describeFile(
 		.map((word) => ` ${quoteForShell(word)}`)
 		.join("");
 	return { text, open, name, addFlags };
+}
+
+/** @throws AlthingError `data.choose_unit` if the names of the columns leave the person open */
+function choosePerson(file: InspectedFile): string | undefined {
+	const [person, likely] = [recognizePerson(file.personCandidates), findLikelyPerson(file)];
+	if (person === undefined && likely !== undefined) throw createLikelyError(likely);
+	return person;
 }
 
 /** Writes a draft to `output`, if that is given. @throws AlthingError `usage.file_exists` */

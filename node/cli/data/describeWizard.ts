@@ -21,7 +21,8 @@ export async function askSchema(
 	name: string,
 	looks: readonly ColumnLook[],
 	ask: Ask,
-	chosen: { readonly label?: string | undefined; readonly person?: string | undefined } = {},
+	chosen: Pick<SchemaChoice, "person"> &
+		Readonly<Partial<Record<"label" | "likelyPerson", string | undefined>>> = {},
 	declaredFor: (label: string | undefined) => ReadonlyMap<string, ColumnChoice> = () => new Map(),
 ): Promise<SchemaChoice> {
 	await ask(
@@ -32,6 +33,7 @@ export async function askSchema(
 		(await personOf(
 			looks.filter((look) => look.name !== chosen.label),
 			ask,
+			chosen.likelyPerson,
 		));
 	const others = looks.filter((look) => look.name !== person);
 	const column = chosen.label ?? (await labelColumnOf(others, ask));
@@ -52,12 +54,16 @@ export async function askSchema(
 
 const NO_PERSON = "none";
 
-async function personOf(looks: readonly ColumnLook[], ask: Ask): Promise<string | undefined> {
-	const likely = looks.find(({ isRepeatedId }) => isRepeatedId)?.name ?? NO_PERSON;
+async function personOf(
+	looks: readonly ColumnLook[],
+	ask: Ask,
+	likely = NO_PERSON,
+): Promise<SchemaChoice["person"]> {
 	const question = `If a person can have several rows, which column identifies the person? Otherwise, type ${NO_PERSON}. [${likely}] `;
-	const { column } = await until(ask, question, (answer) => {
+	const { column } = await until<{ column: SchemaChoice["person"] }>(ask, question, (answer) => {
 		const typed = answer || likely;
-		if (typed === NO_PERSON) return { column: undefined };
+		// Accepting the default declines nothing, and registration may still find a repeated id in later rows.
+		if (typed === NO_PERSON) return { column: likely === NO_PERSON ? undefined : false };
 		return looks.some((look) => look.name === typed) ? { column: typed } : undefined;
 	});
 	return column;

@@ -2,6 +2,7 @@
 import { AlthingError, hasCode } from "#crypto/error.ts";
 import { registeredSchemaShape } from "#src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
+import { explainSharedUnit, type PersonChoice, withPerson } from "../../data/describing/personChoice.ts";
 import { peerNamed } from "../../federation/roster.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { requireNamedColumns } from "../../training/match/existingSchema.ts";
@@ -42,7 +43,13 @@ export async function publishedSchema(
 	dataset: string,
 	member: string,
 	timeoutSeconds: number | undefined,
-): Promise<JsonObject> {
+	person?: PersonChoice,
+): Promise<string | JsonObject> {
+	if (person)
+		throw new AlthingError(
+			"usage.invalid",
+			"--person cannot be combined with --schema-from, because the schema must be the same at every member.",
+		);
 	const node = await client();
 	const schema = await waitFor(out, timeoutSeconds, async () => {
 		const view = await admission(node);
@@ -79,7 +86,7 @@ export async function publishedSchema(
 	});
 
 	requireNamedColumns(registeredSchemaShape.parse(schema), `The schema of ${member}`);
-	return schema;
+	return withPerson(schema, person);
 }
 
 /** Prints the schema of a dataset that only other members have. @throws AlthingError `data.not_found`, `job.schemas_differ` */
@@ -130,7 +137,7 @@ export async function addWithoutOthers<Added>(
 
 /** The usual advice is to edit the schema, which this organization cannot do alone. */
 function explained(error: unknown): unknown {
-	if (!(error instanceof AlthingError) || !MISFIT_CODES.includes(error.code)) return error;
+	if (!(error instanceof AlthingError) || !MISFIT_CODES.includes(error.code)) return explainSharedUnit(error);
 	const advice =
 		"The schema is another member's, and must be the same at every organization. If your file has other names, units or codes, pass --mapping FILE with lines such as `age: Alter`. Otherwise, ask that member to publish another schema.";
 	return new AlthingError(error.code, `${error.message}\n${advice}`, error.facts, { cause: error });

@@ -95,7 +95,9 @@ export async function dictionaryDraft(
 	const fields = dictionary.columns;
 	const names = fields.map(({ name }) => name);
 	const { name = SCHEMA_NAME, label, person = names[0]!, columns: wanted } = options;
-	const absent = [label, person, ...(wanted ?? [])].find((one) => one !== undefined && !names.includes(one));
+	const absent = [label, person || undefined, ...(wanted ?? [])].find(
+		(one) => one !== undefined && !names.includes(one),
+	);
 	if (absent !== undefined) throw noColumn(absent, names);
 	if (options.copyCategories !== undefined)
 		throw new AlthingError(

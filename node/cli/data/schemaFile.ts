@@ -5,6 +5,7 @@ import { withMiddles } from "#src/data/features/middles.ts";
 import { type DatasetSchema, registeredSchemaShape } from "#src/data/schema.ts";
 import { readYaml } from "#src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
+import { withoutRowChoice } from "../../data/describing/personChoice.ts";
 import { FILL, openIn, openText } from "../../data/describing/proposal.ts";
 import { readInput } from "../common/inputFile.ts";
 import { dictionarySchema, isDictionary } from "./redcap.ts";
@@ -18,7 +19,8 @@ import { dictionarySchema, isDictionary } from "./redcap.ts";
 export async function readSchemaFile(
 	path: string,
 ): Promise<{ readonly description: DatasetSchema; readonly written: JsonObject }> {
-	const schema = z.preprocess((value) => withMiddles(completed(value, path)), registeredSchemaShape);
+	const prepare = (value: unknown) => withMiddles(withoutRowChoice(completed(value, path)));
+	const schema = z.preprocess(prepare, registeredSchemaShape);
 	const text = (await isDictionary(path)) ? await dictionarySchema(path) : await readInput(path);
 	const { data, written } = readYaml(text, schema, {
 		file: path,

@@ -40,6 +40,8 @@ export interface EvaluateOptions
 	readonly acceptMapping?: boolean;
 	readonly answer?: readonly string[];
 	readonly prompt?: boolean;
+	/** False for `--no-person`. */
+	readonly person?: boolean;
 	readonly analysis?: string;
 	readonly data?: string;
 	readonly allRecords?: boolean;

@@ -173,7 +173,7 @@ async function proposeOnFile(
 	const { id, dataset } = await offerMapping(offer, async (choices) => {
 		const job = await node.call(
 			"model.proposeValidation",
-			{ ...request, file: { ...file, ...choices } },
+			{ ...request, file: { ...file, ...choices, ...(options.person === false && { person: false }) } },
 			READING,
 		);
 		return { ...job, warnings: job.warnings ?? [] };

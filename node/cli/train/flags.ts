@@ -10,7 +10,7 @@ import { withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import { CELL_FORMAT_KEYS, withFormatOptions } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { waitForOption } from "../jobs/waitForOption.ts";
-import { ACCEPT_MAPPING_OPTION, ANSWER_OPTION } from "./joint/fileFlags.ts";
+import { ACCEPT_MAPPING_OPTION, ANSWER_OPTION, NO_PERSON_OPTION } from "./joint/fileFlags.ts";
 
 /** The flags that describe a file or start a node. A registered dataset has its schema, and its node is running. */
 const OF_A_FILE = [
@@ -58,8 +58,9 @@ function addMainOptions(command: Command): void {
 		)
 		.option(
 			"--person <column>",
-			"column of the file that identifies the person of each row, so that epsilon covers all rows of a person",
+			"column of the file that identifies the person of each row, so that epsilon covers all rows of a person (default: a column named like patient_id)",
 		)
+		.option(...NO_PERSON_OPTION)
 		.option(
 			"--federation",
 			"train together with the other members; if you pass a file, each member supplies its own",
@@ -114,7 +115,7 @@ function addPrivacyOptions(command: Command): void {
 		)
 		.option(
 			"--rows-per-person <count>",
-			"maximum number of rows that each round averages for one person (default: the median, estimated with noise from the file, or else 8)",
+			"maximum number of rows that each round averages for one person (default: 8)",
 			rowCount,
 		)
 		.option(

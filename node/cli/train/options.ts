@@ -12,13 +12,15 @@ export interface ExportOptions {
 }
 
 export interface TrainOptions
-	extends Omit<FileOptions, "format" | "label" | "delta">,
+	extends Omit<FileOptions, "format" | "label" | "delta" | "person">,
 		ExportOptions,
 		Grounds,
 		WaitForFlag {
 	/** The registered dataset to train on, instead of a file. */
 	readonly data?: string | undefined;
 	readonly label?: string | undefined;
+	/** False for `--no-person`. */
+	readonly person?: string | false | undefined;
 	readonly delta?: number | undefined;
 	/** Propose a file without asking. */
 	readonly yes?: boolean | undefined;

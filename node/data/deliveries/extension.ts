@@ -29,8 +29,10 @@ import {
 	listForeignRecords,
 	notDisjoint,
 	requireExactSuccession,
+	requireOneRowEach,
 	sharedByHand,
 	warnOfRecoding,
+	warnOfReturning,
 	withoutIds,
 } from "./knownRecords.ts";
 import { changedDeliveries, isUnder, newFiles, nothingNew } from "./newFiles.ts";
@@ -208,7 +210,9 @@ async function commitDelivery(
 	const isUnvouched = change !== "compacted" && !mayReturn && reason === undefined;
 	const byHand = change === "added" ? sharedByHand(dataset, context.registered()) : [];
 	const recoded = change === "added" ? warnOfRecoding(dataset, read, kept) : [];
-	const shared = isUnvouched ? [...byHand, ...withoutIds(dataset, read, kept), ...recoded] : [];
+	const returning = change === "added" && !read.isDisjoint ? warnOfReturning(dataset, read) : [];
+	const unmatched = isUnvouched ? [...byHand, ...withoutIds(dataset, read, kept), ...recoded] : [];
+	const shared = [...returning, ...unmatched];
 	const declared =
 		mayReturn || shared.length > 0
 			? { ...read, accounts: deliveriesOf(budgets.ledger.account(account)!) }
@@ -216,6 +220,7 @@ async function commitDelivery(
 	const compared = { dataset, kept, related, isVouched };
 	const known = change === "compacted" ? undefined : knownRecords(declared, compared);
 	if (isAutomatic && known !== undefined) requireExactSuccession(read, draft.replaced, compared);
+	if (known !== undefined) requireOneRowEach(summary, compared);
 	const inherited = (known ?? declared).accounts;
 	const hasNewAccount = inherited.length === 0;
 	const composes = read.isDisjoint ? "disjoint" : "sequential";

@@ -1,16 +1,19 @@
 /** Decides what follows if the node already knows records or persons of a delivery. */
 import { AlthingError } from "#crypto/error.ts";
 import { columnsNamed } from "#src/data/columnOrder.ts";
+import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
 import { isRecordKeyName } from "#src/data/identifierNames.ts";
-import { entriesOf } from "#src/data/mapping/keys.ts";
+import { entriesOf, ignoredBy } from "#src/data/mapping/keys.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { shortList } from "#src/data/shortList.ts";
+import type { DataSummary } from "#src/data/survey/recordSurvey.ts";
 import { COUNTED_TWICE } from "#src/data/survey/repeatedRecords.ts";
 import { FIRST_DELIVERY } from "#src/privacy/budget/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Related } from "../accounts/recordIndex.ts";
 import { accountsOfAll, type Delivery } from "../delivery.ts";
-import { personAdvice } from "../describing/repeatedIds.ts";
+import { findRepeatedId } from "../describing/personChoice.ts";
+import { personAdvice, suggestsPerson } from "../describing/repeatedIds.ts";
 import { accountOf, type RegisteredDataset } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
 import { digestsOf, filesOf } from "./joined.ts";
@@ -63,11 +66,7 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	return {
 		accounts,
 		mayChangeSides: own.length > 0,
-		warnings: [
-			...(doubts.length === 0 ? [] : [doubt]),
-			...repetitionWarning(compared),
-			...returningWarning(compared),
-		],
+		warnings: [...(doubts.length === 0 ? [] : [doubt]), ...repetitionWarning(compared)],
 	};
 }
 
@@ -212,13 +211,33 @@ function listRepetitions({ kept, related }: Compared): string[] {
 	});
 }
 
-/** Each delivery's own survey sees only the ids that repeat within it. */
-function returningWarning({ dataset, kept, related }: Compared): string[] {
-	const sharing = related.filter(({ sharedId }) => sharedId !== undefined);
-	const column = kept.map((one) => sharedIdOf(one, sharing)).find(Boolean);
-	if (column === undefined || dataset.description.person !== undefined) return [];
+/**
+ * Refuses a delivery after which a dataset without a person would have several rows of one, unless the operator has chosen
+ * that. Each delivery's own survey sees only the ids that repeat within it.
+ * @throws AlthingError `data.choose_unit`
+ */
+export function requireOneRowEach(
+	{ repetitions }: DataSummary,
+	{ dataset, kept, related, isVouched }: Compared,
+): void {
+	if (dataset.description.person !== undefined || dataset.isPerRow || isVouched) return;
+	const returning = kept.map((one) => sharedIdOf(one, related)).find(Boolean);
+	const column = returning ?? findRepeatedId(repetitions)?.column;
+	if (column === undefined) return;
+	throw new AlthingError(
+		"data.choose_unit",
+		`Ids in column "${column}" ${returning ? "also occur in earlier deliveries" : "occur in several rows"}, but the schema names no person. Nothing was added. ${personSteps(column)} To protect single rows, run \`althing data extend ${dataset.name} FILE --reason TEXT\`.`,
+		{ column },
+	);
+}
+
+/** Returns a warning if a dataset without a person has a column that is named like one. Any of those persons may return. */
+export function warnOfReturning({ description }: RegisteredDataset, { location }: Delivery): string[] {
+	const ignored = [...(description.ignore ?? []), ...ignoredBy(location.mapping ?? {})];
+	const column = [...keyColumnsOf(description), ...ignored].find(suggestsPerson);
+	if (column === undefined || description.person !== undefined) return [];
 	return [
-		`Ids in column "${column}" also occur in earlier deliveries, but the schema names no person. ${personSteps(column)}`,
+		`The delivery has no budget of its own, because a person in column "${column}" may also be in an earlier delivery. If no person can return, pass --disjoint.`,
 	];
 }
 

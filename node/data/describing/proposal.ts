@@ -7,6 +7,7 @@ import { MIDDLE } from "#src/data/features/middles.ts";
 import { MAX_DRAFTED_IGNORED_COLUMNS } from "#src/data/features/sourceColumns.ts";
 import type { ColumnLook } from "./columnLook.ts";
 import { missingCodesBeside } from "./distinctValues.ts";
+import type { PersonChoice } from "./personChoice.ts";
 import { MAX_CATEGORIES } from "./richLooks.ts";
 
 /** The placeholder that the user must replace. A schema that contains it is invalid. */
@@ -40,7 +41,7 @@ export interface SchemaChoice {
 		  }
 		| { readonly kind: "class"; readonly column: string; readonly classes?: readonly string[] | undefined }
 		| { readonly kind: "none"; readonly column?: undefined };
-	readonly person?: string | undefined;
+	readonly person?: PersonChoice | undefined;
 	/** Unless it is a category with values, such a column is neither a feature nor ignored. */
 	readonly clusters?: readonly string[] | undefined;
 	readonly columns: readonly ColumnChoice[];
@@ -130,7 +131,7 @@ export function proposalText({
 	document.commentBefore = notes.join("\n");
 	comment(document, ["label", "column"], " the column to predict");
 	if (label.kind === "class") comment(document, ["label", "classes"], " as spelled in the files: [no, yes]");
-	comment(document, ["person"], " epsilon covers all rows with the same value");
+	if (person) comment(document, ["person"], " epsilon covers all rows with the same value");
 	comment(document, ["clusters"], " each group lies within one organization");
 	comment(document, ["ignore"], " never used as model inputs; for free text, pass --text COLUMN");
 	comment(document, ["columnOrder"], " the file has no header: to rename a column, change it here and above");

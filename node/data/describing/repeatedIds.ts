@@ -1,6 +1,5 @@
 /**
- * Recognizes a column that seems to identify persons with several rows, by its name and its values. This is a
- * heuristic, so it only ever causes a warning, or keeps a column from a model.
+ * Recognizes a column that seems to identify persons, by its name and its values. personChoice.ts decides what follows.
  */
 
 import type { RecordSource, SourceTexts } from "#src/data/columns.ts";
@@ -17,9 +16,13 @@ import { textsUntil } from "../sources/sourceFormats.ts";
 
 const ID_WORD = "(?:id|identifier|uuid|guid|key|no|nr|nbr|num|number|nummer|ref|hash|pseudonym)";
 const PERSON_WORD =
-	"(?:patient(?:en)?|pat|pt|person(?:en)?|subject|subj|participant|respondent|individual|member|customer|cust|client|kunden?|user|employee|student|borrower|policyholder|beneficiary|cardholder|donor)";
+	"(?:patient(?:en)?|pat|pt|person(?:en)?|subject|subj|participant|respondent|individual|member|customer|cust|client|kunden?|user|employee|student|borrower|policyholder|beneficiary|cardholder|donor|enrollee|claimant|resident|recipient)";
 const PERSON_NAME = new RegExp(
 	`(?:^| )(?:${PERSON_WORD} ?(?:${ID_WORD}|name|code)|id ${PERSON_WORD}|u?subjid|pid|mrn|ssn|nhs ?${ID_WORD}|e ?mail(?: address)?|pseudonym)$|^${PERSON_WORD}$`,
+);
+/** Unlike `donor`, `pid` or `total_patient_number`, these names mean nothing but an identifier. */
+const CERTAIN_NAME = new RegExp(
+	`(?:^| )(?:${PERSON_WORD} ?(?:id|identifier|uuid|guid|pseudonym)|mrn)$|^(?:${PERSON_WORD} ?${ID_WORD}|id ${PERSON_WORD}|u?subjid|ssn|nhs ?${ID_WORD}|medical record ${ID_WORD}|pseudonym)$`,
 );
 const ID_NAME = /(?:^| )(?:id|id ?(?:code|no|nr|num|number)|identifier|uuid|guid)$/;
 /** Things that have ids and many rows, but whose privacy is not at stake. */
@@ -49,7 +52,7 @@ function wordsOf(name: string): string {
 
 function hintOf(name: string): "person" | "other" | "id" | undefined {
 	const words = wordsOf(name);
-	if (PERSON_NAME.test(words)) return "person";
+	if (PERSON_NAME.test(words) || CERTAIN_NAME.test(words)) return "person";
 	if (OTHER_NAME.test(words)) return "other";
 	return ID_NAME.test(words) ? "id" : undefined;
 }
@@ -57,6 +60,16 @@ function hintOf(name: string): "person" | "other" | "id" | undefined {
 /** Whether a column's name alone suggests that it identifies persons. */
 export function suggestsPerson(name: string): boolean {
 	return hintOf(name) === "person";
+}
+
+/** Whether a column's name is clear enough to make it the person without a question. */
+export function namesPerson(name: string): boolean {
+	return CERTAIN_NAME.test(wordsOf(name));
+}
+
+/** Whether a column such as `case_id` or `household_id` only groups the records that a column `id` identifies. */
+export function groupsRecords(name: string, header: readonly string[]): boolean {
+	return hintOf(name) === "id" && wordsOf(name) !== "id" && header.some((one) => wordsOf(one) === "id");
 }
 
 /** Whether a name is a bare word such as `donor`, under which a table may as well hold the donor's age. */
@@ -120,9 +133,11 @@ export function warnOfPersons(kind: RowWarning["kind"], finding: string, column:
 	return { kind, message: `${finding} ${personAdvice(column)}`, person };
 }
 
-export function repeatedIdWarning(column: string): RowWarning {
+/** Only a warning with the facts of a `person` stops a registration. */
+export function repeatedIdWarning(column: string, header: readonly string[] = []): RowWarning {
 	const finding = `Column "${column}" looks like an identifier that occurs in several rows, but the schema names no person.`;
-	return warnOfPersons("repeatedId", finding, column);
+	const { person, ...warning } = warnOfPersons("repeatedId", finding, column);
+	return groupsRecords(column, header) ? warning : { ...warning, person: person! };
 }
 
 /** Runs {@link idSamplesIn} on each shard of a source, and hands over the answers in their order. */
@@ -155,8 +170,8 @@ export async function idSamplesIn(
 }
 
 /**
- * Returns the columns that may hold ids. A feature is a candidate only by its name, and the label, clusters and a key of one column
- * never are.
+ * Returns the columns that may hold ids. A feature is a candidate only if its name suggests a person, and the label, clusters
+ * and a key of one column never are.
  */
 function idColumnsIn(source: RecordSource, description: DatasetSchema) {
 	const { label, clusters = [] } = description;
@@ -169,7 +184,8 @@ function idColumnsIn(source: RecordSource, description: DatasetSchema) {
 	const [skipped, features] = [new Set(others.map(caseless)), new Set(source.columns.map(caseless))];
 	return (source.texts?.columns ?? []).flatMap(({ name, holds, isRowNames }, place) => {
 		const hint = hintOf(name);
-		const mayHaveIds = hint !== undefined || (holds === "texts" && !features.has(caseless(name)));
+		const mayHaveIds =
+			hint === "person" || ((hint === "id" || holds === "texts") && !features.has(caseless(name)));
 		if (!mayHaveIds || hint === "other" || isRowNames || skipped.has(caseless(name))) return [];
 		return [{ name, place, hint }];
 	});

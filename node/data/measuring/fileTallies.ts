@@ -77,16 +77,17 @@ export interface UndescribedFile {
 
 /**
  * Opens a file or folder for the duration of `use`.
- * @param file with `person`, the tallies count one row of each person, drawn at random
+ * @param file with `person`, the tallies count one row of each person, drawn at random. `found` spares a pass
  * @throws AlthingError `data.*` if the file cannot be read
  */
 export async function withUndescribedFile<T>(
-	file: NamedFile & Partial<Pick<OpenedFile, "person" | "earlier">>,
+	file: NamedFile &
+		Partial<Pick<OpenedFile, "person" | "earlier">> & { readonly found?: Undescribed | undefined },
 	stated: StatedFormats,
 	use: (file: UndescribedFile) => Promise<T>,
 ): Promise<T> {
-	const { earlier, ...named } = file;
-	const found = await undescribed({ ...named, stated }, UNDESCRIBED_READING);
+	const { earlier, found: inspected, ...named } = file;
+	const found = inspected ?? (await undescribed({ ...named, stated }, UNDESCRIBED_READING));
 	return withTexts(found, UNDESCRIBED_READING, async (texts, source) =>
 		use(await tallier({ ...found, texts, source, stated, person: file.person, earlier, given: file.given })),
 	);

@@ -225,7 +225,9 @@ async function repetitionWarnings(
 ): Promise<RowWarning[]> {
 	const key = keyColumnsOf(description);
 	const ids = await repeatedIdsIn(source, screen.suspects(), signal, sampler);
-	return [...(repeatedKeys ? [repeatedKeyWarning(key, repeatedKeys)] : []), ...ids.map(repeatedIdWarning)];
+	const header = source.texts?.columns.map(({ name }) => name);
+	const ofIds = ids.map((name) => repeatedIdWarning(name, header));
+	return [...(repeatedKeys ? [repeatedKeyWarning(key, repeatedKeys)] : []), ...ofIds];
 }
 
 /** A delivery's mapping may rename the person column, and the split stays the same. */

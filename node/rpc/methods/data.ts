@@ -17,6 +17,12 @@ import { describeHeldRecords } from "../../api/data/heldSchema.ts";
 import { passView } from "../../api/data/passes.ts";
 import { draftRequest, schemaDraft } from "../../api/data/schemaDraft.ts";
 import { addCharterWarnings } from "../../data/charterWarnings.ts";
+import {
+	describeRecognized,
+	explainRecognized,
+	recognizeIgnoredPerson,
+	withPerson,
+} from "../../data/describing/personChoice.ts";
 import { defineMethod } from "../registry.ts";
 import { withPublicCounts, withPublicValues } from "../visibility/publicValues.ts";
 
@@ -41,7 +47,10 @@ export const dataMethods = [
 				.string()
 				.max(4096)
 				.regex(/^(?:\/|[a-z][a-z0-9]*:\/\/)/, "must be an absolute path or an address"),
-			/** The schema. Only a dataset at trainer://NAME needs none, and then has no label. */
+			/**
+			 * The schema. Only a dataset at trainer://NAME needs none, and then has no label. Without `person`, an ignored
+			 * column that is named like a person's identifier becomes the person. `person: false` protects single rows.
+			 */
 			description: z.union([shortName, jsonObject]).optional(),
 			/** Streams the dataset regardless of its size. */
 			stream: z.boolean().optional(),
@@ -105,6 +114,7 @@ export const dataMethods = [
 			"data.bad_address",
 			"data.wrong_format",
 			"data.choose_sheet",
+			"data.choose_unit",
 			"data.bad_folder",
 			"data.past_limit",
 			"data.no_header",
@@ -122,7 +132,7 @@ export const dataMethods = [
 		],
 		timeoutMs: DAY_MS,
 		handler: async (context, params) => {
-			const { data, federation, node } = context.services;
+			const { data, federation, node, offers } = context.services;
 			const description = params.description ?? describeHeldRecords(params.name, params.path);
 			if (description === undefined)
 				throw new AlthingError("data.bad_description", "Pass the dataset's schema as `description`.");
@@ -131,7 +141,16 @@ export const dataMethods = [
 				(await node.status(context)).federation?.name !== REHEARSAL_FEDERATION
 			)
 				throw rehearsalSchemaRefusal();
-			return addCharterWarnings(await data.add({ ...params, description }, context), federation, context);
+
+			// A schema that other members already use must stay as it is, or no job could run on it.
+			const holders = (await offers.list({})).datasets.find(({ name }) => name === params.name)?.holders;
+			const isShared = holders?.some(({ self, unit }) => !self && unit === "record");
+			const person = isShared ? undefined : recognizeIgnoredPerson(description);
+			const added = await data
+				.add({ ...params, description: withPerson(description, person) }, context)
+				.catch((error: unknown) => explainRecognized(error, person));
+			const noted = person && { warnings: [describeRecognized(person), ...(added.warnings ?? [])] };
+			return addCharterWarnings({ ...added, ...noted }, federation, context);
 		},
 	}),
 	defineMethod({

@@ -88,7 +88,7 @@ export async function prepareRetraining(
 	const targets = listTargets(description, choices);
 	if (file === undefined) return deliverNewFiles(parts, data, { acceptMapping, answers }, targets, context);
 
-	const { mapping: text, mappingName = "The mapping", ...given } = file;
+	const { mapping: text, mappingName = "The mapping", person: _, ...given } = file;
 	const read = (yaml: string) =>
 		readYaml(yaml, mappingShapeFor(description), { file: mappingName, code: "data.bad_mapping" });
 	const mapping = text === undefined ? undefined : (read(text).data as JsonObject);

@@ -11,8 +11,9 @@ import { shortList } from "#src/data/shortList.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Outline, OutlineRequest, ProposeRequest } from "../../api/jobs/jointTraining.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
+import { recognizePerson } from "../../data/describing/personChoice.ts";
 import { featureOf } from "../../data/measuring/measuredSchema.ts";
-import { declarationsOf, noColumn } from "../declarations.ts";
+import { declarationsOf, listPersonCandidates, noColumn } from "../declarations.ts";
 import type { FileRequest } from "../run.ts";
 import { isOpen } from "./openSchema.ts";
 import { describeOpenSchema } from "./schemaText.ts";
@@ -26,7 +27,9 @@ export function isPlaceholder(column: FeatureColumn): boolean {
  * @throws AlthingError `train.no_column`, `train.bad_declaration`, `train.no_features`
  */
 export function buildOutline(request: OutlineRequest, header: readonly string[]): Outline {
-	const [label, person] = [normalText(request.label), request.person && normalText(request.person)];
+	const label = normalText(request.label);
+	const named = request.person && normalText(request.person);
+	const person = named ?? recognizePerson(listPersonCandidates(header, { ...request, label }));
 	const chosen = request.features?.map(normalText);
 	const stranger = [label, ...(person ? [person] : []), ...(chosen ?? [])].find(
 		(name) => !header.includes(name),
@@ -71,7 +74,7 @@ export function buildOutline(request: OutlineRequest, header: readonly string[])
 
 	const undecided = "its kind, frequent categories and range, which train.propose measures with noise";
 	return {
-		schema: schema as unknown as JsonObject,
+		schema: { ...(schema as unknown as JsonObject), ...(person === false && { person }) },
 		columns: describeOpenSchema(schema, [label]).map(({ name, text }) => ({
 			name,
 			text: declared.has(name) || name === person ? text : `${name === label ? "label: " : ""}${undecided}`,
@@ -103,7 +106,7 @@ export function toFileRequest(
 		outline,
 		file: {
 			...file,
-			person: outline.person,
+			person: request.schema.person === false ? false : outline.person,
 			bounds: declared.flatMap((one) => ("bounds" in one ? `${one.name}=${one.bounds.join(",")}` : [])),
 			categories: declared.flatMap((one) =>
 				one.kind === "category" && !one.hashed ? `${one.name}=${one.values.map(quote).join(",")}` : [],

@@ -122,6 +122,7 @@ async function registerOwnFile(
 		sheet,
 		stream,
 		statement,
+		...(request.file.person === false && { person: false as const }),
 		...(ignore.length > 0 && { mapping: { ignore } }),
 	};
 	const registration = { ...file, name: schema.name, description: schema, sources, accept: true };

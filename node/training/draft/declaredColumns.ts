@@ -12,7 +12,7 @@ import { badDeclaration, declarationsOf, noColumn, parseBounds } from "../declar
 
 export interface DeclaringFlags {
 	readonly label?: string | undefined;
-	readonly person?: string | undefined;
+	readonly person?: string | false | undefined;
 	/** As for `althing train`. */
 	readonly bounds?: readonly string[] | undefined;
 	readonly categories?: readonly string[] | undefined;

@@ -2,9 +2,11 @@
 import { overriding } from "#src/data/formats/statedFormats.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { DraftRequest, SchemaDraft } from "../../api/data/schemaDraft.ts";
+import { createLikelyError } from "../../data/describing/personChoice.ts";
 import { likelyLabel, openIn, type SchemaChoice } from "../../data/describing/proposal.ts";
+import { namesPerson } from "../../data/describing/repeatedIds.ts";
 import { badDeclaration } from "../declarations.ts";
-import { chooseAsDeclared, inspectFile, renderDraft } from "./draftSchema.ts";
+import { chooseAsDeclared, findLikelyPerson, inspectFile, renderDraft } from "./draftSchema.ts";
 
 type DraftedColumn = SchemaDraft["columns"][number];
 
@@ -22,7 +24,12 @@ export async function draftFile(request: DraftRequest): Promise<SchemaDraft> {
 		messages,
 	);
 
-	const declared = chooseAsDeclared(file);
+	// A client needs the columns to ask which is the person, so an open choice stops `data.add` and not the draft.
+	const named = file.personCandidates.filter(namesPerson);
+	const person = request.person ?? (named.length === 1 ? named[0] : undefined);
+	const likelyPerson = findLikelyPerson(file);
+	if (person === undefined && likelyPerson !== undefined) keep(createLikelyError(likelyPerson).message);
+	const declared = chooseAsDeclared(file, person);
 	const isLenient = request.unreadableAsMissing === true;
 	const units = new Map(Object.entries(request.units ?? {}));
 	const numbers = declared.columns.filter(({ name, kind }) => kind === "number" && name !== request.label);
@@ -39,7 +46,7 @@ export async function draftFile(request: DraftRequest): Promise<SchemaDraft> {
 		name: file.name,
 		columns: listColumns(choice, schema),
 		likelyLabel: likelyLabel(file.looks)?.name,
-		likelyPerson: file.looks.find(({ isRepeatedId }) => isRepeatedId)?.name,
+		likelyPerson,
 		text,
 		schema: openIn(schema).length === 0 ? (schema as JsonObject) : undefined,
 		warnings,

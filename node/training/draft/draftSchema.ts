@@ -7,6 +7,7 @@ import { DEFAULT_TIME_UNIT, timeUnitIn } from "#src/data/features/durations.ts";
 import type { EmbeddedColumn } from "#src/data/features/embeddedColumns.ts";
 import { type ColumnLook, lookNotices } from "../../data/describing/columnLook.ts";
 import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
+import type { PersonChoice } from "../../data/describing/personChoice.ts";
 import {
 	type ColumnChoice,
 	copiedNote,
@@ -14,12 +15,12 @@ import {
 	proposalText,
 	type SchemaChoice,
 } from "../../data/describing/proposal.ts";
-import { repeatedIdWarning } from "../../data/describing/repeatedIds.ts";
+import { groupsRecords, namesPerson } from "../../data/describing/repeatedIds.ts";
 import { NAME_THE_HEADER } from "../../data/files/textLayout.ts";
 import { durationNotice } from "../../data/sources/durationUnits.ts";
 import { locate } from "../../data/sources/locate.ts";
 import type { RemoteSettings } from "../../data/sources/remoteSettings.ts";
-import { sketchDeclaredSchema } from "../declarations.ts";
+import { listPersonCandidates, sketchDeclaredSchema } from "../declarations.ts";
 import {
 	copiedColumns,
 	type DeclaringFlags,
@@ -57,6 +58,8 @@ export interface InspectedFile extends FileLook {
 	readonly name: string;
 	/** The columns that need a description. */
 	readonly looks: readonly ColumnLook[];
+	/** The columns that have no other role. */
+	readonly personCandidates: readonly string[];
 	/** Returns the columns that the options settle, given the label. */
 	readonly declaredFor: (label: string | undefined) => ReadonlyMap<string, ColumnChoice>;
 }
@@ -68,7 +71,8 @@ export async function inspectFile(
 	options: DraftOptions,
 	{ warn }: DraftMessages,
 ): Promise<InspectedFile> {
-	const { label, person, embedded = [], columns, cluster: clusters = [] } = options;
+	const { label, embedded = [], columns, cluster: clusters = [] } = options;
+	const person = options.person || undefined;
 	const found = await lookAt(path, stated, options);
 	const { columns: all, cells, hasHeader, warnings } = found;
 	for (const warning of warnings) warn(warning);
@@ -108,21 +112,29 @@ export async function inspectFile(
 			"A cluster column cannot be ignored, and cannot also be the label, the person column, or a text or image column.",
 		);
 
+	const undeclared = looks.map((look) => look.name).filter((column) => !isListed(column));
+	const personCandidates = listPersonCandidates(undeclared, { ...options, label });
 	const listed = columns && new Set([label, person, ...clusters, ...columns]);
 	const unlisted = looks.map((look) => look.name).filter((one) => listed?.has(one) === false);
 	const ignore = [...new Set([...(options.ignore ?? []), ...unlisted])];
 	const declaredFor = (column: string | undefined) =>
 		declaredColumns({ ...options, ignore }, looks, cells, column);
-	return { ...found, path, stated, options, name: options.name ?? nameFrom(path), looks, declaredFor };
+	const name = options.name ?? nameFrom(path);
+	return { ...found, path, stated, options, name, looks, personCandidates, declaredFor };
+}
+
+/** Returns the column to offer as the person: by its name, or else because it looks like a repeated identifier. */
+export function findLikelyPerson({ looks, personCandidates }: InspectedFile): string | undefined {
+	const repeated = looks.flatMap(({ name, isRepeatedId }) => (isRepeatedId ? name : []));
+	const isDoubted = (name: string) => repeated.includes(name) && !groupsRecords(name, personCandidates);
+	return personCandidates.find(namesPerson) ?? personCandidates.find(isDoubted);
 }
 
 /** Describes each column as the options declare it, and otherwise by its inferred kind. @throws as `declaredColumns` */
-export function chooseAsDeclared({
-	name,
-	looks,
-	declaredFor,
-	options: { label, person },
-}: InspectedFile): SchemaChoice {
+export function chooseAsDeclared(
+	{ name, looks, declaredFor, options: { label } }: InspectedFile,
+	person: PersonChoice | undefined,
+): SchemaChoice {
 	const told = looks.find((look) => look.name === label);
 	const declared = declaredFor(label);
 	const stated = told && declared.get(told.name);
@@ -147,8 +159,6 @@ export async function renderDraft(
 		: "";
 	if (copied.length > 0)
 		warn(`${copiedNote(copied)} Categories in fewer than ${MIN_COPIED_ROWS} rows are left out${exception}.`);
-	if (choice.person === undefined)
-		for (const look of looks) if (look.isRepeatedId) warn(repeatedIdWarning(look.name).message);
 	for (const notice of draftNotices(choice, cells)) warn(notice);
 	for (const { name } of looks.filter(({ isDuration }) => isDuration)) {
 		const drafted = choice.columns.find((column) => column.name === name && name !== choice.label.column);
@@ -192,7 +202,7 @@ async function lookAt(path: string, stated: StatedFormats, options: DraftOptions
 			"data.bad_address",
 			"This command reads a local file or folder, or a folder on S3.",
 		);
-	const columns = [label, person].filter((column) => column !== undefined);
+	const columns = [label, person].filter((column) => typeof column === "string");
 	const labelsFor = { schema: sketchDeclaredSchema(options) };
 	const named = { ...file, stated, labelsFor, given: { columns, line: headerLine } };
 	return lookInto(

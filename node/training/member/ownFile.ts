@@ -11,6 +11,7 @@ import type { CallContext } from "../../api/call.ts";
 import type { FitChoices } from "../../api/jobs/fileFit.ts";
 import type { NameFileRequest } from "../../api/jobs/jointTraining.ts";
 import type { NewDataset } from "../../data/declarations.ts";
+import { explainSharedUnit } from "../../data/describing/personChoice.ts";
 import type { NamedFile } from "../../data/describing/undescribed.ts";
 import {
 	accountOf,
@@ -73,7 +74,9 @@ export async function registerFile(
 	{ registration, header }: CheckedFile,
 	context: CallContext,
 ): Promise<string[]> {
-	const added = await datasets.put(registration, context);
+	const added = await datasets.put(registration, context).catch((error: unknown) => {
+		throw explainSharedUnit(error);
+	});
 
 	// Only the registration finds that a file at another path has the same records.
 	const dataset = datasets.require(registration.name);
@@ -162,6 +165,7 @@ function restateGivenFile(dataset: RegisteredDataset): GivenFile {
 		...dataset.stated,
 		path: dataset.path,
 		sheet,
+		person: dataset.isPerRow && false,
 		mapping: mappingOf(dataset) as GivenFile["mapping"],
 	};
 }

@@ -10,6 +10,7 @@ import { type FieldSource, stampFileSchema } from "#src/data/fieldSources.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
+import { withPerson } from "../../data/describing/personChoice.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import {
 	type Findings,
@@ -116,7 +117,7 @@ export async function addMeasured(
 		});
 	}
 	const { measured, registered: schema, unlisted, prepared, limit } = await fitted(findings, {});
-	const description = schema as unknown as JsonObject;
+	const description = withPerson(schema as unknown as JsonObject, file.person);
 	const ranges = [...findings].flatMap(([column, { range }]) => (range ? { column, ...range } : []));
 	await node.saveReading({
 		dataset: name,

@@ -6,14 +6,14 @@ import type { Planned } from "./filePlan.ts";
 
 /** Returns the file for `train.open`, and the part of it that `data.add` needs too. */
 export function describeOpening(
-	{ path, options }: Run,
+	{ path, options, request }: Run,
 	{
 		plan,
 		hidden,
 		fileFormats,
 	}: Pick<Planned, "plan" | "hidden"> & { readonly fileFormats: readonly FileFormat[] },
 ) {
-	const { person, decimal, sheet } = options;
+	const { decimal, sheet, person = request.file.person } = options;
 	const { label } = plan;
 	const reading = {
 		...(sheet === undefined ? {} : { sheet }),

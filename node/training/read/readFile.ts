@@ -12,14 +12,24 @@ import { ignoredBy, mappingShape } from "#src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import { DEFAULT_DELTA } from "#src/techniques/training/job/openTraining.ts";
 import { readYaml } from "#src/yaml/read.ts";
-import type { JsonObject } from "../../api/common.ts";
+import { type JsonObject, personChoice } from "../../api/common.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { FileFormat } from "../../api/data/fileFormat.ts";
 import { schemaFrom } from "../../data/declarations.ts";
+import {
+	describeRecognized,
+	explainRecognized,
+	type PersonChoice,
+	recognizeIgnoredPerson,
+	recognizePerson,
+	withoutRowChoice,
+	withPerson,
+} from "../../data/describing/personChoice.ts";
+import { UNDESCRIBED_READING, type Undescribed, undescribed } from "../../data/describing/undescribed.ts";
 import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { choosePredictedFlag, fileLabel, findPredicted, trainedSchema } from "../cohort.ts";
-import { sketchDeclaredSchema } from "../declarations.ts";
+import { listPersonCandidates, sketchDeclaredSchema } from "../declarations.ts";
 import type { TrainOptions } from "../options.ts";
 import type { Caller, FileRequest, Run } from "../run.ts";
 import { confirmRows, rowWarnings } from "../warnings.ts";
@@ -39,7 +49,6 @@ import {
 	requireSamePersons,
 	reuseWarnings,
 } from "./reuse.ts";
-import { withPerson } from "./schemaPerson.ts";
 
 /** A file without a schema, with its exact counts. */
 export interface CountedFile extends Planned {
@@ -67,12 +76,14 @@ export async function read(request: FileRequest, caller: Caller): Promise<{ run:
 	const asked = { ...caller, request, path, options: buildOptions(request), warnings: [] };
 	const { datasets } = await caller.client.call("data.list", {});
 	const registrations = await registrationsOf(asked, datasets);
-	const person = personColumnFor(asked.options, parseSchema(stated), registrations);
+	const { chosen, recognized, found } = await choosePerson(asked, registrations);
+	const person = personColumnFor(asked.options, chosen ?? recognized, registrations);
 	const run: Run = { ...asked, options: { ...asked.options, person } };
 	const { options } = run;
+	if (recognized !== undefined) run.warnings.push(describeRecognized(recognized));
 	const { smallestCell } = await run.node.requireAllowed(options);
 
-	const given = stated === undefined ? undefined : withPerson(stated, person);
+	const given = stated === undefined ? undefined : withPerson(stated, person ?? chosen);
 	const wanted = parseSchema(given);
 	if (wanted !== undefined) requireFlagsFit(wanted, options);
 	const mapped = parseMapping(request.file.mapping, options, given);
@@ -111,7 +122,34 @@ export async function read(request: FileRequest, caller: Caller): Promise<{ run:
 	await run.show({ kind: "reading", dataset });
 	if (given !== undefined)
 		return { run, file: { kind: "described", dataset, description: given, ...mapped } };
-	return { run, file: await countCells(run, dataset, smallestCell, registrations[0]?.detail) };
+	const counting = countCells(run, dataset, smallestCell, registrations[0]?.detail, found);
+	return { run, file: await counting.catch((error: unknown) => explainRecognized(error, recognized)) };
+}
+
+/** Returns the user's choice of the person, or else the column that is named like one, and the file if it was opened. */
+async function choosePerson(
+	run: Run,
+	registrations: readonly Registration[],
+): Promise<Partial<Record<"recognized", string | undefined> & { chosen: PersonChoice; found: Undescribed }>> {
+	const { schema: stated, person: flag } = run.request.file;
+	const written = typeof stated === "object" ? personChoice.safeParse(stated.person).data : undefined;
+	const chosen = run.options.person ?? flag ?? written;
+	if (chosen !== undefined) return { chosen };
+	if (registrations.some(({ schema }) => schema.person !== undefined)) return {};
+	if (stated !== undefined) return { recognized: recognizeIgnoredPerson(stated) };
+
+	const recognize = (names: readonly string[]) => recognizePerson(listPersonCandidates(names, run.options));
+	if (registrations[0]) return { recognized: recognize(withMappedIgnore(registrations[0]).ignore ?? []) };
+	await requireImages(run);
+	const found = await undescribed({ ...nameFile(run), stated: run.options }, UNDESCRIBED_READING);
+	return { recognized: recognize(found.columns.map(({ name }) => name)), found };
+}
+
+function nameFile({ path, options }: Run) {
+	const { person, sheet, headerLine } = options;
+	const columns = [fileLabel(options), person].filter((column) => column !== undefined);
+	const labelsFor = { schema: sketchDeclaredSchema(options) };
+	return { path, sheet, person, labelsFor, given: { columns, line: headerLine } };
 }
 
 function buildOptions({
@@ -136,7 +174,7 @@ function buildOptions({
 		time: wanted.time && normalText(wanted.time),
 		delta,
 		format,
-		person: person && normalText(person),
+		person: person ? normalText(person) : undefined,
 		description: schema === undefined ? undefined : schemaName,
 		mapping: mapping === undefined ? undefined : mappingName,
 	};
@@ -154,16 +192,13 @@ async function countCells(
 	dataset: string,
 	smallestCell: number,
 	registration: DatasetDetail | undefined,
+	found: Undescribed | undefined,
 ): Promise<CountedFile> {
-	const { path, options, request } = run;
-	const { person, sheet, headerLine } = options;
-	await requireImages(run);
+	const { options, request } = run;
+	if (found === undefined) await requireImages(run);
 
-	const columns = [fileLabel(options), person].filter((column) => column !== undefined);
-	const labelsFor = { schema: sketchDeclaredSchema(options) };
-	const named = { path, sheet, person, labelsFor, given: { columns, line: headerLine } };
 	const counted = await withUndescribedFile(
-		{ ...named, ...inheritanceFrom(registration) },
+		{ ...nameFile(run), found, ...inheritanceFrom(registration) },
 		options,
 		async (file) => {
 			if (request.outline === undefined) await confirmHeader(run, file);
@@ -176,7 +211,7 @@ async function countCells(
 	);
 
 	await showFormat(run, counted.fileFormats, counted.plan.header);
-	if (counted.hidden.length > 0) run.warnings.push(hiddenKeysWarning(counted.hidden, person));
+	if (counted.hidden.length > 0) run.warnings.push(hiddenKeysWarning(counted.hidden, options.person));
 	return { kind: "counted", dataset, ...counted };
 }
 
@@ -201,7 +236,7 @@ function parseMapping(
 function parseSchema(given: string | JsonObject | undefined): DatasetSchema | undefined {
 	return typeof given === "string"
 		? catalog.get(given)?.description
-		: datasetSchemaShape.safeParse(given).data;
+		: datasetSchemaShape.safeParse(withoutRowChoice(given)).data;
 }
 
 /** @throws AlthingError `train.no_column`, or as {@link trainedSchema} */

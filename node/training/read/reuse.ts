@@ -16,6 +16,7 @@ import { fileNamer, mappingShape } from "#src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
+import type { PersonChoice } from "../../data/describing/personChoice.ts";
 import { featureOf, labelFeatureOf, labelOf, looksMeasured } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
 import { fileLabel, hasCohortFlags, isCohortError, trainedSchema } from "../cohort.ts";
@@ -53,18 +54,15 @@ export async function registrationsOf(
 /**
  * Returns the person column of the flag, the schema, or any registration of the file. Leaving out the flag on a later
  * run must not weaken the guarantee.
- * @param stated the schema of `--schema`
+ * @param chosen by the flags, the schema or the name of a column
  * @throws AlthingError `usage.invalid`
  */
 export function personColumnFor(
 	options: TrainOptions,
-	stated: DatasetSchema | undefined,
+	chosen: PersonChoice | undefined,
 	registrations: readonly Registration[],
 ): string | undefined {
-	const person =
-		options.person ??
-		stated?.person ??
-		registrations.find(({ schema }) => schema.person !== undefined)?.schema.person;
+	const person = (chosen ?? registrations.find(({ schema }) => schema.person)?.schema.person) || undefined;
 	if (person === undefined && options.rowsPerPerson !== undefined)
 		throw new AlthingError(
 			"usage.invalid",
@@ -74,7 +72,7 @@ export function personColumnFor(
 	if (other !== undefined)
 		throw new AlthingError(
 			"usage.invalid",
-			`The file is registered as dataset ${other.detail.name}, which identifies persons by "${other.schema.person}" instead of "${person}". Its budget cannot combine charges for two different person identifiers. If the registration is wrong, run \`althing data rm ${other.detail.name}\`.`,
+			`The file is registered as dataset ${other.detail.name}, which identifies persons by "${other.schema.person}"${person ? ` instead of "${person}". Its budget cannot combine charges for two different person identifiers. If the registration is wrong, run \`althing data rm ${other.detail.name}\`` : ". Its budget protects persons from now on, so omit --no-person"}.`,
 		);
 	if (person === options.label)
 		throw new AlthingError(

@@ -21,7 +21,7 @@ export const TASKS = {
 		...given
 	}: OutlineRequest & { isConfirmed?: boolean }): Promise<string[]> {
 		const { path, sheet, headerLine, missingValues, formats, encoding, layout } = given;
-		const person = given.person && normalText(given.person);
+		const person = given.person ? normalText(given.person) : undefined;
 		const named = [normalText(given.label), ...(person ? [person] : [])];
 		const stated = { missingValues, formats, encoding, layout };
 		const labelsFor = { schema: sketchDeclaredSchema(given) };

@@ -13,7 +13,7 @@ export function buildJobDescription(
 	dataset: string,
 	{ label, person }: DatasetSchema,
 	{ epsilon, delta }: Pick<CommonOptions, "epsilon" | "delta">,
-	{ sizeEpsilon, medianEpsilon }: Omit<Shares, "measurements">,
+	{ sizeEpsilon }: Omit<Shares, "measurements">,
 ): string {
 	const unit = privacyUnitOf({ person });
 	const sentences = [
@@ -21,7 +21,6 @@ export function buildJobDescription(
 			? "Trained by althing train --exact, without differential privacy."
 			: `Trained by althing train, which could spend epsilon ${epsilon}${unit === "person" ? " per person" : ""} at delta ${delta} in all.`,
 		sizeEpsilon !== undefined && `Counting the ${unit}s took epsilon ${sizeEpsilon}.`,
-		medianEpsilon !== undefined && `The median number of rows per person took epsilon ${medianEpsilon}.`,
 		label.kind === "class" &&
 			label.otherwise !== undefined &&
 			`Labels outside the listed classes, if any, were counted as "${label.otherwise}".`,

@@ -26,7 +26,7 @@ export async function prepareEarlyCheck(
 	if (!isPrivate(options)) return async () => {};
 
 	const { dataset, shares } = sized;
-	const queries = { queryEpsilon: shares.sizeEpsilon, medianEpsilon: shares.medianEpsilon };
+	const queries = { queryEpsilon: shares.sizeEpsilon };
 	const spec = await planSmallestJob(run, options, sized);
 	return (stream) => check(run, sized, { dataset, spec, stream, ...queries, ...before });
 }

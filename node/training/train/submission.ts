@@ -43,7 +43,7 @@ export async function trainAlone(
 	let submitted: Awaited<ReturnType<typeof submit>>;
 	if (epsilon === undefined) submitted = await submit();
 	else {
-		const terms = { epsilon, delta, sizeEpsilon: shares.sizeEpsilon, medianEpsilon: shares.medianEpsilon };
+		const terms = { epsilon, delta, sizeEpsilon: shares.sizeEpsilon };
 		await node.recordTerms({ dataset, description: String(spec.description), terms });
 		// A job that stands alone has the training's whole epsilon as its part.
 		const part = listReleases(shares).length === 0 ? epsilon : cost.jobEpsilon;

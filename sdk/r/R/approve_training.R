@@ -1,5 +1,5 @@
 # job.file takes these, and data.match does not.
-REGISTRATION_KEYS <- c("review", "statement", "stream")
+REGISTRATION_KEYS <- c("review", "statement", "stream", "person")
 
 #' Approve a training with your own file
 #'

@@ -13,7 +13,8 @@ MISSING_WORDS <- c("na", "n/a", "#n/a", "#nv", "nan", "null", "none", "nil", "(n
 #' @param label The column that models predict. Studies and queries need none.
 #' @param nodes The number of sites, 5 by default. With `site_column`, the smallest sites are merged.
 #' @param name The dataset's name in jobs, `records` by default.
-#' @param person The column that identifies persons with several rows.
+#' @param person The column that identifies persons, or `FALSE` to protect single rows. By default, a column named like
+#'   `patient_id`.
 #' @param ignore Columns to leave out.
 #' @param schema The file of a public schema. Without it, one is inferred for rehearsal only.
 #' @param command The shell command that starts the command line. Defaults to `ALTHING_COMMAND`, or the installed `althing`.
@@ -34,12 +35,13 @@ althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL
   on.exit(unlink(folder, recursive = TRUE))
   frames <- frames_of(data)
   given <- list(
-    `site-column` = site_column, label = label, nodes = nodes, name = name, person = person, ignore = ignore,
-    schema = if (!is.null(schema)) path.expand(schema), data = write_frames(frames, folder),
+    `site-column` = site_column, label = label, nodes = nodes, name = name, person = if (!isFALSE(person)) person,
+    ignore = ignore, schema = if (!is.null(schema)) path.expand(schema), data = write_frames(frames, folder),
     mapping = if (!is.null(mapping)) path.expand(mapping), cluster = clusters,
     `categories-file` = if (is.null(schema)) write_categories(frames, folder)
   )
   flags <- unlist(Map(function(flag, values) sprintf("--%s=%s", flag, as.character(values)), names(given), given))
+  if (isFALSE(person)) flags <- c(flags, "--no-person")
 
   output <- tempfile("althing-output-")
   file.create(output)
@@ -134,7 +136,8 @@ events_named <- function(lines, name) {
 # Restates a message's advice in the arguments of the function, because a session cannot pass flags.
 with_arguments <- function(message) {
   message <- gsub("'\\''", "'", message, fixed = TRUE)
-  message <- sub("--person[ =]'?(.+?)'?\\.$", "person = \"\\1\".", message, perl = TRUE)
+  message <- sub("--person[ =]'?(.+?)'?\\.(?= To protect single|$)", "person = \"\\1\".", message, perl = TRUE)
+  message <- gsub("--no-person", "person = FALSE", message, fixed = TRUE)
   message <- gsub("--nodes N", "nodes = N", gsub("--site-column", "`site_column`", message))
   message <- gsub("--(nodes|label|person|ignore|schema|mapping)\\b", "`\\1`", message)
   if (!grepl("--(decimal|date-format|missing-values)\\b", message)) {

@@ -120,11 +120,10 @@ const TRAINING: readonly Case[] = [
 	},
 	{
 		name: "an identifier that repeats, without --person",
-		before: [`awk '{ print (NR == 1 ? "patient_id" : int(NR / 2)) "," $0 }' patients.csv > visits.csv`],
-		mistake:
-			"althing train visits.csv --label died --epsilon 8 --model logistic_regression --rows-per-person 2",
-		code: "usage.invalid",
-		remedy: (message) => [message.addFlag("--person", "patient_id")],
+		before: [`awk '{ print (NR == 1 ? "id" : int(NR / 2)) "," $0 }' patients.csv > visits.csv`],
+		mistake: "althing train visits.csv --label died --epsilon 8 --model logistic_regression",
+		code: "data.choose_unit",
+		remedy: (message) => [message.addFlag("--person", "id")],
 	},
 	{
 		name: "a label with cells that are not numbers",

@@ -66,14 +66,15 @@ describe("registration", { tags: "slow" }, () => {
 		]);
 	});
 
-	it("warns of a patient with several DICOM files, unless the schema names persons", async () => {
+	it("stops at a patient with several DICOM files, unless the schema names persons", async () => {
 		const rowsFrom = (shade: number) =>
 			["ann ", "bob ", "ann "].map((id, i) => [dicomOf(id, shade + i), `${id.trim()}${shade}`]);
 		const columns = { scan: entries.newest };
 		const scans = rowsFrom(0).map((row) => row.slice(0, 1));
-		expect(await warningsOf("rows", columns, scans)).toEqual([
-			expect.stringContaining("PatientID of an earlier one: 1 (line 4; the first repeats line 2)."),
-		]);
+		await expect(warningsOf("rows", columns, scans)).rejects.toMatchObject({
+			code: "data.choose_unit",
+			message: expect.stringContaining("PatientID of an earlier one: 1 (line 4; the first repeats line 2)."),
+		});
 		expect(await warningsOf("persons", columns, rowsFrom(100), { person: "who" })).toEqual([]);
 	});
 

@@ -306,17 +306,20 @@ describe("registering", () => {
 	});
 
 	it("reports a key that repeats, to the operator alone", async () => {
-		const add = async (name: string, patientOf: (row: number) => number) => {
+		const add = async (name: string, patientOf: (row: number) => number, person?: false) => {
 			const path = await file(
 				`${name}.csv`,
 				"patient,smoker,outcome",
 				200,
 				(row) => `${patientOf(row)},${flagLine(row)}`,
 			);
-			return (await datasets.add({ name, path, description: { ...flags, key: "patient" } })).warnings ?? [];
+			return (
+				(await datasets.add({ name, path, person, description: { ...flags, key: "patient" } })).warnings ?? []
+			);
 		};
 		const repeats = expect.stringMatching(/"patient" repeats: 40 keys .* has 5\..*one row, not one person/);
-		expect(await add("visits", (row) => row % 40)).toContainEqual(repeats);
+		await expect(add("visits", (row) => row % 40)).rejects.toMatchObject({ code: "data.choose_unit" });
+		expect(await add("visits", (row) => row % 40, false)).toContainEqual(repeats);
 		// Only jobs that link records need unique keys.
 		expect((await datasets.records("visits")).rows).toBe(200);
 		await expect(datasets.records("visits", undefined, { withKeys: true })).rejects.toMatchObject({

@@ -64,6 +64,7 @@ describe("the user's records", () => {
 			{ name: "result", kind: "category", values: ["-ve", "+", 'a "b"'] },
 		]);
 		expect(Object.fromEntries(table)).toEqual({
+			patient_id: ["P48", "P49"],
 			weight: ["157.5", "158.5"],
 			admitted: ["2020-02-14", "2020-02-15"],
 			result: ["-ve", 'a "b"'],
@@ -71,10 +72,10 @@ describe("the user's records", () => {
 		});
 		for (const part of [
 			"1 cells that are not a number",
-			"--person patient_id",
+			'"patient_id" identifies persons',
 			'"outcome" has no value',
 			'"city" has no value',
-			"free text: patient_id, note",
+			"free text: note",
 			"empty: ward",
 		])
 			expect(notices.join("\n")).toContain(part);
@@ -132,9 +133,9 @@ describe("the user's records", () => {
 		);
 		const path = await file("donors.csv", ["donor,donor_id,dose,died", ...rows]);
 		const { sites, notices } = await read("--data", path);
-		expect([...sites[0]!.table.keys()]).toEqual(["donor", "dose", "died"]);
-		expect(notices.join()).toContain("--person donor.");
-		expect((await read("--data", path, "--label", "died")).notices).toContain(
+		expect([...sites[0]!.table.keys()]).toEqual(["donor_id", "donor", "dose", "died"]);
+		expect(notices.join()).toContain('"donor_id" identifies persons');
+		expect((await read("--data", path, "--label", "died", "--no-person")).notices).toContain(
 			"Left out as ids or free text: donor, donor_id.",
 		);
 	});
@@ -176,7 +177,8 @@ describe("the user's records", () => {
 		});
 		const path = await file("rich.csv", ["came,day,procedure,unit,age,member,y", ...rows.map(String)]);
 
-		const { sites, notices } = await read("--data", path, "--label", "y");
+		await expect(read("--data", path, "--label", "y")).rejects.toThrow(/--person member.*--no-person/);
+		const { sites, notices } = await read("--data", path, "--label", "y", "--no-person");
 
 		const { schema, table } = sites[0]!;
 		expect(columnsOf(schema.features)).toMatchObject([
@@ -206,7 +208,10 @@ describe("the user's records", () => {
 				columns: { admitted: { kind: "date", bounds: ["2000-01-01", "2030-01-01"] } },
 			},
 		});
-		const [site] = await readSites(parseOptions(["--data", messy]).own!, given, () => undefined);
+		const readWith = (...flags: string[]) =>
+			readSites(parseOptions(["--data", messy, ...flags]).own!, given, () => undefined);
+		await expect(readWith()).rejects.toMatchObject({ code: "data.choose_unit" });
+		const [site] = await readWith("--no-person");
 		expect([site!.schema, [...site!.table.keys()]]).toEqual([given, ["admitted"]]);
 	});
 

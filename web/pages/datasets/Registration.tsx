@@ -35,10 +35,16 @@ export function Registration({
 	const statement = askGrounds(form);
 
 	const request = ready && { ...file, ...ready, name, statement };
+	const perRow = { description: { ...(ready?.description as object), person: false } };
+	const [chosen, setChosen] = useState<Partial<ParamsOf<"data.add">>>({});
 	const [tried, setTried] = useState<string>();
-	const register = useAction(async (accept: boolean) => {
+	const register = useAction(async (changes: Partial<ParamsOf<"data.add">>) => {
 		setTried(JSON.stringify(request));
-		await addDataset({ call: (method, params) => call(method, params as never) }, { ...request!, accept });
+		setChosen(changes);
+		await addDataset(
+			{ call: (method, params) => call(method, params as never) },
+			{ ...request!, ...changes },
+		);
 		navigate(href(["datasets", name]));
 	});
 	// An error, and the offer to override it, apply only to the request that caused it.
@@ -58,13 +64,18 @@ export function Registration({
 					class="primary"
 					disabled={request === undefined}
 					aria-disabled={register.isBusy}
-					onClick={() => register.run(false)}
+					onClick={() => register.run({})}
 				>
 					Register
 				</button>
 				{error?.code === "data.unlikely_values" && (
-					<button type="button" onClick={() => register.run(true)}>
+					<button type="button" onClick={() => register.run({ ...chosen, accept: true })}>
 						Register anyway
+					</button>
+				)}
+				{error?.code === "data.choose_unit" && (
+					<button type="button" onClick={() => register.run(perRow)}>
+						Protect single rows
 					</button>
 				)}
 				{request === undefined && <span class="muted">{pending}</span>}

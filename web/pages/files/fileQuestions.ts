@@ -98,14 +98,22 @@ export function askGrounds(form: Form): Statement | undefined {
 	return { ...(purpose && { purpose }), ...(legalBasis && { legalBasis }) } as Statement;
 }
 
-/** Asks which column identifies persons. @param likely the default */
+/** No column has this name, because names are trimmed. */
+const SINGLE_ROWS = " ";
+
+/** Asks which column identifies persons. Returns false to protect single rows. @param likely the default */
 export function askPerson(
 	form: Form,
 	names: readonly string[],
 	likely: string | undefined,
-): string | undefined {
+): string | false | undefined {
 	const hint =
 		"If a person can have several rows, choose the column that identifies the person. Epsilon then covers all of their rows (`--person`).";
-	const options = optionsOf([likely ?? "", "", ...names], (name) => name || "None: one row per person");
-	return form.choose({ key: "person", partOf: "person", label: "Person", hint }, options) || undefined;
+	const options = new Map([
+		[likely ?? "", likely ?? "None: one row per person"],
+		...optionsOf(names, String),
+		[SINGLE_ROWS, "None: protect single rows, even if a person has several"],
+	]);
+	const chosen = form.choose({ key: "person", partOf: "person", label: "Person", hint }, options);
+	return chosen === SINGLE_ROWS ? false : chosen || undefined;
 }

@@ -16,7 +16,7 @@ interface Props {
 
 /** A file that has been compared with the job's schema, and is not registered yet. */
 interface Offer {
-	readonly file: Omit<GivenFile, "headerLine"> & { readonly job: string };
+	readonly file: Omit<GivenFile, "headerLine"> & { readonly job: string; readonly person?: false };
 	readonly review: boolean;
 	readonly answers: Readonly<Record<string, string>>;
 	readonly fit: FileFit;
@@ -33,10 +33,16 @@ export function NameFile({ job, needsFile }: Props) {
 		setWarnings(named.warnings);
 		setOffer(undefined);
 	}
-	async function check({ review }: Record<string, string | undefined>): Promise<void> {
+	async function check({ review, perRow }: Record<string, string | undefined>): Promise<void> {
 		if (path === undefined) throw new Error("Choose a file first.");
 		const file = { job, path, ...reading };
-		const checked = { file, review: review !== undefined, answers: {}, fit: await call("data.match", file) };
+		const named = { ...file, ...(perRow !== undefined && { person: false as const }) };
+		const checked = {
+			file: named,
+			review: review !== undefined,
+			answers: {},
+			fit: await call("data.match", file),
+		};
 		setWarnings([]);
 		if (checked.fit.mismatches.length === 0) await register(checked);
 		else setOffer(checked);
@@ -44,7 +50,8 @@ export function NameFile({ job, needsFile }: Props) {
 	const accept = useAction(register);
 	const answer = useAction(async (earlier: Offer, id: string, choice: string) => {
 		const answers = { ...earlier.answers, [id]: choice };
-		setOffer({ ...earlier, answers, fit: await call("data.match", { ...earlier.file, answers }) });
+		const { person: _, ...file } = earlier.file;
+		setOffer({ ...earlier, answers, fit: await call("data.match", { ...file, answers }) });
 	});
 	const isBlocked = offer?.fit.mismatches.some(({ status }) => status === "blocking");
 	const hasQuestions = !isBlocked && offer?.fit.mismatches.some(({ status }) => status === "question");
@@ -83,6 +90,10 @@ export function NameFile({ job, needsFile }: Props) {
 						<label>
 							<input type="checkbox" name="review" /> Approve the training separately, after seeing how the
 							file differs from the others’
+						</label>
+						<label>
+							<input type="checkbox" name="perRow" /> If the job names no person, protect single rows even if
+							a person has several (--no-person)
 						</label>
 					</Confirm>
 				</div>

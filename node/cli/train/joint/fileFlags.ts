@@ -9,6 +9,8 @@ export interface FileFlags extends FormatFlags, Grounds {
 	readonly mapping?: string | undefined;
 	readonly acceptMapping?: boolean | undefined;
 	readonly answer?: readonly string[] | undefined;
+	/** False for `--no-person`. */
+	readonly person?: boolean | undefined;
 	readonly sheet?: string | undefined;
 	readonly stream?: boolean | undefined;
 	readonly review?: boolean | undefined;
@@ -36,6 +38,11 @@ export const ANSWER_OPTION = [
 	"answer a question that the command printed about the mapping, match a column to yours (column:NAME=YOURS), or confirm a unit (unit:NAME=); repeatable",
 ] as const;
 
+export const NO_PERSON_OPTION = [
+	"--no-person",
+	"protect single rows, even if a column seems to identify persons; a person with several rows then gets weaker protection",
+] as const;
+
 export function withFileFlags(command: Command): Command {
 	return withFormatOptions(withGroundsFlags(command))
 		.option("--mapping <file>", "YAML file that maps your column names, units and codes to the job's schema")
@@ -45,11 +52,13 @@ export function withFileFlags(command: Command): Command {
 			"--review",
 			"require a second approval before training, so that you can first see how your data differs from the other members' data",
 		)
+		.option(...NO_PERSON_OPTION)
 		.option("--stream", "stream the file instead of loading it into memory");
 }
 
 /** @throws AlthingError `usage.invalid` if a flag describes a file */
 export function requireNoFileFlags(flags: FileFlags): void {
+	if (flags.person === false) throw new AlthingError("usage.invalid", "--no-person needs --file.");
 	const key = KEYS.find((one) => flags[one] !== undefined);
 	if (key === undefined) return;
 	throw new AlthingError("usage.invalid", `${spellFlag(key)} needs --file.`);

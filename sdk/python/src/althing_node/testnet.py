@@ -13,7 +13,7 @@ import threading
 import weakref
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import IO, Any, cast
+from typing import IO, Any, Literal, cast
 
 from .cells import MISSING_WORDS
 from .connection import Node, connect
@@ -64,7 +64,7 @@ def start_testnet(
     label: str | None = None,
     nodes: int | None = None,
     name: str | None = None,
-    person: str | None = None,
+    person: str | Literal[False] | None = None,
     clusters: Sequence[str] = (),
     ignore: Sequence[str] = (),
     schema: str | os.PathLike[str] | None = None,
@@ -81,7 +81,8 @@ def start_testnet(
         label: the column that models predict. Studies and queries need none.
         nodes: the number of sites, 5 by default. With `site_column`, the smallest sites are merged.
         name: the dataset's name in jobs, `records` by default.
-        person: the column that identifies persons with several rows.
+        person: the column that identifies persons, or False to protect single rows. By default, a column named like
+            `patient_id`.
         clusters: columns of groups within sites, such as hospitals. A random split keeps each group whole.
         ignore: columns to leave out.
         schema: the file of a public schema. Without it, one is inferred for rehearsal only.
@@ -96,11 +97,12 @@ def start_testnet(
         "label": label,
         "nodes": nodes,
         "name": name,
-        "person": person,
+        "person": person or None,
         "schema": schema,
         "mapping": mapping,
     }
     flags = [f"--{flag}={value}" for flag, value in given.items() if value is not None]
+    flags += ["--no-person"] if person is False else []
     flags += [f"--ignore={column}" for column in ([ignore] if isinstance(ignore, str) else ignore)]
     flags += [f"--cluster={column}" for column in ([clusters] if isinstance(clusters, str) else clusters)]
     program = command or find_command() or "althing"
@@ -184,7 +186,8 @@ class _Process:
 
 def _with_arguments(message: str) -> str:
     """Restates a message's advice in the arguments of `start_testnet`, because a notebook cannot pass flags."""
-    message = re.sub(r"--person[ =]'?(.+?)'?\.$", r'person="\1".', message.replace("'\\''", "'"))
+    message = re.sub(r"--person[ =]'?(.+?)'?\.(?= To protect single|$)", r'person="\1".', message.replace("'\\''", "'"))
+    message = message.replace("--no-person", "person=False")
     message = re.sub(r"--(site-column|nodes|label|person|ignore|schema|mapping)\b( N\b)?", _argument, message)
     if re.search(r"--(decimal|date-format|missing-values)\b", message):
         return f"{message} In a data frame, convert the column instead, with pandas' to_numeric or to_datetime."

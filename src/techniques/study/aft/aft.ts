@@ -56,8 +56,7 @@ function* fitGuarded(
 	const { design, events } = data;
 	const { distribution = "weibull" } = spec;
 	const model = buildModel(data, distribution, design.terms.length);
-	const isTested =
-		model.width > 0 && weights === undefined && !errorsOf(spec, design, setting, weights).isRobust;
+	const isTested = model.width > 0 && weights === undefined && !errorsOf(spec, data, weights).isRobust;
 	const { solution, tests } = isTested
 		? yield* maximizeAndTest(model)
 		: { solution: yield* maximize(model, "fit"), tests: undefined };

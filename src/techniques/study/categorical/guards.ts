@@ -62,7 +62,7 @@ export function* guardLevels(
 
 	const data = yield* guardErrorClusters(guarded, options, undefined, parameters);
 	const levelRecords = levels.map((level) => data.extra[level]!);
-	const { needsRobust, isRobust } = errorsOf(model, design, setting, weights);
+	const { needsRobust, isRobust } = errorsOf(model, data, weights);
 	const isWeighted = needsRobust || isRobust || design.weights !== undefined;
 	const groups = yield* guardCells(data, model, { levels, levelRecords, isWeighted });
 	return {

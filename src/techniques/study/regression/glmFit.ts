@@ -68,7 +68,7 @@ export function* guardGlm(
 	const extra = { length: 2, local: (frame: Frame) => unfitOutcomes(frame, family, weights !== undefined) };
 	try {
 		const data = yield* guard({ design, setting, weights, extra });
-		refuseOutcome(data, spec, family, errorsOf(spec, design, setting, weights).isRobust);
+		refuseOutcome(data, spec, family, errorsOf(spec, data, weights).isRobust);
 		const range = spec.hasStrata ? outcomeRange(family) : undefined;
 		return glmModel(yield* guardErrorClusters(data, { design, setting, weights }, range), family, spec.ridge);
 	} catch (error) {
@@ -95,7 +95,7 @@ export function* fitModel(
 	const estimation = yield* estimateModel(start);
 	const { model, expected, solution, theta } = estimation;
 	const { data, family, strata } = model;
-	const { needsRobust, isRobust } = errorsOf(spec, data.design, setting, weights);
+	const { needsRobust, isRobust } = errorsOf(spec, data, weights);
 	const toOwnScale = strata ? identity(solution.beta.length) : uncentering(model);
 	const estimates = multiplyVector(toOwnScale, solution.beta);
 	if (!strata) estimates[0]! += model.shift;
@@ -160,13 +160,13 @@ export function profileLikelihood({ records, weight }: Guarded, family: GlmFamil
 	return family.profileLikelihood?.(deviance, records * weight.mean) ?? -deviance / 2;
 }
 
+/** Persons who have one record each are independent records, and get the errors of a table without a person. */
 export function errorsOf(
 	{ errors }: Pick<FitSpec, "errors">,
-	design: Design,
-	{ hasPersons }: StudySetting,
+	{ design, units, records }: Guarded,
 	weights: RowWeights | undefined,
 ) {
-	const needsRobust = hasPersons || weights !== undefined || design.errorClusters !== undefined;
+	const needsRobust = units < records || weights !== undefined || design.errorClusters !== undefined;
 	return { needsRobust, isRobust: errors === undefined ? needsRobust : errors === "robust" };
 }
 

@@ -70,7 +70,7 @@ export function* describeSolution(
 ): Steps<ExactSum, Fit & { readonly aic?: number }> {
 	const { data } = model;
 	const { design, errorClusters } = data;
-	const { needsRobust, isRobust } = errorsOf(spec, design, setting, weights);
+	const { needsRobust, isRobust } = errorsOf(spec, data, weights);
 	const bread = multiply(jacobian, solution.basis);
 	const inverse = multiply(bread, transpose(bread));
 	const { covariance, error } = isRobust

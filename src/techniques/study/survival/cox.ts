@@ -136,7 +136,7 @@ function* stepsOf(
 	const hasCaseWeights = weights === undefined && fractions === 0 && competing === undefined;
 	const isRobust =
 		spec.errors === undefined
-			? setting.hasPersons || !hasCaseWeights || pool.errorClusters !== undefined
+			? pool.units < pool.records || !hasCaseWeights || pool.errorClusters !== undefined
 			: spec.errors === "robust";
 	const fit: Fitting = { model, pool, baselines, events };
 	function* estimate(maximizing: ReturnType<typeof maximize>) {

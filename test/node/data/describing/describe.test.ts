@@ -191,7 +191,8 @@ describe("althing data describe", () => {
 		const bounds = ["came=2020-01-01,2030-01-01", "born=1900-01-01,2030-01-01"];
 		const flags = { label: "y", defaultBounds: "0,1000", bounds, copyCategories: ["ward"] };
 
-		expect((await describeFile(path, { ...flags, output }, quiet)).open).toEqual([]);
+		await expect(describeFile(path, flags, quiet)).rejects.toThrow(/--person contact.*--no-person/);
+		expect((await describeFile(path, { ...flags, person: false, output }, quiet)).open).toEqual([]);
 
 		const { features, ignore } = datasetSchemaShape.parse((await readSchemaFile(output)).description);
 		expect(columnsOf(features).map(({ name, kind, ...rest }) => [name, kind, "codes" in rest])).toEqual([

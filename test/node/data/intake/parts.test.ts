@@ -371,11 +371,17 @@ describe("a delivery", () => {
 			message: expect.stringMatching(/^Ids in column "Patient_ID" .* delivery 1 .*`person: Patient_ID`/),
 		});
 
-		const warnings = [expect.stringMatching(/"Patient_ID" also occur.*`person: Patient_ID`/)];
-		expect(await extend(name, second, { reason: "second visits" })).toMatchObject({ warnings });
-		expect(await extend(name, round(300, numbers(51_000, 300)))).toMatchObject({ warnings: [] });
+		const shared = {
+			newAccount: false,
+			warnings: [expect.stringMatching(/no budget of its own.*"Patient_ID"/)],
+		};
+		expect(await extend(name, second, { reason: "second visits" })).toMatchObject(shared);
+		expect(await extend(name, round(300, numbers(51_000, 300)))).toMatchObject(shared);
 		const few = round(400, numbers(50_295, 300)).replace("Patient_ID", "pat");
-		expect(await extend(name, few, { mapping: { Patient_ID: "pat" } })).toMatchObject({ warnings });
+		await expect(extend(name, few, { mapping: { Patient_ID: "pat" } })).rejects.toMatchObject({
+			code: "data.choose_unit",
+			message: expect.stringMatching(/"Patient_ID" also occur.*`person: Patient_ID`.*--reason/),
+		});
 	});
 
 	it("gets no new budget without the ids that would show known records", async () => {

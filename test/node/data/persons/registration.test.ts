@@ -145,9 +145,13 @@ it("does not continue the split of new pseudonyms with the old ones", { tags: "s
 	expect(identityOf("recoded")).toEqual(identityOf("oldIds"));
 });
 
-it("recognizes the same file with and without its person, and warns without", { tags: "slow" }, async () => {
+it("recognizes the same file with and without its person, and stops without a choice", {
+	tags: "slow",
+}, async () => {
 	const lines = visits([...range(4000, 60), ...range(4000, 60)]);
-	const byRow = await add("rows", lines, { description: { ...SCHEMA, ignore: ["patient_id"] } });
+	const description = { ...SCHEMA, ignore: ["patient_id"] };
+	await expect(add("rows", lines, { description })).rejects.toMatchObject({ code: "data.choose_unit" });
+	const byRow = await add("rows", lines, { description: { ...description, person: false } });
 	expect(byRow.warnings?.join()).toMatch(/"patient_id" looks like an identifier.*`person: patient_id`/);
 	const byPerson = await add("persons", lines);
 	expect(byPerson.warnings?.join()).not.toContain("looks like");

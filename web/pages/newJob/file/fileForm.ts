@@ -40,7 +40,7 @@ export function buildFileForm({ file, draft, members, typed, answers }: Entered)
 	const exact = askProtection(form, !federation);
 	if (exact && federation) askSiteValidation(form);
 	if (!exact) {
-		const hint = `The total per ${person === undefined ? "record" : "person"}, which covers both estimating the schema and training the model.`;
+		const hint = `The total per ${person ? "person" : "record"}, which covers both estimating the schema and training the model.`;
 		form.ask("number", { key: "epsilon", label: "Epsilon", hint }, 1);
 		form.ask("number", {
 			key: "rounds",
