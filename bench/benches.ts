@@ -37,6 +37,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	validation: async () => (await import("./metrics/validation.ts")).validation as unknown as AnyBench,
 	imputation: async () => (await import("./studies/imputation.ts")).imputation as unknown as AnyBench,
 	audit: async () => (await import("./privacy/audit.ts")).audit as unknown as AnyBench,
+	timing: async () => (await import("./privacy/timing.ts")).timing as unknown as AnyBench,
 	kernel: async () => (await import("./privacy/kernel/kernel.ts")).kernel as unknown as AnyBench,
 	compression: async () => (await import("./training/compression.ts")).compression as unknown as AnyBench,
 	"narrow-ring": async () =>

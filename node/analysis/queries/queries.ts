@@ -34,6 +34,7 @@ import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { chargedTo, spentNotices, withoutSpent } from "../../data/deliveries/selection.ts";
 import { rangeField } from "../../data/delivery.ts";
+import { padScan } from "../../data/paddedScan.ts";
 import { minPublicSize, publicSizes } from "../../data/publicSize.ts";
 import type {
 	Asked,
@@ -151,14 +152,13 @@ export class Queries implements QueryService {
 		);
 		const subject = { actor: actorOf(caller), job: id, dataset };
 		await store.audit.append(dataUsed(registered, "query", subject, description));
-		const asked: Asked =
-			question.kind === "query"
-				? { cells: await datasets.streams.sums(datasets.source(registered, description), question.spec) }
-				: { dataset: await datasets.records(registered, description) };
-		const noised = answerOf(
-			await pool().run({ kind: "answerQuestion", data, question, asked }),
-			"questionAnswer",
-		);
+		const noised = await padScan(registered, async () => {
+			const asked: Asked =
+				question.kind === "query"
+					? { cells: await datasets.streams.sums(datasets.source(registered, description), question.spec) }
+					: { dataset: await datasets.records(registered, description) };
+			return answerOf(await pool().run({ kind: "answerQuestion", data, question, asked }), "questionAnswer");
+		});
 		const answer = receipt.release(noised.answer, { promise: { ...protects, ...charged } });
 		await Promise.all([
 			store.audit.append(

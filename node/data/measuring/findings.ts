@@ -1,10 +1,12 @@
 /** Releases the noisy histograms of a measuring plan. All that is derived from them is post-processing. */
 
+import { roundedCount } from "#src/data/roundedCount.ts";
 import { gaussian } from "#src/privacy/accounting/events.ts";
 import { PARTITIONS } from "#src/privacy/budget/records.ts";
 import { effectiveNoiseMultiplier } from "#src/privacy/integerNoise.ts";
 import { Noise } from "#src/privacy/kernel/noise.ts";
 import type { Released } from "#src/privacy/kernel/opaque.ts";
+import { paddedToEstimate } from "#src/privacy/kernel/padding.ts";
 import { Receipt } from "#src/privacy/kernel/release.ts";
 import { seal } from "#src/privacy/kernel/sealing.ts";
 import {
@@ -27,6 +29,10 @@ import { lastPassShares, secondLookShares, surveyShares } from "./passShares.ts"
 import type { NoisyCells } from "./ranges.ts";
 
 export type { Findings };
+
+/** Typical costs of the noise: on a column's public cells, and on its repeated values, whose number grows with the rows. */
+const COLUMN_MS = 10;
+const CELL_MS = 3e-4;
 
 /**
  * Releases a histogram of L2 sensitivity 1.
@@ -51,10 +57,12 @@ export async function measureColumns(
 	);
 
 	const noise = new Noise();
-	const findings = findingsBy(plan, tallies, (histogram, selection) => {
+	const release: Release = (histogram, selection) => {
 		noise.note(PARTITIONS, gaussian(effectiveNoiseMultiplier({ sigma: selection.sigma, sensitivity: 1 })));
 		return selectPartitions(histogram, selection);
-	});
+	};
+	const estimatedMs = plan.columns.length * (COLUMN_MS + CELL_MS * roundedCount(tallies.rows));
+	const findings = await paddedToEstimate(estimatedMs, async () => findingsBy(plan, tallies, release));
 	return receipt.release(seal(findings, noise.draws), { promise: { epsilon: plan.epsilon } });
 }
 

@@ -1,7 +1,8 @@
 /**
- * Hides how long the work on a cohort takes. A submitter who chooses the cohort and the model could otherwise tell from a
- * round's duration whether one patient meets a condition. The work is timed on blank records of the whole dataset's size,
- * and ends at a whole multiple of that time (predictive mitigation: Askarov, Zhang, Myers 2010).
+ * Hides how long the work on a cohort, or a draw of noise, takes. A submitter who chooses the cohort and the model could
+ * otherwise tell from a round's duration whether one patient meets a condition, and the exact samplers take longer for
+ * larger noise. The work is timed on blank records of the whole dataset's size, or estimated from public sizes, and ends at
+ * a whole multiple of that time (predictive mitigation: Askarov, Zhang, Myers 2010).
  */
 import { setTimeout } from "node:timers/promises";
 import { runRehearsal } from "../mechanisms/recording.ts";
@@ -12,6 +13,12 @@ const MARGIN = 1.5;
 const MIN_SLOT_MS = 5;
 /** Compiling matters little in a rehearsal that takes longer, so it is not repeated. */
 const WARM_MS = 2000;
+/** A timer counts whole milliseconds from the end of the work, so the last part of a slot is spent reading the clock. */
+const SPIN_MS = 2;
+/** A clock that shows the same time this often is a simulated one, which no spin can advance. */
+const MAX_EQUAL_READINGS = 1000;
+/** An estimate can be far too high for a large folder on many cores. Longer work takes several slots instead. */
+const MAX_ESTIMATE_MS = 2000;
 
 /** The rehearsed times of one job on one thread. */
 export class Padding {
@@ -45,13 +52,35 @@ export function remainingMs(rehearsedMs: number, spentMs: number): number {
 export async function padded<Result>(
 	rehearsedMs: number,
 	work: () => Promise<Result>,
-	clockMs: () => number = () => performance.now(),
+	clockMs?: () => number,
 ): Promise<Result> {
-	const startedMs = clockMs();
+	const startedMs = clockMs?.() ?? performance.now();
 	try {
 		return await work();
 	} finally {
-		await setTimeout(remainingMs(rehearsedMs, clockMs() - startedMs));
+		// With the wall clock, one reading serves both purposes, so that the deadline depends only on the start.
+		const nowMs = performance.now();
+		await waitUntil(nowMs + remainingMs(rehearsedMs, (clockMs?.() ?? nowMs) - startedMs));
+	}
+}
+
+/**
+ * Like {@link padded}, for work that cannot be rehearsed.
+ * @param estimatedMs must follow from public sizes alone
+ */
+export function paddedToEstimate<Result>(estimatedMs: number, work: () => Promise<Result>): Promise<Result> {
+	return padded(Math.min(estimatedMs, MAX_ESTIMATE_MS), work);
+}
+
+async function waitUntil(deadlineMs: number): Promise<void> {
+	const sleepMs = deadlineMs - SPIN_MS - performance.now();
+	if (sleepMs > 0) await setTimeout(sleepMs);
+
+	let lastMs = performance.now();
+	for (let equal = 0; lastMs < deadlineMs && equal < MAX_EQUAL_READINGS;) {
+		const nowMs = performance.now();
+		equal = nowMs === lastMs ? equal + 1 : 0;
+		lastMs = nowMs;
 	}
 }
 

@@ -10,6 +10,7 @@ import { randomBytes } from "#crypto/primitives/random.ts";
 import { calibrate, calibrateNoiseMultiplier } from "../../privacy/accounting/calibration.ts";
 import type { PrivacyEvent } from "../../privacy/accounting/events.ts";
 import { sampleGaussianExactly } from "../../privacy/kernel/noise.ts";
+import { paddedToEstimate } from "../../privacy/kernel/padding.ts";
 import { accountedDelta, slackEpsilon } from "../../privacy/slack.ts";
 
 export interface CountNoise {
@@ -91,21 +92,29 @@ export function commonDummies(context: Uint8Array, place: number, noise: CountNo
 	);
 }
 
+/** The typical time to hash one dummy key. */
+const DUMMY_MS = 0.01;
+
 /**
- * Draws the noise: keeps a random number of dummy keys, and replaces the rest by random hashes.
+ * Draws the noise: keeps a random number of dummy keys, and replaces the rest by random hashes. The time that this takes
+ * is padded, because the other party sees when the list is ready.
  * @returns the hashes, and how many of them will match
  */
 export function drawDummies(
 	context: Uint8Array,
 	place: number,
 	noise: CountNoise,
-): { readonly hashes: readonly Uint8Array[]; readonly common: number } {
-	let drawn: number;
-	do drawn = sampleGaussianExactly(noise.sigma, 1)[0]!;
-	while (Math.abs(drawn) > noise.reach);
-	const common = noise.reach + drawn;
-	const hashes = commonDummies(context, place, noise).map((hash, i) => (i < common ? hash : randomBytes(32)));
-	return { hashes, common };
+): Promise<{ readonly hashes: readonly Uint8Array[]; readonly common: number }> {
+	return paddedToEstimate(DUMMY_MS * addedKeys(noise), async () => {
+		let drawn: number;
+		do drawn = sampleGaussianExactly(noise.sigma, 1)[0]!;
+		while (Math.abs(drawn) > noise.reach);
+		const common = noise.reach + drawn;
+		const hashes = commonDummies(context, place, noise).map((hash, i) =>
+			i < common ? hash : randomBytes(32),
+		);
+		return { hashes, common };
+	});
 }
 
 /** The plan of a PSI job: the noise of a differentially private count or sum, or null for an exact result. */

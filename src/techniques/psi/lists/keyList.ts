@@ -116,7 +116,7 @@ export async function listKeys(
 	let different = 0;
 	for (const { entries: sorted, order } of parts())
 		for (let i = 0; i < order.length; i++) if (isNew(sorted, order, i)) different++;
-	const drawn = noise !== null && told.other ? drawDummies(context, self, noise) : undefined;
+	const drawn = noise !== null && told.other ? await drawDummies(context, self, noise) : undefined;
 	const dummies = [
 		...(drawn?.hashes ?? []),
 		...(noise !== null && told.self ? commonDummies(context, 1 - self, noise) : []),

@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { decodeCanonical } from "#crypto/encoding/cbor.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { Queries } from "#node/analysis/queries/queries.ts";
@@ -13,6 +13,7 @@ import type { Datasets, RegisteredDataset } from "#node/data/datasets.ts";
 import { answerQuestion, costOfQuestion } from "#node/jobs/tasks/queryWork.ts";
 import type { WorkerResult, WorkerTask } from "#node/jobs/tasks/trainingTasks.ts";
 import { openStore, type Store } from "#node/store/index.ts";
+import { processorClock } from "#node/workers/processorClock.ts";
 import { auditLedger } from "#src/privacy/budget/audit.ts";
 import { parseEntry } from "#src/privacy/budget/records.ts";
 import { parseQuerySpec, type QuerySpec } from "#src/techniques/queries/spec.ts";
@@ -138,6 +139,19 @@ describe("questions to one's own records", () => {
 			await expect(queries.ask(count(privacy), context)).rejects.toMatchObject({ code: "policy.epsilon" });
 		expect(budgets.ledger.history("people")).toEqual([]);
 		expect((await queries.ask(count({ epsilon: 1 }), context)).charged.epsilon).toBe(1);
+	});
+
+	it("are scanned and noised within one padded slot", async () => {
+		const queries = await service();
+		const hide = vi.spyOn(processorClock, "hide").mockImplementation(async (work) => {
+			steps.length = 0;
+			const result = await work();
+			expect(steps).toEqual(["answerQuestion"]);
+			return result;
+		});
+		onTestFinished(() => hide.mockRestore());
+		await queries.ask(count({ epsilon: 1 }), context);
+		expect(hide).toHaveBeenCalledOnce();
 	});
 
 	it("are planned, charged durably to both parts, and only then answered", async () => {

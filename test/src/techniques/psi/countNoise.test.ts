@@ -7,13 +7,13 @@ import { commonDummies, drawDummies, eventOf, planCountNoise } from "#src/techni
 
 const context = new Uint8Array(32).fill(7);
 
-it("has as many keys in common as it says, never more or fewer than agreed", () => {
+it("has as many keys in common as it says, never more or fewer than agreed", async () => {
 	const noise = { sigma: 3, reach: 4, extraDelta: 1e-8 };
 	const public_ = new Set(commonDummies(context, 1, noise).map(toHex));
 	expect(public_.size).toBe(8);
 	const numbers = new Set<number>();
 	for (let draw = 0; draw < 100; draw++) {
-		const { hashes, common } = drawDummies(context, 1, noise);
+		const { hashes, common } = await drawDummies(context, 1, noise);
 		expect(hashes).toHaveLength(8);
 		expect(hashes.filter((hash) => public_.has(toHex(hash)))).toHaveLength(common);
 		numbers.add(common);

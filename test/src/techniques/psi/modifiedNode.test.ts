@@ -27,11 +27,11 @@ const listOf = (tags: Uint8Array) =>
 		toHex(tags.subarray(i * TAG_BYTES, (i + 1) * TAG_BYTES)),
 	);
 
-it("finds the common keys of a noised count by blinding each key with another secret", () => {
+it("finds the common keys of a noised count by blinding each key with another secret", async () => {
 	const [context, secret] = [randomBytes(32), randomBytes(32)];
 	const privacy = { mechanism: "site_gaussian", epsilon: 1, delta: 1e-6 };
 	const held = ["ann", "bob", "cy"].map((key) => hashKey(context, key));
-	const { hashes: noise } = drawDummies(context, 0, planCountNoise(privacy));
+	const { hashes: noise } = await drawDummies(context, 0, planCountNoise(privacy));
 	const shown = multiplyPoints(secret, pointsOfHashes(Buffer.concat([...held, ...noise])));
 
 	const asked = ["ann", "dee", "cy", "eve"].map((key) => ({ key, blind: randomBytes(32) }));
