@@ -180,7 +180,6 @@ function describe(
 			return `${where}: withdrawn: ${reason}`;
 		case "job.fault":
 			return `fault of ${typeof peer === "string" ? nameOf(peer) : "somebody"}: ${message}`;
-		case "job.epsilon_exceeded":
 		case "job.ring":
 			return String(message);
 		case "job.state":

@@ -44,7 +44,6 @@ export function trainTrees(
 		minimumSurvivors: 2,
 	});
 	const kept = new Map<number, { own: Uint8Array }>();
-	let uncertified: ReturnType<typeof contribution>[] = [];
 	let state = initialState();
 	const rounds = Array.from({ length: roundsOf(spec) }, (_, round) => {
 		const made = organizations.map(({ description, dataset }, i) => {
@@ -55,10 +54,8 @@ export function trainTrees(
 				words,
 			);
 		});
-		// As on a node, a round's local state is committed only after the next round certifies it.
-		for (const [i, { own }] of uncertified.entries())
-			if (own !== undefined && !isLost(round - 1, i)) kept.set(i, { own });
-		uncertified = made;
+		// As on a node, a draw is kept even if its round is lost.
+		for (const [i, { own }] of made.entries()) if (own !== undefined) kept.set(i, { own });
 		const summed = made.filter((_, i) => !isLost(round, i));
 		const shown = { parts: summed.map(({ publicPart }) => publicPart!), beacon: DIGEST };
 		const sum = addVectors(summed.map(({ vector }) => vector));

@@ -16,20 +16,17 @@ import {
 import type { NewEntry } from "../../src/audit/entry.ts";
 import type { Share, StandingUse } from "../../src/audit/entryTypes/approvals.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
-import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
-import { isExcess, mayExceed } from "../../src/privacy/budget/excess.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
-import { oneAtATime } from "../api/oneAtATime.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";
-import { type Claim, isUnderstated, type Standing } from "../jobs/admission/standing.ts";
+import type { Claim, Standing } from "../jobs/admission/standing.ts";
 import { claims, columnsNeeded, missesOf, type Terms } from "./terms.ts";
 
 interface StandingApprovalsParts {
 	readonly self: PeerId;
 	readonly audit: AuditLog;
 	readonly datasets: Pick<Datasets, "get">;
-	readonly budgets: Pick<Budgets, "time" | "ledger" | "spentBy" | "check">;
+	readonly budgets: Pick<Budgets, "time">;
 }
 
 const ENDED_TEXTS: Readonly<Record<Exclude<ApprovalState, "active">, string>> = {
@@ -53,8 +50,6 @@ const NEEDS_PERSON = [
 export class StandingApprovals implements Standing {
 	readonly book = new ApprovalBook();
 	readonly #parts: StandingApprovalsParts;
-	/** Two charges that each fit a share must not pass together. */
-	readonly #inTurn = oneAtATime();
 
 	private constructor(parts: StandingApprovalsParts) {
 		this.#parts = parts;
@@ -150,61 +145,6 @@ export class StandingApprovals implements Standing {
 
 	noteDecision(entry: NewEntry<"job.accepted" | "job.refused">): void {
 		this.book.addOfJob(entry);
-	}
-
-	withinShare<Paid>(
-		job: Pick<Claim, "jobId" | "spec">,
-		requests: readonly ChargeRequest[],
-		pay: () => Promise<Paid>,
-	): Promise<Paid> {
-		if (!this.book.uses.has(job.jobId)) return pay();
-
-		return this.#inTurn(async () => {
-			await this.#raiseShare(job, requests);
-			return pay();
-		});
-	}
-
-	async #raiseShare(job: Pick<Claim, "jobId" | "spec">, requests: readonly ChargeRequest[]): Promise<void> {
-		const { audit, budgets } = this.#parts;
-		const { jobId, spec } = job;
-		const epsilon = await this.#epsilonAfter(job, requests);
-		const { id, share: before } = this.book.uses.get(jobId)!;
-		if (!isExcess(epsilon, before.epsilon)) return;
-		// A charge that the budget refuses must take nothing.
-		await budgets.check(requests);
-
-		const share = { ...before, epsilon };
-		const { limits } = this.book.approvals.get(id)!.granted.facts;
-		if (totalOf([this.usedOf(id, jobId), share]).epsilon > limits.epsilon) {
-			const message = `Nothing was released. After a restart or a lost round, the job would cost epsilon ${Number(epsilon.toPrecision(4))} here, and its standing approval has too little epsilon left. Submit the job again.`;
-			throw new AlthingError("policy.approval_ended", message, { job: jobId });
-		}
-
-		const entry = {
-			type: "approval.raised",
-			job: jobId,
-			dataset: spec.data.set,
-			facts: { id, share },
-		} as const;
-		this.book.addOfJob(entry);
-		await audit.append(entry);
-	}
-
-	/** Returns what a job will have cost after these charges, measured as in `shareOf`. It may be 0 within the plan. */
-	async #epsilonAfter(
-		{ jobId, spec }: Pick<Claim, "jobId" | "spec">,
-		requests: readonly ChargeRequest[],
-	): Promise<number> {
-		const { budgets } = this.#parts;
-		const { promise } = traitsOf(spec);
-		const made = budgets.ledger.history(jobId).filter(({ state }) => state !== "refunded");
-		const further = requests.filter(({ chargeId }) => !made.some((one) => one.chargeId === chargeId));
-		if (promise === undefined || further.length === 0) return 0;
-
-		const all = [...made, ...further];
-		if (isUnderstated(all)) return budgets.ledger.plans.epsilonAlone(spec.data.set, all);
-		return mayExceed(made) ? budgets.spentBy(spec.data.set, jobId, promise, further) : 0;
 	}
 
 	unsettled(): string[] {

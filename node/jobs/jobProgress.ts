@@ -5,7 +5,6 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { minuteText } from "../../src/compliance/sentences.ts";
-import { excessNotice } from "../../src/privacy/budget/excess.ts";
 import { metricsText } from "../../src/techniques/training/evaluation/metricText.ts";
 import type { Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
@@ -101,8 +100,6 @@ export class JobProgress {
 	readonly #outOfReach = new Map<string, string>();
 	/** The time of each job's last announcement. */
 	readonly #announcedMs = new Map<string, number>();
-	/** Jobs reported as exceeding their epsilon since the node started. */
-	readonly #exceeding = new Set<string>();
 	/** Jobs that are waiting for members that have stopped, with the reason that was given. */
 	readonly #lacking = new Map<string, string>();
 	/** Writes the records of each job's last round, unless that has begun. */
@@ -527,7 +524,7 @@ export class JobProgress {
 		const metrics = work.selectMetrics(job, certified.metrics);
 		const finished = { ...this.#selectCommonMetrics(job, certified), metrics };
 		const { round, outcome, usage, stateHash } = finished;
-		const { promise, rounds: mostRounds } = traitsOf(job.spec);
+		const { rounds: mostRounds } = traitsOf(job.spec);
 		const rounds = finished.endsJob ? round + 1 : mostRounds;
 		// The final evaluation is a release like any other, but does not count as a round.
 		const isEvaluation = round === rounds;
@@ -563,11 +560,6 @@ export class JobProgress {
 			...(progress && { progress }),
 		};
 		this.#publish(job, isEvaluation ? evaluatedEvent(view) : { type: "job.round", data });
-		const message = excessNotice(epsilonSpent, promise?.epsilon);
-		if (message === undefined || this.#exceeding.has(job.jobId)) return;
-		this.#exceeding.add(job.jobId);
-		this.#options.log.warn({ job: job.jobId, epsilonSpent }, message);
-		this.#publish(job, { type: "job.epsilon_exceeded", data: { message, epsilonSpent } });
 	}
 
 	#selectCommonMetrics<Model extends RoundModel>(job: JobRuntime, model: Model): Model {

@@ -8,7 +8,7 @@ import type { Caller } from "../api/call.ts";
 import { JOB_TRAINER_ERROR_EVENT } from "../api/eventTypes.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobStatus } from "../api/jobs/jobStatus.ts";
-import type { JobDetail, JobState, JobSummary } from "../api/jobs/jobs.ts";
+import type { JobDetail, JobSummary } from "../api/jobs/jobs.ts";
 import { spentNotices } from "../data/deliveries/selection.ts";
 import { findJobVersion } from "../store/auditLog/jobVersion.ts";
 import { outdatedMembers } from "./admission/upgrades.ts";
@@ -112,7 +112,7 @@ export class JobReports {
 			deliveries = pinned,
 			ring,
 		} = (await this.#parts.decisions.outlook.describe(job)) ?? {};
-		const excess = await this.#excess(job, state, known.history.at(-1)?.epsilonSpent ?? 0);
+		const excess = known.earlierVersion && (await this.#excess(job, known.history.at(-1)?.epsilonSpent ?? 0));
 		const omission = describeOmittedRounds(job, this.#options.budgets.ledger);
 		const split = this.#parts.splits.find(job);
 		const trainerErrors = this.#parts.trainerErrors.notices(job);
@@ -191,20 +191,12 @@ export class JobReports {
 		return own ? part.analyses.map((index) => own.indexOf(index)) : part.analyses;
 	}
 
-	/**
-	 * Returns the notice for a job that exceeds its epsilon. A waiting or failed job may have charges after its
-	 * last round. A running job is judged by that round, because accounting is too slow to repeat on every
-	 * call.
-	 */
-	async #excess(
-		{ jobId, spec }: JobRuntime,
-		state: JobState,
-		byLastRound: number,
-	): Promise<string | undefined> {
+	/** Returns the notice for an earlier version's job that exceeded its epsilon. It may have charges after its last round. */
+	async #excess({ jobId, spec }: JobRuntime, byLastRound: number): Promise<string | undefined> {
 		const { budgets } = this.#options;
 		const { promise } = traitsOf(spec);
 		if (promise === undefined) return undefined;
-		const asksLedger = state !== "running" && mayExceed(budgets.ledger.history(jobId));
+		const asksLedger = mayExceed(budgets.ledger.history(jobId));
 		const spent = asksLedger ? await budgets.spentBy(spec.data.set, jobId, promise) : byLastRound;
 		return excessNotice(spent, promise.epsilon);
 	}

@@ -22,7 +22,6 @@ import type { Technique } from "../jobs/technique.ts";
 import { type JobTraits, mayRunFastRounds } from "../jobs/traits.ts";
 import { addFileNotices } from "../techniques/queries/fileNotices.ts";
 import * as listed from "./allTechniques.ts";
-import { isHeldToPlan } from "./hardLimit.ts";
 
 /** All techniques, sorted by export name because bundlers differ in the order of a module's exports. */
 export const ALL_TECHNIQUES: readonly Technique[] = Object.entries<Technique>(listed)
@@ -94,9 +93,7 @@ export function disclosureOf(spec: Specification): Disclosure {
 		...declared,
 		...statusOf([mayRunFastRounds(traits) && !isPair && "fastRounds"], declared),
 	};
-	// Under a *hard limit*, even a round that is computed twice stays within the job's epsilon (hardLimit.ts).
-	const isHeld = isHeldToPlan(spec, traits);
-	const noised = isPrivateWithoutMasks(spec, traits) ? withOwnNoise(labeled, isHeld) : labeled;
+	const noised = isPrivateWithoutMasks(spec, traits) ? withOwnNoise(labeled) : labeled;
 	const stated = isOfTwo ? withPartner(noised) : noised;
 	const own = choices ? withTestedKeys(stated) : stated;
 	const chosen =

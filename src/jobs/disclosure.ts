@@ -75,9 +75,6 @@ export interface Disclosure {
 /** Assumptions that several techniques share. */
 export const ASSUMPTIONS = {
 	fewCorrupt: "at most f corrupt members",
-	/** For items that count as released before their round is decided, so that a second draw of noise is a second release. */
-	oneDraw:
-		"no restart of your node within a round: it then sends new noise, which is charged beyond this epsilon",
 	/** For sums that depend on earlier totals, which any participant can shift at will. */
 	noFalseTotals:
 		"no modified node: it can falsify totals to pass the disclosure guards, and aim later sums at single records",

@@ -41,15 +41,11 @@ export function withPartner(statement: Disclosure): Disclosure {
 	return { ...statement, items: [partner, ...statement.items] };
 }
 
-/**
- * Restates what epsilon assumes in a job that {@link isPrivateWithoutMasks}: nothing of the others, and one draw a round.
- * @param hasHardLimit whether a second draw is paid for within the epsilon
- */
-export function withOwnNoise(statement: Disclosure, hasHardLimit: boolean): Disclosure {
+/** Restates what epsilon assumes in a job that {@link isPrivateWithoutMasks}: nothing of the others. */
+export function withOwnNoise(statement: Disclosure): Disclosure {
 	const items = statement.items.map((item) => {
 		if (item.protection.kind !== "differential_privacy") return item;
-		const others = item.assumes.filter((one) => one !== ASSUMPTIONS.fewCorrupt);
-		return { ...item, assumes: hasHardLimit ? others : [...new Set([...others, ASSUMPTIONS.oneDraw])] };
+		return { ...item, assumes: item.assumes.filter((one) => one !== ASSUMPTIONS.fewCorrupt) };
 	});
 	return { ...statement, items };
 }

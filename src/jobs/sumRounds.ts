@@ -40,6 +40,8 @@ export interface SumPlan extends JobPlan {
 	 * @param submitted whether this organization submitted the job
 	 */
 	paidParticipations?(charges: readonly ChargeView[], submitted: boolean): Set<string>;
+	/** Returns what a contribution will be charged for, before it is computed. Absent if all rounds have level 0. */
+	foresee?(task: ForeseenTask): Pick<LocalContribution, "level" | "participations">;
 	/** The number of bytes that each participant publishes next to its masked vector, if any. */
 	readonly publicBytes?: number | undefined;
 	/**
@@ -116,6 +118,8 @@ export interface ContributeTask {
 	/** This participant's local state for the job, if it has any yet. */
 	readonly own?: Uint8Array;
 }
+
+export type ForeseenTask = Pick<ContributeTask, "round" | "state" | "history">;
 
 /** What a participant sends in a round. */
 export interface RoundOutput {

@@ -127,11 +127,9 @@ export interface JobTraits {
 	 * When a change to the private state that a participant keeps between rounds takes effect:
 	 * - `none`: there is no such state.
 	 * - `if_summed`: once the participant's contribution is in the sum.
-	 * - `if_certified`: a round later, once that sum is certified. This is for state that the participant
-	 *   reveals outside of sums.
 	 * - `standing`: regardless of the round's outcome.
 	 */
-	readonly siteState: "none" | "if_summed" | "if_certified" | "standing";
+	readonly siteState: "none" | "if_summed" | "standing";
 	/** Whether the organization with this peer id contributes records. If absent, all of them do. */
 	bringsRecords?(peer: string): boolean;
 	/**

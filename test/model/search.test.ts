@@ -23,7 +23,7 @@ const CASES: readonly Case[] = [
 	["a whole round", { ...FOUR, iterations: 2, sessions: EACH, hasInputs: true }, ALL],
 	[
 		"a fixed set",
-		{ ...THREE, iterations: 2, sessions: EACH, hasInputs: true, isFixedSet: true },
+		{ ...THREE, iterations: 2, sessions: EACH, hasInputs: true, sharesCharge: true },
 		[...PAID, "refundedInput"],
 	],
 	["three iterations", { ...FOUR, iterations: 3, sessions: [FAST, full(1)] }, REFUNDED],
@@ -54,7 +54,7 @@ const CASES: readonly Case[] = [
 const LARGE_CASES: readonly Case[] = [
 	[
 		"a fixed set of seven",
-		{ ...SEVEN, iterations: 2, sessions: EACH, hasInputs: true, isFixedSet: true },
+		{ ...SEVEN, iterations: 2, sessions: EACH, hasInputs: true, sharesCharge: true },
 		ALL,
 	],
 	["three iterations among seven", { ...SEVEN, iterations: 3, sessions: EACH }, REFUNDED],

@@ -219,7 +219,7 @@ export const jobDetail = jobSummary.extend({
 		.array(z.object({ code: z.string(), message: z.string() }))
 		.optional()
 		.describe(
-			"The `notices` that have a code: `job.trainer_error` and `job.epsilon_exceeded`, which repeat an event, `job.records_omitted` and `job.earlier_version`.",
+			"The `notices` that have a code: `job.trainer_error`, which repeats an event, `job.records_omitted`, `job.earlier_version` and, for a job of an earlier version, `job.epsilon_exceeded`.",
 		),
 	resultSplit: z
 		.object({

@@ -208,7 +208,7 @@ class Progress {
 		return end;
 	}
 
-	/** Prints the job's notice that it has exceeded its epsilon, or has left out records to stay within it. */
+	/** Prints the notice that the job has left out records to stay within its epsilon, or that a stored job exceeded it. */
 	excess({ codedNotices }: Pick<JobDetail, "codedNotices">): void {
 		const notice = codedNotices?.find(
 			({ code }) => code === "job.epsilon_exceeded" || code === "job.records_omitted",
@@ -245,10 +245,6 @@ class Progress {
 		if (event.type === "job.coordinator" && this.#showsProgress) return undefined;
 		if (this.#state === "waiting" && ATTEMPT_EVENTS.has(event.type) && !this.#out.json) return undefined;
 		const { message } = event.data;
-		if (event.type === "job.epsilon_exceeded") {
-			if (message === this.#excess) return undefined;
-			this.#excess = message;
-		}
 		if (event.type === "job.coordinator" && !this.#out.json) {
 			if (message === this.#coordinator) return undefined;
 			this.#coordinator = String(message);

@@ -8,7 +8,6 @@ import type { NewEntry } from "#src/audit/entry.ts";
 import type { Share, StandingUse } from "#src/audit/entryTypes/approvals.ts";
 import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
-import type { ChargeRequest } from "#src/privacy/budget/charges.ts";
 import type { PlannedJob, Plans } from "#src/privacy/budget/plans.ts";
 import { exactDisclosureOf } from "./charterFloor.ts";
 import type { NotedPart } from "./studyNotes.ts";
@@ -29,15 +28,6 @@ export interface Standing {
 	covering(claim: Claim): StandingUse | undefined;
 	/** Counts an answer at once, while its audit entry is being written. */
 	noteDecision(entry: NewEntry<"job.accepted" | "job.refused">): void;
-	/**
-	 * Calls `pay` for a job's charges. A job that they would take past its share first takes more of its approval.
-	 * @throws AlthingError `policy.approval_ended` if the approval has too little left, or as `Budgets.check`
-	 */
-	withinShare<Paid>(
-		job: Pick<Claim, "jobId" | "spec">,
-		requests: readonly ChargeRequest[],
-		pay: () => Promise<Paid>,
-	): Promise<Paid>;
 	/** The ids of the jobs under an approval whose share is not final. */
 	unsettled(): string[];
 	/**
@@ -84,7 +74,7 @@ export function statedShare(spec: ResolvedSpecification, self: PeerId): Share {
 }
 
 /** Whether costs are higher for a record than their job states, as with an epsilon per organization or per recipient. */
-export function isUnderstated(costs: PlannedJob["costs"]): boolean {
+function isUnderstated(costs: PlannedJob["costs"]): boolean {
 	return costs.some(({ stated }) => stated !== undefined);
 }
 

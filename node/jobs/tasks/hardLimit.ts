@@ -1,16 +1,56 @@
 /**
- * Says which jobs can never cost a node more than their epsilon, and what a node reports after it has enforced that.
- * roundCharges.ts enforces it.
+ * A job's epsilon is a *hard limit*: a node never releases more than the job's plan pays for, however often a round is
+ * computed again. This file says how each job gets through such a round. roundCharges.ts enforces the limit.
  */
-import { isHeldToPlan } from "#src/catalog/hardLimit.ts";
+import { AlthingError } from "#crypto/error.ts";
 import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
-import { isFree } from "#src/privacy/budget/charges.ts";
+import { isPrivateWithoutMasks } from "#src/jobs/smallSums.ts";
+import { composed } from "#src/privacy/accounting/events.ts";
+import type { ChargeRequest } from "#src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
 
-export function hasHardLimit(spec: ResolvedSpecification): boolean {
-	return isHeldToPlan(spec, traitsOf(spec));
+/** The runs that open at most one of a round's attempts. */
+const OPENING_ONCE = new Set(["training", "alone", "mpc"]);
+
+/** Whether a round's held charge may also pay for a new contribution to that round. */
+export function mayShareCharge(spec: ResolvedSpecification): boolean {
+	const traits = traitsOf(spec);
+	// If the guarantee does not rely on masks, every vector that was sent counts as revealed. In a sum of two, for
+	// example, the partner needs no unmasking to read it.
+	if (!OPENING_ONCE.has(traits.run) || isPrivateWithoutMasks(spec, traits)) return false;
+	// In these jobs, the new contribution may belong to another cohort or have another noise level.
+	return traits.cohortSize === undefined && traits.promise?.filterEpsilon === undefined;
+}
+
+/**
+ * Whether a node that has reached the limit takes part with noise alone. A model can do without some rounds of one
+ * organization, but a statistic would be wrong.
+ */
+export function mayOmitRecords(spec: ResolvedSpecification): boolean {
+	return traitsOf(spec).model !== undefined || isMeasuring(spec);
+}
+
+/** Returns a request as a charge of zero, which records that its round had none of this node's records. */
+export function markOmitted(request: ChargeRequest): ChargeRequest {
+	const event = composed();
+	return { ...request, event, extraDelta: 0, ...(request.stated && { stated: event }) };
+}
+
+/** With correlated noise, most rounds are free although they have records. Their event is repeated zero times. */
+function isOmitted({ event }: Pick<ChargeRequest, "event">): boolean {
+	return event.kind === "composed" && event.events.length === 0;
+}
+
+export function refuseBeyondLimit(spec: ResolvedSpecification, round: number): AlthingError {
+	const remedy = mayOmitRecords(spec)
+		? "If the job is waiting for this node, resume the job. The node then takes part without using its records."
+		: "Submit the job again.";
+	return new AlthingError(
+		"budget.repeated_round",
+		`Nothing was released for round ${round + 1}, because it would exceed the job's epsilon. This node had to draw new noise after a restart or a lost round, and its earlier noise stays charged. ${remedy}`,
+	);
 }
 
 /** Returns the notice for a job in which this node has left its records out of a round. */
@@ -18,8 +58,7 @@ export function describeOmittedRounds(
 	{ jobId, spec }: { readonly jobId: string; readonly spec: ResolvedSpecification },
 	ledger: BudgetLedger,
 ): string | undefined {
-	if (!hasHardLimit(spec)) return undefined;
-	const omitted = new Set(ledger.jobs.listCharges(jobId).flatMap((one) => (isFree(one) ? one.round : [])));
+	const omitted = new Set(ledger.jobs.listCharges(jobId).flatMap((one) => (isOmitted(one) ? one.round : [])));
 	if (omitted.size === 0) return undefined;
 
 	const { rounds } = traitsOf(spec);

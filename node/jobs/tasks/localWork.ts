@@ -34,6 +34,7 @@ import { isHistogramPasses } from "#src/techniques/trees/job/opaque.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
+import { padScan } from "../../data/paddedScan.ts";
 import { paddedSizes, withPublicSizes } from "../../data/publicSize.ts";
 import { trainerOf } from "../../data/registered.ts";
 import type { Logger } from "../../logging/logger.ts";
@@ -47,7 +48,6 @@ import type { JobPolicy } from "../admission/judgement.ts";
 import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
 import { requireCohortMinimum, requireDatasetMinimum } from "../admission/minimumRecords.ts";
 import { sameRowsCheck } from "../admission/partRules.ts";
-import type { Standing } from "../admission/standing.ts";
 import type { StudyNotes } from "../admission/studyNotes.ts";
 import type { TimeLimits } from "../admission/timeLimits.ts";
 import { JobUses } from "./jobUse.ts";
@@ -71,7 +71,6 @@ export interface LocalWorkOptions extends KeyQuotaOptions, TimeLimits {
 	readonly evaluatedModels: EvaluatedModels;
 	readonly startingModels: Pick<StartingModels, "requirePacked">;
 	readonly budgets: Budgets;
-	readonly approvals?: Pick<Standing, "withinShare">;
 	readonly notes: StudyNotes;
 	readonly siteStates: LocalStates;
 	/** The directory for local results and for the working files of running jobs. */
@@ -340,11 +339,10 @@ export class LocalWork {
 		const { streams } = datasets;
 		const { passes } = plan;
 		const { description } = spec.data;
-		if (isQueryPasses(passes))
-			return {
-				kind: "cells",
-				cells: await streams.sums(datasets.source(dataset, description), passes.query, jobId),
-			};
+		if (isQueryPasses(passes)) {
+			const scan = () => streams.sums(datasets.source(dataset, description), passes.query, jobId);
+			return { kind: "cells", cells: await padScan(dataset, scan) };
+		}
 		if (isTallyPasses(passes)) {
 			const source = datasets.source(dataset, description);
 			const models = await this.#options.evaluatedModels.released(passes.models, source.description);

@@ -17,6 +17,8 @@
  * filters refund nothing. The refunds here rest on secure aggregation, and so on its cryptography and on the
  * bound f. A crash can waste budget, but never lets it be spent twice.
  *
+ * All of a job's charges together stay within its plan (hardLimit.ts).
+ *
  * The rules are in docs/reference/protocol/charging.md, and step 6 of docs/explanation/privacy-theorem.md has
  * the argument.
  */
@@ -29,9 +31,9 @@ import { randomBytes } from "#crypto/primitives/random.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
 import type { JobPlan } from "#src/jobs/jobPlan.ts";
 import { isPrivateWithoutMasks } from "#src/jobs/smallSums.ts";
-import { composed } from "#src/privacy/accounting/events.ts";
+import type { ForeseenTask } from "#src/jobs/sumRounds.ts";
 import { type ChargeRequest, type ChargeView, isFree } from "#src/privacy/budget/charges.ts";
-import { chargesReleased, chargesToRefund, STANDING } from "#src/privacy/budget/settlement.ts";
+import { chargesReleased, chargesToRefund, isStanding, STANDING } from "#src/privacy/budget/settlement.ts";
 import { withUnit } from "#src/privacy/budget/units.ts";
 import { Allowance, samplerSlack } from "#src/privacy/kernel/allowance.ts";
 import { requireCovered, withSlack } from "#src/privacy/kernel/coverage.ts";
@@ -45,8 +47,7 @@ import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { chargedTo } from "../../data/deliveries/selection.ts";
 import { type RegisteredDataset, splitIdOf } from "../../data/registered.ts";
-import type { Standing } from "../admission/standing.ts";
-import { hasHardLimit } from "./hardLimit.ts";
+import { markOmitted, mayOmitRecords, mayShareCharge, refuseBeyondLimit } from "./hardLimit.ts";
 import type { LocalStates, SettledRound } from "./localStates.ts";
 import {
 	type ChargedJob,
@@ -84,7 +85,6 @@ interface HeldContribution extends Omit<Contribution, "output"> {
 interface RoundChargesOptions {
 	readonly self: { readonly peer: PeerId };
 	readonly budgets: Budgets;
-	readonly approvals?: Pick<Standing, "withinShare">;
 	readonly datasets?: Pick<Datasets, "get">;
 	readonly siteStates: LocalStates;
 	/** Returns the registration of the dataset that a job last read. */
@@ -156,51 +156,51 @@ export class RoundCharges {
 
 	/**
 	 * Returns the ID of a charge that this round got before a restart, if that charge can also pay for a new
-	 * vector. This is sound because a round unmasks at most one of the two vectors. It is done only for a job
-	 * with a fixed set or a hard limit, where a second charge could exceed the budget or the job's epsilon, and
-	 * would not always be refunded.
+	 * vector. This is sound because a round unmasks at most one of the two vectors. A second charge would count
+	 * against the job's epsilon, and would not always be refunded.
 	 */
 	#chargedBefore({ jobId, spec }: ChargedJob, round: number): string | undefined {
+		if (!mayShareCharge(spec)) return undefined;
+		// In a secure sum, only this node's own restart qualifies. Peers can also cause a further vector, and that
+		// one needs its own charge.
 		const traits = traitsOf(spec);
-		// If the guarantee does not rely on masks, every vector that was sent counts as revealed. In a sum of
-		// two, for example, the partner needs no unmasking to read it.
-		if (!(traits.fixedSet || hasHardLimit(spec)) || isPrivateWithoutMasks(spec, traits)) return undefined;
-		// Only this node's own restart qualifies. Peers can also cause a further vector, and that one needs its
-		// own charge.
-		if (traits.run !== "alone" && this.#charged.has(`${jobId}/${round}`)) return undefined;
+		if (traits.sums !== "none" && this.#charged.has(`${jobId}/${round}`)) return undefined;
+		const { ledger } = this.#options.budgets;
+		const charges = ledger.chargesOf(jobId, round);
+		if (charges.some(isStanding)) return undefined;
 
 		// A fixed set's records are pinned. Any other job's dataset may have been replaced since the charge.
-		const { ledger } = this.#options.budgets;
 		const canPay = (one: ChargeView) =>
 			traits.fixedSet || (!isFree(one) && ledger.isOfPresentSplit(one.chargeId, spec.data.set));
-		const held = ledger.chargesOf(jobId, round).find((one) => one.state === "held" && canPay(one));
+		const held = charges.find((one) => one.state === "held" && canPay(one));
 		return held?.chargeId.slice(0, held.chargeId.lastIndexOf(`/${held.partition}`));
 	}
 
-	/**
-	 * Whether a round's contribution must consist of noise alone, because the job has a hard limit and repeated
-	 * rounds have used up its epsilon.
-	 */
-	mustOmitRecords(job: ChargedJob, round: number): boolean {
-		if (!hasHardLimit(job.spec)) return false;
-		const release = { round, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
+	/** Whether a round's contribution must consist of noise alone, because repeated rounds have used up the job's epsilon. */
+	mustOmitRecords(job: ChargedJob, task: ForeseenTask): boolean {
+		if (traitsOf(job.spec).promise === undefined || !mayOmitRecords(job.spec)) return false;
+		const { round } = task;
+		const { level = 0, participations = [] } = job.plan.foresee?.(task) ?? {};
+		const newCycles = participations.filter((name) => !this.#paidFor(job).has(name)).length;
+		const release = { round, level, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles };
 		const chargeId = this.#chargedBefore(job, round) ?? `${job.jobId}/${round}/check`;
 		return !this.#fitsPlan(job, listChargeRequests(job, release, chargeId, 0));
 	}
 
 	/** Whether the job's charges so far, together with these requests, stay within the plan's total. */
 	#fitsPlan({ jobId, spec, plan }: ChargedJob, requests: readonly ChargeRequest[]): boolean {
-		const total = withUnit(plan.total, traitsOf(spec).promise);
-		return fitsPlan(total, this.#options.budgets.ledger.jobs.listCharges(jobId), requests);
-	}
+		const { promise } = traitsOf(spec);
+		if (promise === undefined) return true;
 
-	/** @throws AlthingError `budget.repeated_round` */
-	#requireWithinLimit(job: ChargedJob, round: number, requests: readonly ChargeRequest[]): void {
-		if (!hasHardLimit(job.spec) || this.#fitsPlan(job, requests)) return;
-		throw new AlthingError(
-			"budget.repeated_round",
-			`Nothing was released for round ${round + 1}, because repeated rounds have used up the job's epsilon. If the job is waiting for this node, resume the job. The node then takes part without using its records.`,
-		);
+		const { jobs } = this.#options.budgets.ledger;
+		const { filterEpsilon, delta } = promise;
+		const fitsFilter = () =>
+			jobs.spent(spec.data.set, jobId, delta, filterEpsilon, requests).train.epsilon <= filterEpsilon!;
+		const limit = {
+			total: withUnit(plan.total, promise),
+			...(filterEpsilon !== undefined && { fitsFilter }),
+		};
+		return fitsPlan(limit, jobs.listCharges(jobId), requests);
 	}
 
 	/**
@@ -262,11 +262,8 @@ export class RoundCharges {
 		const samplerDistance = chooseSamplerDistance(job, draws);
 		const release = { round, level, samplerDistance, newCycles: pays.length };
 		const planned = listChargeRequests(job, release, chargeId, attempt);
-		// A contribution of noise alone gets a charge of zero, which records that the round had none of this
-		// node's records.
-		const costs = isNoiseAlone(job, draws)
-			? planned.map((one) => ({ ...one, event: composed(), extraDelta: 0 }))
-			: planned;
+		const isOmitted = isNoiseAlone(job, draws);
+		const costs = isOmitted ? planned.map(markOmitted) : planned;
 		const requests = withSlack(costs, draws, setting);
 		// The receipt repeats this check. It is also made before the charge, so that a bug in a technique costs
 		// no budget.
@@ -281,8 +278,8 @@ export class RoundCharges {
 				setting,
 			);
 		requireCountedInFull(requests, draws, setting);
-		// The allowance does not apply to a protocol's joint noise, or to correlated noise, which pays again for
-		// the participations that a restart has lost.
+		// The allowance does not apply to a protocol's joint noise, or to correlated noise, whose cost is not
+		// counted by rounds.
 		if (participations.length === 0 && draws.every(({ kind }) => kind !== "protocol"))
 			await this.#allowanceOf(job)?.spend(round, requests, samplerSlack(draws, setting));
 
@@ -292,14 +289,12 @@ export class RoundCharges {
 		const before = this.#latest.get(jobId);
 		this.#requireNew(job, round, contribution);
 		this.#latest.set(jobId, { round, contribution });
-		const { approvals, budgets } = this.#options;
-		const pay = () =>
-			budgets.charge(charged, () => {
-				// The dataset may have been replaced while the charge was being priced.
-				this.#requireSameSplit(job, round, contribution);
-				this.#requireWithinLimit(job, round, charged);
-			});
-		const receipt = await (approvals?.withinShare(job, charged, pay) ?? pay()).catch((error) => {
+		const requireAllowed = () => {
+			// The dataset may have been replaced, or another contribution charged, while this one was being priced.
+			this.#requireSameSplit(job, round, contribution);
+			if (!this.#fitsPlan(job, charged)) throw refuseBeyondLimit(spec, round);
+		};
+		const receipt = await this.#options.budgets.charge(charged, requireAllowed).catch((error) => {
 			if (before === undefined) this.#latest.delete(jobId);
 			else this.#latest.set(jobId, before);
 			// A vector for this round has already left the node. A job that waits for budget resumes automatically
@@ -315,7 +310,7 @@ export class RoundCharges {
 		const standing = traitsOf(spec).siteState === "standing";
 		if (own !== undefined) await this.#options.siteStates.propose(jobId, round, attempt, own, standing);
 		contribution.pays = pays;
-		for (const name of pays) paid.add(name);
+		if (!isOmitted) for (const name of pays) paid.add(name);
 		return { receipt, setting };
 	}
 

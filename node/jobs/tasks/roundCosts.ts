@@ -8,19 +8,20 @@ import { exactItems } from "#src/jobs/disclosure.ts";
 import type { JobPlan } from "#src/jobs/jobPlan.ts";
 import { knownShares, type Participation } from "#src/jobs/participation.ts";
 import type { SumPlan } from "#src/jobs/sumRounds.ts";
+import { mayRunFastRounds } from "#src/jobs/traits.ts";
 import type { ChargeRequest } from "#src/privacy/budget/charges.ts";
 import { STANDING } from "#src/privacy/budget/settlement.ts";
 import { withUnit } from "#src/privacy/budget/units.ts";
 import { type Draw, type Setting, samplerDistanceOf } from "#src/privacy/kernel/draws.ts";
 import { TABLE_SAMPLER_DISTANCE } from "#src/privacy/slack.ts";
-import { hasHardLimit } from "./hardLimit.ts";
+import { mayOmitRecords } from "./hardLimit.ts";
 
 export interface ChargedJob {
 	readonly jobId: string;
 	readonly spec: ResolvedSpecification;
 	readonly submitter: PeerId;
 	readonly participation: Participation;
-	readonly plan: JobPlan & Pick<SumPlan, "paidParticipations">;
+	readonly plan: JobPlan & Pick<SumPlan, "paidParticipations" | "foresee">;
 	/** The charter's minimum number of records. */
 	readonly minimumRecords: number;
 }
@@ -28,7 +29,7 @@ export interface ChargedJob {
 /** Whether a contribution has none of this node's records, and so costs nothing. */
 export function isNoiseAlone({ spec }: ChargedJob, draws: readonly Draw[]): boolean {
 	const readsNothing = (draw: Draw) => draw.kind === "gaussian" && draw.mechanism.reads.length === 0;
-	return draws.length > 0 && draws.every(readsNothing) && hasHardLimit(spec);
+	return draws.length > 0 && draws.every(readsNothing) && mayOmitRecords(spec);
 }
 
 /**
@@ -36,8 +37,9 @@ export function isNoiseAlone({ spec }: ChargedJob, draws: readonly Draw[]): bool
  * after a restart must cover either, so it takes the bound of all sizes.
  */
 export function chooseSamplerDistance({ spec, participation }: ChargedJob, draws: readonly Draw[]): number {
-	const maySplit = participation.participants > participation.minimumSurvivors;
-	const bound = maySplit && hasHardLimit(spec) ? TABLE_SAMPLER_DISTANCE : 0;
+	const traits = traitsOf(spec);
+	const hasSpare = !traits.fixedSet && participation.participants > participation.minimumSurvivors;
+	const bound = hasSpare && mayRunFastRounds(traits) ? TABLE_SAMPLER_DISTANCE : 0;
 	return Math.max(samplerDistanceOf(draws), bound);
 }
 

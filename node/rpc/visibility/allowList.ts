@@ -309,7 +309,6 @@ export const EVENT_FIELDS: Readonly<Record<string, string>> = {
 	// processorClock.ts keeps the work on a cohort out of `cpuSeconds`.
 	"job.round": `${ROUND} outcome stateHash cpuSeconds rounds ${PROGRESS}`,
 	"job.evaluated": `${ROUND} message`,
-	"job.epsilon_exceeded": "message epsilonSpent",
 	"job.personal": "message",
 	"data.offers": "message peer",
 	"peer.connected": "peer",

@@ -23,7 +23,6 @@ import { buildTargetKeys, type Measuring } from "#src/techniques/queries/followe
 import { multiplierOf } from "#src/techniques/queries/plan.ts";
 import type { RegisteredDataset } from "../../data/datasets.ts";
 import { type Follower, filterOf } from "../../jobs/admission/followUps.ts";
-import { hasHardLimit } from "../../jobs/tasks/hardLimit.ts";
 import type { Cover, JointRun } from "../runs/runs.ts";
 
 /** Returns what the approval of a completed measurement covers. @param dataset with its measured schema */
@@ -95,7 +94,8 @@ export function explainOtherTerms(
 	cover: Cover,
 	measured: DatasetSchema,
 ): string | undefined {
-	const { promise, start, code, selection, cohortSize, sums, personalizes, recorded } = traitsOf(spec);
+	const traits = traitsOf(spec);
+	const { promise, start, code, selection, cohortSize, sums, personalizes, recorded } = traits;
 	if (!isSameValue(spec.data.description, effectiveSchema(measured, buildTargetKeys(cover), "model")))
 		return "it has a different label, different features or a cohort";
 
@@ -107,7 +107,13 @@ export function explainOtherTerms(
 		!promise?.coversOrganization &&
 		rowsPerPerson === cover.rowsPerPerson &&
 		sitesPerPerson === cover.sitesPerPerson;
-	if (promise?.mechanism !== "distributed_gaussian" || !hasUnit || promise.delta > cover.delta)
+	const hasPlainNoise = !traits.hasNoiseHistory && promise?.filterEpsilon === undefined;
+	if (
+		promise?.mechanism !== "distributed_gaussian" ||
+		!hasPlainNoise ||
+		!hasUnit ||
+		promise.delta > cover.delta
+	)
 		return "it has a different mechanism, unit of privacy or delta";
 
 	const statement = disclosureOf(spec);
@@ -119,8 +125,10 @@ export function explainOtherTerms(
 	);
 	const isOfAll = sums === "synchronous" && (selection ?? cohortSize) === undefined && !personalizes;
 	const isAssumed = listAssumptions(statement).every((one) => cover.assumptions.includes(one));
-	if (!isListed || !isOfAll || !isAssumed) return "it reveals or assumes more than the approved statement";
-	return hasHardLimit(spec) ? undefined : "a restart could make it cost more than the approved epsilon";
+	const showsInputs = traits.showsContributions || traits.revealsProjections;
+	if (!isListed || !isOfAll || !isAssumed || showsInputs)
+		return "it reveals or assumes more than the approved statement";
+	return undefined;
 }
 
 function listAssumptions({ items }: Disclosure): string[] {

@@ -1,24 +1,14 @@
-/** The warning for a job that has cost this node more than its stated epsilon. */
+/** The warning for a stored job that cost this node more than its stated epsilon. Releases up to 0.5.0 allowed that. */
 import type { ChargeView } from "./charges.ts";
 import { isStanding } from "./settlement.ts";
 
 /** Allows for the different grids that calibration and reporting use. */
 const TOLERANCE = 1.001;
 
-/**
- * Returns the warning, or undefined if the job is within its epsilon or states none.
- *
- * A recomputed contribution, such as after a restart, is charged again, and the first charge is refunded only
- * with proof. The dataset's budget limits this excess, but the job's epsilon and `policy.maximumEpsilon` do
- * not.
- */
+/** Returns the warning, or undefined if the job is within its epsilon or states none. */
 export function excessNotice(epsilonSpent: number, statedEpsilon: number | undefined): string | undefined {
-	if (statedEpsilon === undefined || !isExcess(epsilonSpent, statedEpsilon)) return undefined;
+	if (statedEpsilon === undefined || epsilonSpent <= statedEpsilon * TOLERANCE) return undefined;
 	return `This job has cost epsilon ${Number(epsilonSpent.toPrecision(4))} at this node, more than the ${statedEpsilon} it states. A contribution was charged again after a restart or a lost round, and nothing proves that the first was never released. Report the higher value; it may exceed policy.maximumEpsilon.`;
-}
-
-export function isExcess(epsilonSpent: number, statedEpsilon: number): boolean {
-	return epsilonSpent > statedEpsilon * TOLERANCE;
 }
 
 /** A cheap precheck: only a job with a held or standing charge can exceed its plan. */

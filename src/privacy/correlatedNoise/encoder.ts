@@ -70,6 +70,16 @@ export function combine(
 	};
 }
 
+/** Returns the name that {@link combine} will give to a round's own participation, or an unused one for a new history. */
+export function foreseeParticipation(
+	strategy: CorrelationStrategy,
+	history: CorrelationHistory | undefined,
+	round: number,
+): string {
+	const isContinued = history !== undefined && history.round < round;
+	return `${isContinued ? history.name : "new"}/${cycleOf(strategy, round)}`;
+}
+
 /**
  * Removes the last round from a history that {@link combine} returned, so that the round can be combined again under the
  * same charge. The caller must release at most one of that round's combinations.

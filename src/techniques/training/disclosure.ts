@@ -14,7 +14,6 @@ import {
 	summedOver,
 } from "../../jobs/commonDisclosures.ts";
 import type { Audience, DisclosedItem, Disclosure } from "../../jobs/disclosure.ts";
-import { ASSUMPTIONS } from "../../jobs/disclosure.ts";
 import type { Feature } from "../../jobs/featureStatus.ts";
 import { reportsLosses, type SelectionChoice } from "../../jobs/keys/selectionChoice.ts";
 import { MAX_RANKED_CLASSES } from "../../learning/measures/quality/qualityTally.ts";
@@ -29,7 +28,7 @@ import { mayNarrow } from "./job/narrowChoice.ts";
 import { clipsExamples, personBounds } from "./job/privacyChoice.ts";
 import { appendsSums, usesAllRecords } from "./job/statisticsChoice.ts";
 import { followsDeclaredSizes } from "./plan/declaredBatch.ts";
-import { validatesInputs, weighsAlike } from "./robustness/robustnessChoice.ts";
+import { weighsAlike } from "./robustness/robustnessChoice.ts";
 
 const NEIGHBORS: Audience = {
 	kind: "role",
@@ -141,7 +140,7 @@ function personalItems(spec: ResolvedJobSpec): DisclosedItem[] {
 export function lossReports(privacy: StatedPrivacy, selection: SelectionChoice | undefined): DisclosedItem[] {
 	if (!reportsLosses(selection)) return [];
 	const what = "your own held-out loss in each round that you contribute to";
-	return [assuming(individual(privacy, "reported_loss", what), ASSUMPTIONS.oneDraw)];
+	return [individual(privacy, "reported_loss", what)];
 }
 
 /** What the test set metrics of a job without noise also reveal (evaluation/uncappedEvaluation.ts). */
@@ -361,14 +360,6 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 	const clips = clipsExamples(privacy);
 	const hasRule = robustness?.mode === "clear" || robustness?.mode === "secret_sharing";
 	return [
-		privacy.mechanism === "distributed_gaussian" &&
-			privacy.correlation !== "none" &&
-			"no restart of your node: its records then take part in a cycle twice, which is charged beyond this epsilon",
-		isTrainer &&
-			privacy.mechanism === "distributed_gaussian" &&
-			privacy.correlation !== "none" &&
-			"no failure of your trainer in mid-round, which is charged beyond this epsilon like a restart",
-		privacy.mechanism === "site_gaussian" && (hasRule || validatesInputs(spec)) && ASSUMPTIONS.oneDraw,
 		isExact &&
 			!hasRule &&
 			training.schedule !== "gossip" &&

@@ -11,12 +11,13 @@ import { recordCap } from "../../jobs/keys/recordCap.ts";
 import type { OwnRecords, Unfit } from "../../jobs/ownRecords.ts";
 import type { Participation } from "../../jobs/participation.ts";
 import { inWords, type LabeledValue, modelSetting } from "../../jobs/results/presentation.ts";
-import type { SumPlan } from "../../jobs/sumRounds.ts";
+import type { ForeseenTask, SumPlan } from "../../jobs/sumRounds.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import type { JobTraits, PrivacyGuarantee } from "../../jobs/traits.ts";
 import { guaranteeOf } from "../../jobs/traits.ts";
 import { parameterCount } from "../../learning/model.ts";
 import type { ChargeView } from "../../privacy/budget/charges.ts";
+import { foreseeParticipation } from "../../privacy/correlatedNoise/encoder.ts";
 import { calibrationRounds } from "./automatic/calibratedNetwork.ts";
 import { trainingDisclosure } from "./disclosure.ts";
 import { isFinalEvaluation, protocolRounds, withFinalEvaluation } from "./evaluation/evaluationBudget.ts";
@@ -235,6 +236,7 @@ export function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: Trai
 			encodeGlobalState(initialState(spec, plan, jobId, seed, start)),
 		charges: (facts) => trainingCharges(spec, plan, who, facts),
 		total: totalCharges(spec, plan),
+		foresee: (task) => foreseeContribution(spec, plan, task),
 		ownSlack: ownSlack(spec, plan, who),
 		footprintBytes: (facts) => trainingFootprint(spec, plan, facts),
 		messageBytes: Math.max(
@@ -244,7 +246,22 @@ export function commonPlan(spec: ResolvedJobSpec, who: Participation, plan: Trai
 		),
 		passes: roundPasses(spec, plan),
 		mechanism: (round, charges) => mechanismOf(spec, plan, round, charges),
-	} satisfies JobPlan & Pick<SumPlan, "initialState">;
+	} satisfies JobPlan & Pick<SumPlan, "initialState" | "foresee">;
+}
+
+function foreseeContribution(
+	spec: ResolvedJobSpec,
+	plan: TrainingPlan,
+	{ round, state, history }: ForeseenTask,
+) {
+	const { rounds } = spec.training;
+	if (round >= rounds) return {};
+	const adapted = plan.allocation === undefined ? {} : decodeGlobalState(state, globalParameterCount(plan));
+	return {
+		level: noiseLevelOf(plan, round, rounds, adapted),
+		participations:
+			plan.correlation === undefined ? [] : [foreseeParticipation(plan.correlation, history, round)],
+	};
 }
 
 /**

@@ -179,11 +179,14 @@ export function trainingWorkerTasks(
 			};
 		},
 
-		trainOwn: (job: Job, { round, state, streamed }: TrainOwnTask): Promise<LocalOutcome<OwnModel>> =>
+		trainOwn: (
+			job: Job,
+			{ round, state, streamed, omitsRecords }: TrainOwnTask,
+		): Promise<LocalOutcome<OwnModel>> =>
 			sites.use(job, open(job), async (site) => {
 				const common = decodeGlobalState(state, job.plan.parameterCount);
 				const train = async ({ siteTrainer }: LocalSite, part: StreamedRound | undefined) => {
-					const noise = new Noise();
+					const noise = new Noise(undefined, { omitsRecords });
 					return { ...(await siteTrainer.ownModel(round, common, part, noise)), noise };
 				};
 				const part = passedFor(job, streamed, "round")?.round;

@@ -37,7 +37,7 @@ export interface Settings {
 	readonly sessionSize: number;
 	/** For each value, the session whose sum it names. */
 	readonly sessions: readonly number[];
-	readonly isFixedSet?: boolean | undefined;
+	readonly sharesCharge?: boolean | undefined;
 	readonly weakened?: string | undefined;
 }
 
@@ -50,9 +50,9 @@ export interface Trace {
 
 /** Returns the input of `readSettings`. */
 export function formatSettings(settings: Settings): string {
-	const { members, tolerated, corrupt, sessionSize, isFixedSet = false, weakened, sessions } = settings;
+	const { members, tolerated, corrupt, sessionSize, sharesCharge = false, weakened, sessions } = settings;
 	const sizes = [members, tolerated, corrupt, sessionSize];
-	return [...sizes, Number(isFixedSet), constant(weakened), sessions.length, ...sessions].join(" ");
+	return [...sizes, Number(sharesCharge), constant(weakened), sessions.length, ...sessions].join(" ");
 }
 
 export function formatStep([action, first = 0, second = 0, third = 0]: Step): string {

@@ -11,16 +11,18 @@ import { type ChargedJob, RoundCharges } from "#node/jobs/tasks/roundCharges.ts"
 import { MachineDriver } from "#node/machineDriver.ts";
 import type { TrainingJobOptions } from "#protocols/training/index.ts";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
-import { gaussian } from "#src/privacy/accounting/events.ts";
+import { gaussian, selfComposed } from "#src/privacy/accounting/events.ts";
 import { parseEntry } from "#src/privacy/budget/records.ts";
 import { sealByProtocol, unseal } from "#src/privacy/kernel/sealing.ts";
 import { spec } from "../../node/jobs/judging.ts";
 import type { Certified, ChargeTask, Deed, Recorded } from "./recorder.ts";
 
-// The model has no hard limit (CHG-13). The charges of a job with one follow the rule of a study after a restart.
-const model = { kind: "compact_convolutional" };
-const TRAINING = spec({ model });
-const IN_A_PAIR = spec({ model, aggregation: { assumedCorrupt: 1, minimumSurvivors: 2 } });
+// With adaptive noise, a restart needs a new charge. The study stands for the jobs that share the held one (CHG-6).
+const TRAINING = spec({
+	privacy: { epsilon: 8, noiseSchedule: "adaptive", noiseRatio: 0.5 },
+	training: { rounds: 8, evaluateEveryRounds: 1 },
+});
+const IN_A_PAIR = spec({ aggregation: { assumedCorrupt: 1, minimumSurvivors: 2 } });
 const STUDY = resolveSpecification(
 	checkAnyJob({
 		name: "study",
@@ -39,7 +41,11 @@ function chargedJob({ jobId, self, electorate, minimumSurvivors, fixedSet }: Tra
 		spec: fixedSet ? STUDY : training,
 		submitter: self.peer,
 		participation: { participants, minimumSurvivors, corruption: electorate.corruption },
-		plan: { charges: () => [{ partition: "train", event: gaussian(6), extraDelta: 0 }] },
+		// The model has one round, so this plan leaves the limit on all rounds (CHG-13) out of reach.
+		plan: {
+			charges: () => [{ partition: "train", event: gaussian(6), extraDelta: 0 }],
+			total: [{ partition: "train", event: selfComposed(gaussian(6), 1000) }],
+		},
 	} as never;
 }
 

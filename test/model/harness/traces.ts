@@ -26,13 +26,13 @@ export async function collectTraces(name: string, recorder: Recorder): Promise<T
 		await nodes.get(one.peer)?.perform(one);
 	}
 
-	const { electorate, fixedSet: isFixedSet } = job.options[0] as TrainingJobOptions;
+	const { electorate, fixedSet } = job.options[0] as TrainingJobOptions;
 	const members = electorate.members.length;
 	const federation = {
 		members,
 		tolerated: electorate.corruption,
 		corrupt: members - honest.length,
-		isFixedSet,
+		sharesCharge: fixedSet,
 	};
 	return [...new Set(events.flatMap(({ round }) => round ?? []))].flatMap((round) =>
 		honest.map((watched) => {

@@ -47,7 +47,7 @@
 
 /* ---- Settings, which are constant in a search or a trace ---- */
 
-hidden byte members, tolerated, corrupt, sessionSize, isFixedSet, weakened, valueCount;
+hidden byte members, tolerated, corrupt, sessionSize, sharesCharge, weakened, valueCount;
 hidden byte sessionOf[VALUES];
 hidden int fastValues, at;
 
@@ -57,7 +57,7 @@ hidden int fastValues, at;
 inline readSettings() {
 	c_code {
 		scanf("%hhu %hhu %hhu %hhu", &members, &tolerated, &corrupt, &sessionSize);
-		scanf("%hhu %hhu %hhu", &isFixedSet, &weakened, &valueCount);
+		scanf("%hhu %hhu %hhu", &sharesCharge, &weakened, &valueCount);
 		if (valueCount > VALUES) Uerror("too many values");
 		for (at = fastValues = 0; at < valueCount; at++) {
 			scanf("%hhu", &sessionOf[at]);
@@ -156,9 +156,9 @@ inline forget(keepsCharge) {
 	setNext(false, 0, 0, 0)
 }
 
-/* With a fixed set, the earlier charge also pays for the next vector. */
+/* In most jobs (CHG-6), the earlier charge also pays for the next vector. */
 #define can_restart(a, b, c) true
-inline restart(a, b, c) { forget(isFixedSet); r.pairKeys = LOST }
+inline restart(a, b, c) { forget(sharesCharge); r.pairKeys = LOST }
 
 /* The round begins again from another result of the previous one: OpenRounds.suspend. */
 #define can_rebuild(a, b, c) (!r.isWriting)

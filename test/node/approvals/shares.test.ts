@@ -18,7 +18,6 @@ async function accepted(keys: Parameters<Member["submit"]>[1]) {
 	const approvals: Standing = {
 		covering: () => ({ id: "a", grantedBy: "ann", share: NO_SHARE }),
 		noteDecision: ({ job }) => shares.set(job!, "open"),
-		withinShare: (_job, _requests, pay) => pay(),
 		unsettled: () => [...shares].flatMap(([job, standing]) => (standing === "open" ? job : [])),
 		settle: async ({ jobId }, hasStarted) => void shares.set(jobId, hasStarted ? "spent" : "returned"),
 		refusalOf: async () => undefined,

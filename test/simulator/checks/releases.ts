@@ -26,10 +26,11 @@ export function listReleases({ traffic, world, run }: Witness): Release[] {
 		if (spec === undefined || epsilon === undefined || delta === undefined) continue;
 
 		const whole = calibrateMu(USED_SHARE * epsilon, delta) ** 2;
-		// Under the hard limit of `althing train`, a repeated round is paid for by a later one of pure noise (CHG-13).
-		const hasHardLimit = !run.history.datasets.some(({ name }) => name === spec.data.set);
+		// In a training or its measurement, a repeated round is paid for by a later one of pure noise (CHG-13).
+		const isOfFile = !run.history.datasets.some(({ name }) => name === spec.data.set);
+		const mayOmitRecords = isOfFile || spec.technique === "federated_learning";
 		for (const [round, sum] of job.rounds)
-			for (const { site, atMs } of listContributions(sum, hasSumsOfTwo(job) && !hasHardLimit)) {
+			for (const { site, atMs } of listContributions(sum, hasSumsOfTwo(job) && !mayOmitRecords)) {
 				const file =
 					world.findFile(site, spec.data.set, job.beganAtMs) ?? world.findFile(site, spec.data.set, atMs);
 				if (file !== undefined)

@@ -172,15 +172,13 @@ describe("a training's statement", () => {
 	it.each([
 		["digits-correlated-noise", "aggregate"],
 		["letter-recognition-utility", "reported_loss"],
-	])("of %s says that a restart takes %s beyond epsilon", (name, id) => {
-		expect(itemOf(job(name), id)?.assumes.join()).toMatch(/no restart.*beyond this epsilon/);
+	])("of %s assumes nothing about restarts for %s", (name, id) => {
+		expect(itemOf(job(name), id)!.assumes.join()).not.toContain("restart");
 	});
 
-	it("with an organization's own noise has no exact item, and says that a restart takes projections beyond epsilon", () => {
+	it("with an organization's own noise has no exact item, and assumes nothing about restarts", () => {
 		expect(exactIds(siteNoise)).toEqual([]);
-		expect(itemOf(siteNoise, "update_projections")?.assumes.join()).toMatch(
-			/no restart.*beyond this epsilon/,
-		);
+		expect(itemOf(siteNoise, "update_projections")!.assumes.join()).not.toContain("restart");
 	});
 
 	it("says what a corrupt coordinator can do to a sum", () => {

@@ -23,6 +23,7 @@ export class GossipWork {
 				const { model, metrics } = await this.#atSite(job, "trainOwn", {
 					round,
 					state,
+					...(this.#site.charges.mustOmitRecords(job, task) && { omitsRecords: true }),
 					...(streamed === undefined ? {} : { streamed }),
 				});
 				this.#site.charges.hold(job, round, { output: model });

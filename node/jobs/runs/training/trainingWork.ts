@@ -185,7 +185,9 @@ export class TrainingWork {
 				fastSet,
 				isNarrow,
 				length,
-				...(this.#site.charges.mustOmitRecords(job, round) && { omitsRecords: true }),
+				...(this.#site.charges.mustOmitRecords(job, { round, state, ...(history && { history }) }) && {
+					omitsRecords: true,
+				}),
 				...(ownsState === undefined ? {} : { ownsState }),
 				...(history === undefined ? {} : { history }),
 				...(unsent === undefined ? {} : { unsent }),
@@ -300,7 +302,7 @@ export class TrainingWork {
 				jobId,
 				cohortSize === undefined ? lastRound : { ...lastRound, attempt: undefined },
 			);
-		return await siteStates.latest(jobId, siteState === "if_certified" ? undefined : previousRound);
+		return await siteStates.latest(jobId, previousRound);
 	}
 
 	/**

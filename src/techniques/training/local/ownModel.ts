@@ -11,6 +11,8 @@ export interface TrainOwnTask {
 	readonly round: number;
 	readonly state: Uint8Array;
 	readonly streamed?: unknown;
+	/** As in `ContributeTask`. */
+	readonly omitsRecords?: boolean;
 }
 
 export interface OwnModel {

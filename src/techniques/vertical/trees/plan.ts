@@ -101,5 +101,5 @@ export function verticalTreesCharges(
 		samplerDistance,
 		epsilon: slackEpsilon(privacy.epsilon),
 	});
-	return PARTITIONS.map((partition) => ({ partition, event, extraDelta }));
+	return PARTITIONS.map((partition) => ({ partition, event, extraDelta, standing: true }));
 }

@@ -49,7 +49,7 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 				.max(100)
 				.default(2)
 				.describe(
-					"The number of extra rounds beyond the six required ones. Each pair of extra rounds gives an absent organization another chance to contribute its trees. The job fails without the label holder's trees and at least one other organization's.",
+					"The number of extra rounds beyond the six required ones. Each gives an absent organization another chance to contribute its trees. The job fails without the label holder's trees and at least one other organization's.",
 				),
 		})
 		.prefault({}),
@@ -100,7 +100,7 @@ export function verticalTreesHash(spec: VerticalTreesJob): Uint8Array {
 	return hashFields("althing/vertical-trees-job/1", encodeCanonical(spec as never));
 }
 
-/** One round draws the noise, the next certifies that round, and the third publishes the result. */
+/** One round draws the noise, the next publishes the result, and the third repeats that if it was lost. */
 export const ROUNDS_TO_PUBLISH = 3;
 
 /** The label holder publishes first, then the others. */

@@ -45,9 +45,9 @@ export const verticalTrees: Technique<VerticalTreesJob, VerticalTreesJob, Vertic
 			// The intersection is revealed exactly.
 			isExact: true,
 			comparesKeys: true,
-			// A draw is kept, and later published, only if its charge has become final.
 			showsContributions: true,
-			siteState: "if_certified",
+			// The epsilon pays for one draw, so that draw is kept even if its round is lost.
+			siteState: "standing",
 			recorded: { privacy, mechanism, model },
 		};
 	},

@@ -69,14 +69,10 @@ export function contribution(
 	return { ...free, ...drawn(organization, records.dataset, labels, words) };
 }
 
-/**
- * Whether this organization may draw its noise in a round. It never draws in consecutive rounds: local state
- * returns only after the next round certifies it, so it would draw twice. It also does not draw if the result
- * would come too late.
- */
+/** Whether a draw in this round can still be published in time. */
 function mayDraw({ spec, submitted: holdsLabels }: Organization, round: number): boolean {
 	const delay = holdsLabels ? round : round - ROUNDS_TO_PUBLISH;
-	return delay % 2 === 0 && delay <= spec.training.spareRounds;
+	return delay <= spec.training.spareRounds;
 }
 
 /**

@@ -6,7 +6,6 @@ import { minParticipantsOf } from "#node/jobs/admission/selection.ts";
 import { countUsuallyNeeded, deriveSumTerms, withSumProtection } from "#node/jobs/admission/sumProtection.ts";
 import { countNeeded } from "#protocols/aggregation/index.ts";
 import { disclosureOf } from "#src/catalog/techniques.ts";
-import { ASSUMPTIONS } from "#src/jobs/disclosure.ts";
 import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import { planJob } from "#test/src/catalog/jobPlan.ts";
 import { charter, judge, keys, spec } from "../judging.ts";
@@ -124,10 +123,10 @@ describe("two members", () => {
 			training: { rounds: 8, evaluateEveryRounds: 1 },
 		});
 		const { items } = disclosureOf(proposed(2, PAIR, adaptive).stated);
-		expect(new Set(items.flatMap(({ assumes }) => assumes))).toEqual(new Set([ASSUMPTIONS.oneDraw]));
+		expect(items.flatMap(({ assumes }) => assumes)).toEqual([]);
 	});
 
-	test("assume nothing about restarts if the epsilon is a hard limit", () => {
+	test("assume nothing about restarts", () => {
 		const job = proposed(2, PAIR).stated;
 		expect(disclosureOf(job).items.flatMap(({ assumes }) => assumes)).toEqual([]);
 	});

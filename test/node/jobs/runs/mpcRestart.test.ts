@@ -20,7 +20,7 @@ const JOB = JSON.stringify({
 	privacy: { mechanism: "distributed_gaussian", epsilon: 2, delta: 1e-6, unit: "person", rowsPerPerson: 2 },
 });
 
-it("draws and charges again only at the node that restarts, and releases one draw", {
+it("draws again only at the node that restarts, and releases one draw for one charge", {
 	tags: ["slow", "extended"],
 }, async () => {
 	const files = new Array(3).fill({ schema, csv });
@@ -45,11 +45,11 @@ it("draws and charges again only at the node that restarts, and releases one dra
 	const { records } = answer as { records: { value: number; standardError: number } };
 	expect(Math.abs(records.value - 600)).toBeLessThan(7 * records.standardError);
 	expect(draws).toHaveBeenCalledTimes(4);
-	// Each draw is charged to the training set and the test set.
+	// The draw is charged to the training set and the test set.
 	expect([0, 1, 2].map((place) => chargesAt(place).map(({ state }) => state))).toEqual([
 		["released", "released"],
 		["released", "released"],
-		["refunded", "refunded", "released", "released"],
+		["released", "released"],
 	]);
 	expect(all.fatal).toEqual([]);
 });

@@ -1,12 +1,15 @@
-/** Attempts that may have been answered stay charged, and a job that they take above its epsilon says so. */
+/** Attempts that may have been answered stay charged, and an earlier version's job that they took above its epsilon says so. */
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Budgets } from "#node/budget/budgets.ts";
 import { PsiKeys } from "#node/jobs/runs/psi/psiKeys.ts";
 import { SharedTrainingWork } from "#node/jobs/runs/training/sharedTrainingWork.ts";
 import { LocalWork } from "#node/jobs/tasks/localWork.ts";
+import { findJobVersion } from "#node/store/auditLog/jobVersion.ts";
 import { datasetSchemaShape } from "#src/data/schema.ts";
 import { gaussian } from "#src/privacy/accounting/events.ts";
 import { ComputingNodes } from "./computingNodes.ts";
+
+vi.mock("#node/store/auditLog/jobVersion.ts", () => ({ findJobVersion: vi.fn(async () => undefined) }));
 
 const FILE = `
 name: common-patients
@@ -48,7 +51,9 @@ it.each([
 	expect(budgets.ledger.chargesOf("job", 0).map(({ state }) => state)).toEqual(["held", "released"]);
 });
 
-it("reports the excess of a PSI job that ends without a result", { timeout: 60_000 }, async () => {
+it("reports the excess of an earlier version's PSI job that ended without a result", {
+	timeout: 60_000,
+}, async () => {
 	const description = datasetSchemaShape.parse({
 		name: "patients",
 		key: "name",
@@ -77,7 +82,10 @@ it("reports the excess of a PSI job that ends without a result", { timeout: 60_0
 	await budgets.charge([{ ...cost, jobId: id, attempt: 0, chargeId: "again" }]);
 	await jobs.abort({ job: id, reason: "asked too often" });
 	await vi.waitUntil(async () => (await jobs.show({ job: id })).state === "aborted");
+	expect((await jobs.show({ job: id })).notices).toBeUndefined();
+
+	vi.mocked(findJobVersion).mockResolvedValue("0.5.0");
 	const { notices, codedNotices } = await jobs.show({ job: id });
 	expect(notices).toEqual([expect.stringContaining("more than the 1 it states")]);
-	expect(codedNotices).toEqual([{ code: "job.epsilon_exceeded", message: notices![0] }]);
+	expect(codedNotices).toContainEqual({ code: "job.epsilon_exceeded", message: notices![0] });
 });

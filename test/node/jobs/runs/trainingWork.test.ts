@@ -89,6 +89,7 @@ function openSite() {
 			refund: async (chargeId: string) => void refunded.push(chargeId),
 			ledger: {
 				history: () => [],
+				jobs: { listCharges: () => [] },
 				chargesOf: (_: string, round: number) =>
 					charged
 						.filter((charge) => charge.round === round)

@@ -2,25 +2,26 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { FastSet } from "#crypto/aggregation/fastSums.ts";
 import { Budgets } from "#node/budget/budgets.ts";
-import { describeOmittedRounds, hasHardLimit } from "#node/jobs/tasks/hardLimit.ts";
+import { describeOmittedRounds } from "#node/jobs/tasks/hardLimit.ts";
 import { RoundCharges } from "#node/jobs/tasks/roundCharges.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
 import { JobCache } from "#src/jobs/jobCache.ts";
+import type { CorrelationHistory } from "#src/privacy/correlatedNoise/encoder.ts";
 import { Noise } from "#src/privacy/kernel/noise.ts";
 import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import { encodeGlobalState, initialState } from "#src/techniques/training/release/globalState.ts";
 import { training } from "#src/techniques/training/technique.ts";
 import { trainingWorkerTasks } from "#src/techniques/training/workerTasks.ts";
-import { planJob, tableOf } from "#test/src/jobs/kernel/site.ts";
-import { spec as digitsJob } from "../judging.ts";
+import { type JobKeys, planJob, tableOf } from "#test/src/jobs/kernel/site.ts";
 
 const ROUNDS = 4;
 const EVALUATION = ROUNDS;
 const OF_TWO = { assumedCorrupt: 1, minimumSurvivors: 2 } as const;
 
 /** A node with a real worker task and a ledger that a restart rebuilds from its journal. */
-async function openNode(members: 2 | 3 | 4, privacy = {}) {
-	const base = planJob({ privacy, training: { rounds: ROUNDS, finalEvaluationShare: 1 } });
+async function openNode(members: 2 | 3 | 4, privacy = {}, keys: JobKeys = {}) {
+	const schedule = { rounds: ROUNDS, finalEvaluationShare: 1, ...keys.training };
+	const base = planJob({ ...keys, privacy, training: schedule });
 	const isPair = members === 2;
 	const spec = { ...base.spec, aggregation: { ...base.spec.aggregation, ...(isPair && OF_TWO) } };
 	const participation = {
@@ -34,7 +35,9 @@ async function openNode(members: 2 | 3 | 4, privacy = {}) {
 
 	const records: Uint8Array[] = [];
 	const journal = { append: async (_: string, body: Uint8Array) => records.push(body) };
+	let history: CorrelationHistory | undefined;
 	function start() {
+		history = undefined;
 		const budgets = new Budgets({ journal, records: [...records], defaults: { epsilon: 20, delta: 1e-5 } });
 		return { budgets, charges: new RoundCharges({ self: { peer: "us" }, budgets, siteStates: {} as never }) };
 	}
@@ -43,7 +46,7 @@ async function openNode(members: 2 | 3 | 4, privacy = {}) {
 
 	const cache = new JobCache(2 ** 24);
 	onTestFinished(() => cache.forget("job"));
-	const rowsEach = "unit" in privacy ? 2 : 1;
+	const rowsEach = "rowsPerPerson" in privacy ? 2 : 1;
 	const local = {
 		...{ jobId: "job", spec, plan: planned, planHash: "", description: spec.data.description },
 		...{ submitted: true, splitKey: new Uint8Array(32), threads: 1 },
@@ -51,11 +54,12 @@ async function openNode(members: 2 | 3 | 4, privacy = {}) {
 	};
 	async function compute(
 		round: number,
-		omitsRecords = running.charges.mustOmitRecords(job, round),
+		omitsRecords = running.charges.mustOmitRecords(job, { round, state, ...(history && { history }) }),
 		fastSet?: FastSet,
 	) {
-		const task = { round, state, omitsRecords, fastSet };
+		const task = { round, state, omitsRecords, fastSet, ...(history && { history }) };
 		const { result } = await trainingWorkerTasks(cache).contribute(local, task);
+		history = result.history;
 		running.charges.hold(job, round, result);
 		return async () => {
 			await running.charges.release(job, round, 0, result.output);
@@ -167,6 +171,61 @@ describe("a sum of two, whose every vector counts", () => {
 	});
 });
 
+const CORRELATED = { samplingRate: undefined, minimumSeparation: 2 };
+const LOCAL_STEPS = { algorithm: "fedavg" };
+const OTHER_TRAININGS: [name: string, privacy: object, keys?: JobKeys][] = [
+	["each organization's own noise", { mechanism: "site_gaussian" }],
+	["tree noise", { ...CORRELATED, correlation: "tree" }],
+	["banded noise", { ...CORRELATED, correlation: "banded" }],
+	["rising noise", { noiseSchedule: "linear", noiseRatio: 2 }],
+	["falling noise", { noiseSchedule: "linear", noiseRatio: 0.5 }],
+	[
+		"adaptive noise",
+		{ noiseSchedule: "adaptive", noiseRatio: 0.5 },
+		{ training: { finalEvaluationShare: 0.5, evaluateEveryRounds: 1 } },
+	],
+	[
+		"privacy for the organization",
+		{ unit: "client", samplingRate: undefined },
+		{ training: { ...LOCAL_STEPS, expectedBatch: undefined } },
+	],
+	["reported losses", {}, { selection: { strategy: "utility", size: 3 } }],
+	[
+		"plaintext updates",
+		{ mechanism: "site_gaussian" },
+		{ robustness: { mode: "plaintext", rule: "coordinate_median", attackers: 1 } },
+	],
+];
+
+describe.each(OTHER_TRAININGS)("a training with %s", (_, privacy, keys) => {
+	// Spec: CHG-13
+	it("uses its records in every round if nothing is repeated", async () => {
+		const node = await openNode(4, privacy, keys);
+		expect(await node.send(0, 1, 2, 3, EVALUATION)).toEqual(Array(5).fill("records"));
+		expect(node.notice()).toBeUndefined();
+	});
+
+	// Spec: CHG-13
+	it("stays within its epsilon if the node restarts in every round", async () => {
+		const node = await openNode(4, privacy, keys);
+		const sent = await node.send(
+			...[0, 1, 2, 3, EVALUATION].flatMap((round) => [round, "restart" as const, round]),
+		);
+		expect(await node.spent()).toBeLessThanOrEqual(1.001);
+		expect(node.notice() !== undefined).toBe(sent.includes("noise"));
+	});
+});
+
+// Spec: CHG-13
+it("gives up the last cycle of correlated noise after a restart has paid for another twice", async () => {
+	const node = await openNode(3, { ...CORRELATED, correlation: "tree" });
+	const sent = await node.send(0, "restart", 1, 2, 3, EVALUATION);
+
+	expect(sent).toEqual(["records", "records", "noise", "noise", "records"]);
+	await expectWholeEpsilon(node);
+	expect(node.notice()).toContain("for 2 of the 4 rounds.");
+});
+
 it("draws the whole noise and nothing of the sum when records are omitted", () => {
 	const mechanism = { name: "sum", reads: ["train" as const], sigma: 100, sensitivity: 1 };
 	const noise = new Noise(undefined, { omitsRecords: true });
@@ -184,13 +243,4 @@ it("draws the whole noise and nothing of the sum when records are omitted", () =
 		expect(deviation).toBeLessThan(110);
 	}
 	expect(noise.draws).toMatchObject([{ mechanism: { reads: [], sigma: 100 }, runs: 3 }]);
-});
-
-it("has no hard limit where a round depends on the noise of earlier ones", () => {
-	expect(hasHardLimit(digitsJob())).toBe(true);
-	expect(
-		hasHardLimit(
-			digitsJob({ privacy: { correlation: "tree", minimumSeparation: 5, samplingRate: undefined } }),
-		),
-	).toBe(false);
 });

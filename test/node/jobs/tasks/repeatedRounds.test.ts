@@ -1,5 +1,7 @@
 /** A node pays for every vector that leaves it, whatever the protocol has been made to believe. */
+import { readFile } from "node:fs/promises";
 import { describe, expect, test } from "vitest";
+import { parse } from "yaml";
 import { AlthingError } from "#crypto/error.ts";
 import { Budgets } from "#node/budget/budgets.ts";
 import { settlementOf } from "#node/jobs/runs/settlement.ts";
@@ -22,13 +24,14 @@ function study(aggregation = {}) {
 	return resolveSpecification(checkAnyJob(job));
 }
 
-async function node(spec: Specification) {
+/** @param rounds how many contributions the plan pays for */
+async function node(spec: Specification, rounds = 5, standing = false) {
 	const journal = { append: async () => 0 };
 	const budgets = new Budgets({ journal, records: [], defaults: { epsilon: 100, delta: 1e-5 } });
 	await budgets.openAccount(spec.data.set);
 	const plan = {
-		charges: () => [{ partition: "train", event: gaussian(6), extraDelta: 0 }],
-		total: [{ partition: "train", event: selfComposed(gaussian(6), 5) }],
+		charges: () => [{ partition: "train", event: gaussian(6), extraDelta: 0, standing }],
+		total: [{ partition: "train", event: selfComposed(gaussian(6), rounds) }],
 	};
 	const participation = { participants: 3, minimumSurvivors: 3, corruption: 1 };
 	const job = { jobId: "job", spec, submitter: "us", participation, plan } as never;
@@ -44,6 +47,7 @@ async function node(spec: Specification) {
 			charges.hold(job, round, { output });
 			await charges.release(job, round, attempt, output);
 		},
+		chargeStage: () => charges.chargeStage(job, 0),
 		/** Reports a sum of the others in attempt 1. */
 		settle(isVerified: boolean) {
 			const content = { round: 0, outcome: "released" as const, attempt: 1, survivors: [] };
@@ -89,6 +93,38 @@ test("a study's charge pays for a second vector only after the node's own restar
 	expect(own.states()).toHaveLength(1);
 	await own.contribute(0, 2);
 	expect(own.states()).toHaveLength(2);
+});
+
+describe("a job whose plan pays for one contribution", () => {
+	const REFUSED = { code: "budget.repeated_round", message: expect.stringContaining("Submit the job again") };
+	const readJob = async (name: string) =>
+		resolveSpecification(checkAnyJob(parse(await readFile(`configs/jobs/${name}.yaml`, "utf8"))));
+
+	// Spec: CHG-13
+	test("stops after a restart if its first vector counts as revealed", async () => {
+		const own = await node(study(OF_TWO), 1);
+		await own.contribute(0);
+		own.restart();
+		await expect(own.contribute(0, 1)).rejects.toMatchObject(REFUSED);
+		expect(own.states()).toEqual(["held"]);
+	});
+
+	// Spec: CHG-6, CHG-13
+	test("continues under one charge in MPC, which opens one attempt", async () => {
+		const own = await node(await readJob("mpc-mean"), 1);
+		const attempts = [await own.chargeStage(), await own.chargeStage()];
+		own.restart();
+		expect([...attempts, await own.chargeStage()]).toEqual([0, 1, 2]);
+		expect(own.states()).toEqual(["held"]);
+	});
+
+	// Spec: CHG-13
+	test.each([0, 1])("refuses a second standing charge in round %i", async (round) => {
+		const own = await node(study(), 1, true);
+		await own.contribute(0);
+		own.restart();
+		await expect(own.contribute(round, 1)).rejects.toMatchObject(REFUSED);
+	});
 });
 
 // Spec: CHG-5

@@ -173,7 +173,9 @@ describe("an approval with a file", () => {
 	it("does not cover correlated noise, which a restart charges again", async () => {
 		const { samplingRate: _, ...privacy } = { ...planned.privacy, correlation: "tree", minimumSeparation: 5 };
 		const job = { ...planned, model: { kind: "softmax_regression" }, training: { rounds: 10 }, privacy };
-		expect(await (await member()).answer(job)).toMatch(/a restart could|more than the approved statement/);
+		expect(await (await member()).answer(job)).toMatch(
+			/a different mechanism|more than the approved statement/,
+		);
 	});
 
 	it("covers trees", async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { DIGEST, evaluate, trainTrees } from "#bench/trees/verticalTreesRounds.ts";
 import { dealtTable } from "#bench/trees/verticalTreesTables.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { RandomWords } from "#src/privacy/samplers/randomWords.ts";
 import { alignmentVector } from "#src/techniques/vertical/alignment.ts";
 import { initialState, nextState, publicationsIn } from "#src/techniques/vertical/trees/globalState.ts";
@@ -15,6 +16,7 @@ import {
 	unframed,
 } from "#src/techniques/vertical/trees/publication.ts";
 import { unfitForTrees } from "#src/techniques/vertical/trees/unfit.ts";
+import { contribution } from "#src/techniques/vertical/trees/workerTasks.ts";
 import { seededWordsForTests } from "#test/src/privacy/seededWordsForTests.ts";
 import { treesJob, WHO } from "./job.ts";
 
@@ -23,7 +25,7 @@ const organizations = await dealtTable("within", 3000, new RandomWords(seededWor
 const train = (isLost?: (round: number, organization: number) => boolean) =>
 	trainTrees(spec, organizations, seededWordsForTests(2), isLost);
 const { model, rounds } = train();
-const first = decodePublication(spec, unframed(rounds[2]![0]!.publicPart!));
+const first = decodePublication(spec, unframed(rounds[1]![0]!.publicPart!));
 const wide = {
 	...first.description,
 	features: { count: 1e9, bounds: [0, 1] as [number, number], scale: "unit" as const },
@@ -40,8 +42,8 @@ describe("the rounds of vertical trees", () => {
 		const shown = rounds.map((made) =>
 			made.map(({ publicPart }) => Number(publicPart!.some(Boolean))).join(""),
 		);
-		expect(charged).toEqual(["200", "000", "000", "011", "000", "000", "000", "000"]);
-		expect(shown).toEqual(["000", "000", "100", "000", "000", "011", "000", "000"]);
+		expect(charged).toEqual(["200", "000", "011", "000", "000", "000", "000", "000"]);
+		expect(shown).toEqual(["000", "100", "000", "011", "000", "000", "000", "000"]);
 	});
 
 	it("show labels only randomized, and keep them out of the model", () => {
@@ -51,15 +53,27 @@ describe("the rounds of vertical trees", () => {
 	});
 
 	it("repeat the same bytes after a lost contribution", () => {
-		const again = train((round, organization) => round === 2 && organization === 0);
-		expect(Buffer.compare(again.rounds[3]![0]!.publicPart!, again.rounds[2]![0]!.publicPart!)).toBe(0);
+		const again = train((round, organization) => round === 1 && organization === 0);
+		expect(Buffer.compare(again.rounds[2]![0]!.publicPart!, again.rounds[1]![0]!.publicPart!)).toBe(0);
+		expect(again.model).toEqual(model);
+	});
+
+	it("keep the draw of a lost round, because the epsilon pays for only one", () => {
+		const again = train((round, organization) => round === 0 && organization === 0);
+		expect(again.rounds.map(([own]) => own!.level).join("")).toBe("20000000");
 		expect(again.model).toEqual(model);
 	});
 
 	it("go on without an absent organization, which pays nothing when it returns too late", () => {
-		const without = train((round, organization) => organization === 2 && round < 7);
+		const without = train((_, organization) => organization === 2);
 		expect(without.model).toMatchObject({ absent: 1, parts: { length: 2 } });
-		expect(without.rounds[7]![2]!.level).toBe(0);
+
+		const { description, dataset } = organizations[2]!;
+		const records = { kind: "whole", dataset, digest: DIGEST } as const;
+		const late = { spec, plan: planVerticalTrees(spec, WHO), description, records, submitted: false };
+		const state = encodeCanonical([unframed(rounds[1]![0]!.publicPart!)]);
+		const levels = [5, 7].map((round) => contribution(late, { round, state }, seededWordsForTests(3)).level);
+		expect(levels).toEqual([1, 0]);
 	});
 
 	it("fail without the label holder", () => {
