@@ -130,7 +130,7 @@ it.concurrent("trains on DICOM files in the parts of a split, by patient", TEST,
 it("trains at three organizations, whose dataset still serves other techniques", TEST, async () => {
 	await fleet.found();
 	const files = await Promise.all([1, 2, 3].map((site) => writeNotes(`site-${site}.csv`, 10_000 * site)));
-	const drafting = ["--label", "urgent", "--text", "note", "--encoder", at("words")];
+	const drafting = ["--no-person", "--label", "urgent", "--text", "note", "--encoder", at("words")];
 	const { description } = await althing(0, "data", "describe", files[0]!, ...drafting);
 	const completed = description
 		.replace("classes: FILL", "classes: [no, yes]")

@@ -45,7 +45,12 @@ beforeAll(async () => {
 		() => [],
 		streaming,
 	);
-	await datasets.add({ name: "rows", path, description: { name: "t", label, features, ignore: ["id"] } });
+	await datasets.add({
+		name: "rows",
+		path,
+		person: false,
+		description: { name: "t", label, features, ignore: ["id"] },
+	});
 	const unlabeled = { name: "t", features, person: "id", ignore: ["y"] };
 	await datasets.add({ name: "persons", path, description: unlabeled });
 }, 60_000);

@@ -188,8 +188,18 @@ it("holds small files in memory, whatever they are packed into, and reads large 
 it("trains on a dataset with a key as on one that ignores that column", { tags: "slow" }, async () => {
 	const rows = ROWS.map((row, i) => [...row, `P${i % 50}`]);
 	const path = await file("keyed.csv", rows, ["weight", "age", "ill", "patient"]);
-	await datasets.add({ name: "ignored", path, description: { ...description, ignore: ["patient"] } });
-	const added = await datasets.add({ name: "keyed", path, description: { ...description, key: "patient" } });
+	await datasets.add({
+		name: "ignored",
+		path,
+		person: false,
+		description: { ...description, ignore: ["patient"] },
+	});
+	const added = await datasets.add({
+		name: "keyed",
+		path,
+		person: false,
+		description: { ...description, key: "patient" },
+	});
 	const parts = await datasets.parts("keyed");
 	expect(parts.train.columns).toEqual(["weight", "age"]);
 	expect([parts.train.rows + parts.heldOut.rows, parts.heldOut.rows]).toEqual([60, added.heldOutRows]);

@@ -18,7 +18,7 @@ const weightsKey = text.describe(
 const errorsKey = z
 	.enum(["model", "robust"])
 	.describe(
-		"The standard errors: from the `model`, or `robust` (HC0), which are clustered by person if the schema names one. They have no small-sample factor, as with `use_correction=False` in statsmodels or `cadjust = FALSE` in R. The default is `robust` with persons or propensity weights, and otherwise `model`.",
+		"The standard errors: from the `model`, or `robust` (HC0), which are clustered by person if the schema names one. They have no small-sample factor, as with `use_correction=False` in statsmodels or `cadjust = FALSE` in R. The default is `robust` if a person has several records or there are propensity weights, and otherwise `model`.",
 	);
 
 export const ridgeKey = z
