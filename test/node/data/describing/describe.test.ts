@@ -203,7 +203,7 @@ describe("althing data describe", () => {
 			["ward", "category", false],
 		]);
 		expect(ignore).toEqual(["contact"]);
-		expect((await describeFile(path, { ...flags, label: undefined }, quiet)).open).toEqual([
+		expect((await describeFile(path, { ...flags, person: false, label: undefined }, quiet)).open).toEqual([
 			"features.columns.procedure.values",
 		]);
 	});
