@@ -74,6 +74,7 @@ export const LONG_TESTS = [
 	"src/techniques/queries/{answer,persons}",
 	"src/techniques/study/{rareLevels,sums}",
 	"src/techniques/study/cohort/cohort",
+	"src/techniques/study/gate/plantedPatient",
 	"src/techniques/study/models/predictions",
 	"src/techniques/study/privateRegression/{bounds,fits}",
 	"src/techniques/study/privateSurvival/privateKaplanMeier",

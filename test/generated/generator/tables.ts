@@ -11,6 +11,8 @@ export interface Table {
 	readonly hasPersons: boolean;
 	/** `gaps` has missing and unlisted values, and `extreme` has numbers at and beyond their bounds. */
 	readonly cells: "clean" | "gaps" | "constant" | "extreme";
+	/** Cells that replace those of the second organization's first row. */
+	readonly planted?: Readonly<Record<string, string>>;
 	/** Whether the organizations hold different columns of the same patients. */
 	readonly isVertical?: boolean;
 	/** Whether daemons read it in passes instead of loading it. */
@@ -54,8 +56,12 @@ export function drawTable(dice: Dice): Table {
 	};
 }
 
-export function nameOf({ units, label, hasPersons, cells, isVertical, isStreamed }: Table): string {
-	const shape = [hasPersons ? "persons" : "records", isVertical ? "columns" : "rows"];
+export function nameOf({ units, label, hasPersons, cells, isVertical, isStreamed, planted }: Table): string {
+	const shape = [
+		...(planted ? ["planted"] : []),
+		hasPersons ? "persons" : "records",
+		isVertical ? "columns" : "rows",
+	];
 	return [cells, label, units, ...shape, ...(isStreamed ? ["streamed"] : [])].join("-");
 }
 
@@ -98,8 +104,12 @@ export function csvAt(table: Table, site: number): string {
 	const lines = [["id", ...columns.map(({ name }) => name)]];
 	for (let unit = 0; unit < unitsAt(table, site); unit++) {
 		const rows = table.hasPersons ? Math.ceil(1 / (random() + 0.05)) : 1;
+		const planted = site === 1 && unit === 0 ? table.planted : undefined;
 		for (let row = 0; row < rows; row++)
-			lines.push([`p${seed}x${unit}`, ...columns.map((column) => drawCell(column, table, random))]);
+			lines.push([
+				`p${seed}x${unit}`,
+				...columns.map((column) => planted?.[column.name] ?? drawCell(column, table, random)),
+			]);
 	}
 	return `${lines.join("\n")}\n`;
 }

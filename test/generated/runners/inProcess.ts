@@ -34,11 +34,15 @@ export const ONLY_PLANNED = ["evaluations", "setIntersection"];
 const MAX_ROUNDS = 60;
 const JOB_ID = "0f".repeat(32);
 
-/** @throws a finding */
+/**
+ * @param onShown gets the job's details as JSON, its text on the command line, and each report
+ * @throws a finding
+ */
 export async function runInProcess(
 	generated: GeneratedJob,
 	registry: Sites,
 	cheating?: Cheating,
+	onShown?: (text: string) => void,
 ): Promise<Outcome> {
 	const { job, packed } = await attachStoredModel(generated);
 	const sites = await registry.register(job.table, job.members);
@@ -68,7 +72,7 @@ export async function runInProcess(
 		return endWith("failed", error);
 	}
 
-	await showAndReport(planned, answer);
+	for (const text of await showAndReport(planned, answer)) onShown?.(text);
 	return isStudyPasses(planned.plan.passes) ? judgeStudy(answer as StudyAnswer) : { end: "completed" };
 }
 
@@ -135,7 +139,7 @@ async function readPart(
 	};
 }
 
-async function showAndReport({ spec, who, plan }: Planned, stored: object | undefined): Promise<void> {
+async function showAndReport({ spec, who, plan }: Planned, stored: object | undefined): Promise<string[]> {
 	const answer = (stored && techniqueOf(spec).showAnswer?.(spec, stored)) ?? stored;
 	// The RPC server checks a result against this schema.
 	const detail = jobDetail.parse({
@@ -159,11 +163,15 @@ async function showAndReport({ spec, who, plan }: Planned, stored: object | unde
 		disclosure: statementOf(spec),
 		presentation: presentJob(spec, { answer, contributors: who.participants, nameOf: organizationOf }),
 	});
-	requireReadable("The result", jobResultText(detail, { colors: { bold: String } }));
+	const printed = jobResultText(detail, { colors: { bold: String } });
+	requireReadable("The result", printed);
+	const texts = [JSON.stringify(detail), printed];
 
 	const context = { caller: { role: "admin" }, signal: NEVER_ABORTED } as CallContext;
 	for (const format of ["html", "csv"] as const) {
 		const { base64 } = await new JobReports(async () => []).file(detail, format, context);
 		requireReadable(`The ${format} report`, atob(base64));
+		texts.push(atob(base64));
 	}
+	return texts;
 }
