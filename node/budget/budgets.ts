@@ -536,15 +536,9 @@ export class Budgets {
 	 * Returns one job's epsilon, the maximum over both partitions. Delta defaults to the dataset's limit. This
 	 * uses the tight accountant, as calibration did, because the RDP bound can exceed the job's stated epsilon
 	 * by about 10%.
-	 * @param supposed further charges, which are not made
 	 */
-	async spentBy(
-		dataset: string,
-		jobId: string,
-		stated: StatedGuarantee = {},
-		supposed: readonly ChargeRequest[] = [],
-	): Promise<number> {
-		return (await this.spendingOf(dataset, jobId, stated, supposed))?.epsilon ?? 0;
+	async spentBy(dataset: string, jobId: string, stated: StatedGuarantee = {}): Promise<number> {
+		return (await this.spendingOf(dataset, jobId, stated))?.epsilon ?? 0;
 	}
 
 	/**
@@ -555,7 +549,6 @@ export class Budgets {
 		dataset: string,
 		jobId: string,
 		stated: StatedGuarantee = {},
-		supposed: readonly ChargeRequest[] = [],
 		lastRound = Infinity,
 	): Promise<JobSpending | undefined> {
 		const account = this.ledger.account(dataset);
@@ -564,7 +557,7 @@ export class Budgets {
 		// Charges may be made while the accountant runs.
 		const delta = stated.delta ?? account.limits.delta;
 		for (;;) {
-			const queries = this.ledger.jobs.queries(dataset, jobId, delta, stated.epsilon, supposed, lastRound);
+			const queries = this.ledger.jobs.queries(dataset, jobId, delta, stated.epsilon, lastRound);
 			if (queries.length === 0) break;
 			await this.answers(queries, jobId);
 		}
@@ -574,7 +567,7 @@ export class Budgets {
 			jobId,
 			delta,
 			stated.filterEpsilon,
-			supposed,
+			[],
 			lastRound,
 		);
 		const { epsilon, method } = heldOut.epsilon > train.epsilon ? heldOut : train;

@@ -73,7 +73,7 @@ export class RecordKeeping {
 		{ dataset, jobId, round }: Pick<ChargeView, "dataset" | "jobId" | "round">,
 		promise: PrivacyGuarantee | undefined,
 	): Promise<JobSpending | undefined> {
-		return this.#budgets.spendingOf(dataset, jobId, promise, [], round + 1);
+		return this.#budgets.spendingOf(dataset, jobId, promise, round + 1);
 	}
 
 	/** Records a completed round: its participants, its session and its local cost. */

@@ -129,13 +129,7 @@ export class ModelCosts {
 
 		// A checkpoint's metrics were paid for in the round after it.
 		const { promise } = traitsOf(spec);
-		const spent = await this.#options.budgets?.spendingOf(
-			spec.data.set,
-			record.jobId,
-			promise,
-			[],
-			record.round,
-		);
+		const spent = await this.#options.budgets?.spendingOf(spec.data.set, record.jobId, promise, record.round);
 		return { ...source, epsilon: Math.max(source.epsilon, spent?.heldOut ?? 0) };
 	}
 

@@ -34,7 +34,7 @@ export const approvalEntries = {
 	"approval.raised": z
 		.object({ id: label, share })
 		.describe(
-			"A job's share of a standing approval rose to this, before a charge beyond its stated epsilon, or because the study that it is a part of returned its share.",
+			"A job's share of a standing approval rose to this, because the study that it is a part of returned its share. Earlier versions also raised it before a charge beyond the job's epsilon.",
 		),
 	"approval.settled": z
 		.object({ id: label, share, returned: z.boolean() })

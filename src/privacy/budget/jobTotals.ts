@@ -64,10 +64,9 @@ export class JobTotals {
 		jobId: string,
 		delta: number,
 		statedEpsilon?: number,
-		supposed: readonly ChargeRequest[] = [],
 		lastRound = Infinity,
 	): readonly TightQuery[] {
-		const open = queriesOf(this.#spendingOfJob(dataset, jobId, supposed, lastRound), delta).filter(
+		const open = queriesOf(this.#spendingOfJob(dataset, jobId, [], lastRound), delta).filter(
 			(query) => query.delta > 0 && this.#balances.tight.known(query) === undefined,
 		);
 		if (statedEpsilon === undefined) return open;
