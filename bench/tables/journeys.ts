@@ -25,9 +25,12 @@ export interface Journey {
 	readonly signal: AbortSignal;
 }
 
+/** The models that these are compared with treat rows as independent. */
+const BY_ROW = "--no-person";
+
 /** Trains on the whole raw file, without a schema. @returns the job */
 export function trainAlone(journey: Journey, table: TableFiles): Promise<string> {
-	return train(journey, table, [join(table.folder, "train.csv"), ...listTargetFlags(table)]);
+	return train(journey, table, [join(table.folder, "train.csv"), ...listTargetFlags(table), BY_ROW]);
 }
 
 /** The first member proposes a training on its part, and each other one approves it and names its own. @returns the job */
@@ -36,7 +39,7 @@ export async function trainTogether(journey: Journey, table: TableFiles): Promis
 	const name = table.name.toLowerCase().replaceAll("_", "-");
 	const siteFile = (site: number) => join(table.folder, `site-${site + 1}.csv`);
 
-	const proposal = [siteFile(0), ...listTargetFlags(table), "--federation", "--name", name];
+	const proposal = [siteFile(0), ...listTargetFlags(table), "--federation", "--name", name, BY_ROW];
 	const approve = (site: number) =>
 		althing(journey, site, [
 			"job",
@@ -47,6 +50,7 @@ export async function trainTogether(journey: Journey, table: TableFiles): Promis
 			"--wait",
 			"120",
 			"--no-prompt",
+			BY_ROW,
 		]);
 	const [job] = await Promise.all([
 		train(journey, table, proposal),
