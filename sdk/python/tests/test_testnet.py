@@ -8,6 +8,9 @@ from althing_node.testnet import _with_arguments
 class Advice(unittest.TestCase):
     def test_names_arguments_instead_of_flags(self):
         self.assertEqual(_with_arguments("If so, pass --person member."), 'If so, pass person="member".')
+        both = "Pass --person id. To protect single rows, pass --no-person. In a schema, write `person: id`."
+        restated = 'Pass person="id". To protect single rows, pass person=False. In a schema, write `person: id`.'
+        self.assertEqual(_with_arguments(both), restated)
         self.assertEqual(_with_arguments("Pass --person 'Ann'\\''s id'."), 'Pass person="Ann\'s id".')
         self.assertEqual(_with_arguments("Then pass --site-column."), "Then pass `site_column`.")
 

@@ -18,6 +18,10 @@ test_that("texts that a file would take for missing are declared, and empty ones
 })
 
 test_that("advice names arguments instead of flags", {
+  expect_identical(
+    with_arguments("Pass --person id. To protect single rows, pass --no-person. Or edit the schema."),
+    "Pass person = \"id\". To protect single rows, pass person = FALSE. Or edit the schema."
+  )
   expect_identical(with_arguments("If so, pass --person member."), "If so, pass person = \"member\".")
   expect_identical(with_arguments("For the real split, pass --site-column."), "For the real split, pass `site_column`.")
   expect_match(with_arguments("State it with --date-format."), "as.Date")
