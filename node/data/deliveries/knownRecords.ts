@@ -221,7 +221,9 @@ export function requireOneRowEach(
 	{ dataset, kept, related, isVouched }: Compared,
 ): void {
 	if (dataset.description.person !== undefined || dataset.isPerRow || isVouched) return;
-	const returning = kept.map((one) => sharedIdOf(one, related)).find(Boolean);
+	// Copied rows also share their ids, and have a warning of their own.
+	const unrepeated = kept.filter((one) => equalRowsOf(one, related) === 0);
+	const returning = unrepeated.map((one) => sharedIdOf(one, related)).find(Boolean);
 	const column = returning ?? findRepeatedId(repetitions)?.column;
 	if (column === undefined) return;
 	throw new AlthingError(

@@ -30,7 +30,8 @@ become numbers in the schema's unit, or else in days.}
 
 \item{name}{The dataset's name in jobs, \code{records} by default.}
 
-\item{person}{The column that identifies persons with several rows.}
+\item{person}{The column that identifies persons, or \code{FALSE} to protect single rows. By default, a column named like
+\code{patient_id}.}
 
 \item{ignore}{Columns to leave out.}
 
