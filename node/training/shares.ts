@@ -68,7 +68,7 @@ export function buildCountQuery(schema: DatasetSchema, epsilon: number): JsonObj
 }
 
 /** Returns the condition for the rows with a numeric label or a time. Training leaves the others out. */
-export function selectLabeled({ label, derivation }: DatasetSchema): JsonObject {
+function selectLabeled({ label, derivation }: DatasetSchema): JsonObject {
 	if (derivation === undefined || (label.kind !== "number" && label.kind !== "survival")) return {};
 	return { where: [{ column: label.column, between: [-Number.MAX_VALUE, Number.MAX_VALUE] }] };
 }
