@@ -38,7 +38,9 @@ it.each([
 	{ name: "variance", ...COST },
 	{ name: "correlation", columns: [AGE, COST] },
 	{ name: "linear_regression", target: COST, features: [AGE] },
-])("the program $name shows none of the patient's values", runProgram);
+])("the program $name shows none of the patient's values", async (program) => {
+	await runProgram(program);
+});
 
 it.each([
 	{ name: "histogram", by: AGES },
