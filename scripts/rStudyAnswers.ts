@@ -36,7 +36,7 @@ const exact = [
 	table,
 	cox,
 	{ ...cox, ridge: 1 },
-	{ kind: "kaplan_meier", time: "stratum", event: "case", by: "induced", step: 20 },
+	{ kind: "kaplan_meier", time: "stratum", event: "case", by: "induced", step: 20, revealTimes: true },
 	{ kind: "propensity", name: "ipw", formula: "case ~ parity" },
 	{ ...logistic, name: "rare", formula: "case ~ first" },
 ] as AnalysisSpec[];

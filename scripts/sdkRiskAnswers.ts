@@ -20,6 +20,7 @@ const ANALYSES = [
 	{ kind: "cox", name: "periods", formula: PLAIN, splitAt: [730], splitTerms: ["horTh"] },
 	{
 		kind: "kaplan_meier",
+		revealTimes: true,
 		name: "curves",
 		time: "time",
 		event: "cens",

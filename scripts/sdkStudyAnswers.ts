@@ -26,8 +26,8 @@ const ANALYSES = [
 	{ kind: "glm", name: "size", formula: "tsize ~ tgrade + age" },
 	{ kind: "glm", name: "sizeByAge", formula: "tsize ~ age" },
 	{ kind: "glm", name: "mixed", formula: "cens ~ tgrade + (1 | site)" },
-	{ kind: "kaplan_meier", name: "survival", ...CURVES },
-	{ kind: "cumulative_incidence", name: "incidence", ...CURVES },
+	{ kind: "kaplan_meier", name: "survival", ...CURVES, revealTimes: true },
+	{ kind: "cumulative_incidence", name: "incidence", ...CURVES, revealTimes: true },
 	{ kind: "meta_analysis", name: "pooled", formula: "Surv(time, cens) ~ horTh + age" },
 	{ kind: "validation", name: "validated", formula: "cens ~ pnodes + age" },
 ];
@@ -38,7 +38,7 @@ const WITH_SMALL_CELLS = [
 	...[
 		{ kind: "glm", formula: "tsize ~ age" },
 		{ kind: "cox", formula: "Surv(time, cens) ~ age" },
-		{ kind: "kaplan_meier", ...CURVES },
+		{ kind: "kaplan_meier", ...CURVES, revealTimes: true },
 		{ kind: "table_one", columns: ["tgrade"] },
 		{ kind: "glm", formula: "tsize ~ 1" },
 	].map((analysis) => ({ ...analysis, where: "age >= 30" })),

@@ -69,7 +69,8 @@ async function runStudy(daemons: readonly Daemon[], out: string, signal: AbortSi
 	const { id } = JSON.parse(await enter(lead, "job", "submit", trialFile("job.yaml"), "--json"));
 	const job = id.slice(0, 12);
 	const approve = async () => {
-		for (const daemon of others) {
+		// The curves reveal single times, so the lead's own node asks a person too.
+		for (const daemon of daemons) {
 			await untilJob(daemon, job, "to arrive", () => true, signal);
 			await enter(daemon, "inbox", job);
 			await enter(daemon, "job", "approve", job);

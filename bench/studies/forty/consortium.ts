@@ -88,7 +88,7 @@ async function register(
 	}
 }
 
-/** Rejects each flagged study, because a node holds all later ones once three are undecided. It approves nothing. */
+/** Rejects each flagged study, because a node holds all later ones once three are undecided. It approves only `revealTimes`. */
 async function rejectFlagged(
 	hospitals: readonly Daemon[],
 	holds: Map<string, string>,
@@ -100,9 +100,16 @@ async function rejectFlagged(
 		if (waiting.some(({ trial }) => trial?.state === "running")) continue;
 
 		const flagged = waiting.filter(({ trial }) => trial?.state === "flagged");
-		for (const { spec, trial } of flagged) holds.set(String(spec?.description), trial!.findings.join(" "));
+		const isWanted = (id: string) =>
+			flagged.every(
+				(one) => one.id !== id || one.trial!.findings.every((text) => text.includes("revealTimes")),
+			);
+		for (const { spec, trial } of flagged.filter(({ id }) => !isWanted(id)))
+			holds.set(String(spec?.description), trial!.findings.join(" "));
 		// The first rejection can end the job at the other nodes.
-		await Promise.allSettled(flagged.map(({ client, id }) => client.call("job.reject", { job: id })));
+		await Promise.allSettled(
+			flagged.map(({ client, id }) => client.call(isWanted(id) ? "job.approve" : "job.reject", { job: id })),
+		);
 	}
 }
 

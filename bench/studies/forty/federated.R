@@ -32,7 +32,7 @@ federated <- list(
     compare_table_one(table, c(r[[1]], r[[2]], list(list(table(d$hospital, d$wmonth > 0), r[[3]]))))
   },
   a02 = function(r) {
-    curves <- pneumon$curves(Surv(chldage, hospital) ~ I(wmonth > 0), times = c(3, 6, 12))
+    curves <- pneumon$curves(Surv(chldage, hospital) ~ I(wmonth > 0), times = c(3, 6, 12), reveal_times = TRUE)
     rbind(compare_curves(curves$at_times, r[[1]]$surv, r[[1]]$std.err), compare_p("log-rank", curves$test$pValue, r[[2]]$pvalue))
   },
   a03 = function(r) {
@@ -42,7 +42,7 @@ federated <- list(
   a04 = function(r) {
     fit <- pneumon$cox(
       Surv(chldage, hospital) ~ I(wmonth > 0) + mthage + urban + I(smoke > 0) + factor(race) + nsibs + strata(region),
-      proportional_hazards_test = "km"
+      proportional_hazards_test = "km", reveal_times = TRUE
     )
     rbind(compare_fit(fit, r[[1]]), compare_tests("proportional hazards", fit$proportional_hazards, r[[2]]$table))
   },
@@ -68,7 +68,7 @@ federated <- list(
   a08 = function(r) compare_fit(pneumon$survreg(Surv(chldage, hospital) ~ I(wmonth > 0) + mthage + urban + I(smoke > 0) + factor(race) + nsibs, dist = "weibull"), r),
   a09 = function(r) {
     study <- pneumon$study(
-      list(cumulative_incidence_analysis(Surv(time, event) ~ I(smoke > 0), times = c(2, 4, 6))), where = ~ wmonth > 0, derive = FEEDING
+      list(cumulative_incidence_analysis(Surv(time, event) ~ I(smoke > 0), times = c(2, 4, 6), reveal_times = TRUE)), where = ~ wmonth > 0, derive = FEEDING
     )
     compare_curves(study[[1]]$at_times, r$pstate[, -1], r$std.err[, -1])
   },

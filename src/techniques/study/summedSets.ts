@@ -78,7 +78,7 @@ function levelsOf({ name, levels, values }: Grouping, column: string | undefined
 	}));
 }
 
-/** A curve lists every record up to its horizon, so comparing two horizons adds nothing. */
+/** With `revealTimes`, a curve lists every record up to its horizon, so comparing two horizons adds nothing. */
 export function listCurveSets<Spec extends CurveKeys>(
 	spec: Spec,
 	setting: StudySetting,
@@ -97,13 +97,27 @@ export function listCurveSets<Spec extends CurveKeys>(
 
 	const weights = findColumn(setting, spec.weights ?? "");
 	const by = spec.by === undefined ? undefined : groupsBy(setting, spec.by);
+	const { step, horizon, revealTimes = false } = spec;
+	const [time, whole] = [
+		quantity(spec.time, "time"),
+		quantity(spec.event, "event", [...causes.keys(), causes.length]),
+	];
+	const cutAt = (end: number): Quantity => ({
+		name: nameCutEvent(whole.name, end),
+		groups: whole.groups,
+		cut: { horizon: end, whole },
+		values(table) {
+			const times = time.values(table);
+			return whole.values(table).map((event, row) => (isBeyond(times[row]!, end) ? 0 : event));
+		},
+	});
 	const quantities: Quantity[] = [
-		{ ...quantity(spec.time, "time"), listed: { step: spec.step }, role: "exposure" },
-		{ ...quantity(spec.event, "event", [...causes.keys(), causes.length]), role: "outcome" },
+		{ ...time, listed: { step, isSingle: revealTimes }, role: "exposure" },
+		{ ...(horizon === undefined || revealTimes ? whole : cutAt(horizon)), role: "outcome" },
 		...(weights ? [{ ...quantity(weights.name, "weight"), listed: { step: undefined } }] : []),
 		...[by, ...strata].flatMap(groupsOf),
 	];
-	return [{ columns, quantities, inputs: [by, ...strata].flatMap(listGroupInputs), isCurve: true }];
+	return [{ columns, quantities, inputs: [by, ...strata].flatMap(listGroupInputs), isCurve: revealTimes }];
 }
 
 interface ModelKeys extends Imputing {
@@ -111,6 +125,7 @@ interface ModelKeys extends Imputing {
 	/** A common baseline counts the events in each interval of `step`, or in bins that it narrows down. */
 	readonly baseline?: string | undefined;
 	readonly step?: number | undefined;
+	readonly revealTimes?: boolean | undefined;
 }
 
 export function listModelSets(
@@ -153,7 +168,7 @@ function withGapsFilled(table: StudyTable, columns: readonly string[]): StudyTab
 	return { ...table, values: (name) => filled.get(name) ?? table.values(name) };
 }
 
-export function summedModel(design: Design, { horizon, baseline, step }: ModelKeys): Summed {
+export function summedModel(design: Design, { horizon, baseline, step, revealTimes }: ModelKeys): Summed {
 	const { terms, response, time, start, offset, weights, strata, columns, inputs } = design;
 	const quantity = (name: string, valueAt: (frame: Frame, row: number) => number, groups: number[] = []) => ({
 		name,
@@ -167,7 +182,7 @@ export function summedModel(design: Design, { horizon, baseline, step }: ModelKe
 		},
 	});
 
-	const listed = baseline === "common" ? { step } : undefined;
+	const listed = baseline === "common" || revealTimes ? { step, isSingle: revealTimes } : undefined;
 	const whole = quantity(response.name, ({ y }, row) => y[row]!, response.levels && BOTH);
 	const cutAt = ({ y, time }: Frame, row: number) => (isBeyond(time[row]!, horizon) ? 0 : y[row]!);
 	const outcome =

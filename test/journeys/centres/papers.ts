@@ -21,7 +21,7 @@ export const PAPERS: Record<string, Paper> = parse(
 /** In standard errors. A common baseline is approximate. */
 const TOLERANCE = { equal: 1e-4, close: 0.2 };
 
-/** All other analyses equal R's. docs/reference/study-accuracy.md says why these do not. */
+/** Apart from the curves, all other analyses equal R's. docs/reference/study-accuracy.md says why these do not. */
 const EXCEPTIONS: Record<string, Record<string, string>> = {
 	indo_rct: { random: "refused", effects: "refused" },
 	bmt: { main: "close" },
@@ -30,7 +30,9 @@ const EXCEPTIONS: Record<string, Record<string, string>> = {
 };
 
 export function expectedOutcomes(table: string): string[] {
-	return PAPERS[table]!.analyses.map(({ name }) => EXCEPTIONS[table]?.[name] ?? "equal");
+	return PAPERS[table]!.analyses.map(
+		({ name }) => EXCEPTIONS[table]?.[name] ?? (name === "curves" ? "grouped" : "equal"),
+	);
 }
 
 /** Returns each centre's CSV file. A record without a centre is at none. */
@@ -44,7 +46,15 @@ export function compareWithR(table: string, answer: AnalysisAnswer): string {
 	if ("refused" in answer) return "refused";
 
 	const found = new Map(quantitiesIn(answer));
-	const deviations = (references as unknown as References)[table]![answer.name!]!.map(
+	const expected = (references as unknown as References)[table]![answer.name!]!;
+	if ("curves" in answer) {
+		// Grouped times are within 0.01 from 500 records a group, and a curve may end before a time.
+		const tolerance = Math.max(0.01, ...answer.curves.map(({ records }) => 5 / records!));
+		const far = expected.find(([name, value]) => Math.abs((found.get(name) ?? value) - value) > tolerance);
+		return far ? `${far[0]} is ${found.get(far[0])}` : "grouped";
+	}
+
+	const deviations = expected.map(
 		([name, value, unit]) => [name, Math.abs((found.get(name) ?? Infinity) - value) / unit] as const,
 	);
 	const [name, largest] = deviations.sort(([, a], [, b]) => b - a)[0]!;

@@ -13,7 +13,7 @@ test_that("a study equals glm() on the pooled records", {
   known <- glm(formula, binomial, pooled, epsilon = 1e-14)
   for (method in c(coef, vcov, nobs, AIC)) expect_equal(method(study$odds), method(known), tolerance = 1e-5)
   expect_equal(as.data.frame(study$table_one)$mean[-1], as.vector(tapply(pooled$age, pooled$arm, mean)), tolerance = 1e-6)
-  expect_equal(sum(as.data.frame(study$kaplan_meier)$n.event), sum(pooled$outcome == "died"))
+  expect_equal(study$kaplan_meier$groups$events, sum(pooled$outcome == "died"))
   expect_equal(predict(study$odds, head(pooled), "response"), predict(known, head(pooled), "response"), tolerance = 1e-5)
   expect_identical(rownames(study$curved$proportional_hazards), c(rownames(anova(study$curved)), "GLOBAL"))
   named <- paste0("site()", as.data.frame(node$job$show(job = study$sites$job)$participants)$organization)

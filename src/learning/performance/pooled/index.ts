@@ -72,7 +72,7 @@ function measureTask(census: Census, question: PooledQuestion): PooledSteps<Pool
 	if (question.task === "classification") return measurePooledClassifier(census, question);
 	return question.task === "regression"
 		? measurePooledRegression(census)
-		: measurePooledSurvival(census, question.horizons);
+		: measurePooledSurvival(census, question);
 }
 
 function hasOnlyFiniteNumbers(value: unknown): boolean {

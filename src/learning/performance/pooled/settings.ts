@@ -11,8 +11,12 @@ export type PooledQuestion =
 			readonly ranksOnly?: boolean | undefined;
 	  }
 	| { readonly task: "regression" }
-	/** Each row has a score, and one predicted risk for each of the ascending horizons. */
-	| { readonly task: "survival"; readonly horizons: readonly number[] };
+	/** Each row has a score, and one predicted risk for each of the ascending horizons. Times are grouped unless `revealTimes`. */
+	| {
+			readonly task: "survival";
+			readonly horizons: readonly number[];
+			readonly revealTimes?: boolean | undefined;
+	  };
 
 export interface PooledSettings {
 	readonly question: PooledQuestion;

@@ -14,6 +14,8 @@ export const MAX_SURVEY_SUMS = 9;
 const MAX_EXPONENT = 150;
 /** A probability's distance from 1 is surveyed down to 10^-15. */
 const NINES = 15;
+/** As a share of its lowest value. */
+const MIN_HALVED_WIDTH = 1 / 25;
 const MAX_STEPS = 12;
 /** The steps of a range, its lowest value apart, and the gap up to the next range. */
 const MAX_LINES_PER_RANGE = MAX_STEPS + 3;
@@ -38,6 +40,8 @@ export interface Survey extends Resolution {
 	readonly isProbability: boolean;
 	/** Values that no range may straddle. */
 	readonly limits: readonly number[];
+	/** Whether a range is only cut in two, and only while it is wide, so that no sum closes in on a single value. */
+	readonly halves?: boolean;
 	/** Sums the weight of each bin. */
 	weigh(edges: Edges, step: number): PooledSteps<Float64Array>;
 }
@@ -54,7 +58,7 @@ export function* surveyValues(survey: Survey): PooledSteps<Range[]> {
 		const open = new Set(chooseOpen(ranges, survey));
 		if (open.size === 0) break;
 
-		const edges = sortDistinct([...open].flatMap(divideRange));
+		const edges = sortDistinct([...open].flatMap(survey.halves ? halveRange : divideRange));
 		const parts = listRanges(edges, yield* survey.weigh(edges, step));
 		const wholes = ranges;
 		const countStarted = getBinFinder(Float64Array.from(wholes, ({ low }) => low));
@@ -105,8 +109,14 @@ function listMagnitudes(isProbability: boolean): number[] {
 function chooseOpen(ranges: readonly Range[], survey: Survey): Range[] {
 	const places = placeRanges(ranges, survey);
 	const isOpen = ({ low, high, weight }: Range, at: number) =>
-		weight >= 2 * survey.minWeight && places[at + 1]! - places[at]! > 1 && high > stepAbove(low);
+		weight >= 2 * survey.minWeight &&
+		places[at + 1]! - places[at]! > 1 &&
+		high > stepAbove(survey.halves ? low * (1 + MIN_HALVED_WIDTH) : low);
 	return ranges.filter(isOpen).slice(0, survey.bins);
+}
+
+function halveRange({ low, high }: Range): number[] {
+	return [low, Number((low / 2 + high / 2).toPrecision(3)), high];
 }
 
 /** Returns the edges of a range's parts. Its lowest value is a part of its own, so a round value that many share is found. */

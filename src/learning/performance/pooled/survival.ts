@@ -23,6 +23,7 @@ import {
 } from "./outputPlan.ts";
 import { createRanker } from "./ranks.ts";
 import type { GuardedPerformance, PooledPerformance } from "./result.ts";
+import type { PooledQuestion } from "./settings.ts";
 import { type PooledSteps, sumTogether, type View } from "./sums.ts";
 import { boundSurveyLength, surveyValues } from "./survey.ts";
 import { listTenths } from "./usualCuts.ts";
@@ -60,12 +61,12 @@ export function boundSurvivalSums({ length: horizons }: readonly number[], parts
 
 export function* measurePooledSurvival(
 	census: Census,
-	horizons: readonly number[],
+	{ horizons, revealTimes }: Extract<PooledQuestion, { task: "survival" }>,
 ): PooledSteps<PooledPerformance> {
 	const shown = yield* chooseHorizons(census, horizons);
 	const shownTimes = shown.all.indices.map((index) => horizons[index]!);
 	const [times, scores, risks] = yield* sumTogether([
-		chooseTimeBins(census),
+		chooseTimeBins(census, shownTimes, !revealTimes && census.smallestBin > 1),
 		planScore(census),
 		sumTogether(shown.all.indices.map((index, at) => planRisk(census, index, shownTimes.slice(0, at + 1)))),
 	]);
@@ -93,15 +94,22 @@ export function* measurePooledSurvival(
 	return yield* measureSets(census, measure, 1);
 }
 
-/** The bins are narrow where events are dense, and also where rows are censored. They may hold a single row. */
-function* chooseTimeBins({ all }: Census): PooledSteps<Edges> {
-	const eventWeight = Math.ceil(all.records / Math.max(1, all.outcomes[1]!));
+/** The bins are narrow where events are dense, and also where rows are censored. Unless `isGrouped`, they may hold a single row. */
+function* chooseTimeBins(
+	{ all, smallestBin }: Census,
+	horizons: readonly number[],
+	isGrouped: boolean,
+): PooledSteps<Edges> {
+	const eventWeight = isGrouped ? 1 : Math.ceil(all.records / Math.max(1, all.outcomes[1]!));
+	const minRows = isGrouped ? smallestBin * Math.ceil(all.records / all.units) : 0;
 	// A range is divided only if it holds at least two rows.
-	const resolution = { bins: TIME_BINS, minWeight: (eventWeight + 1) / 2, stretchesTails: false };
+	const resolution = { bins: TIME_BINS, minWeight: minRows || (eventWeight + 1) / 2, stretchesTails: false };
+	const limits = isGrouped ? horizons : [];
 	const ranges = yield* surveyValues({
 		...resolution,
 		isProbability: false,
-		limits: [],
+		limits,
+		halves: isGrouped,
 		weigh: (edges, step) =>
 			sumCounts(`time ${step}`, edges.length + 1, all.records * eventWeight, ({ times, outcomes }) => {
 				const [weights, findBin] = [new Float64Array(edges.length + 1), getBinFinder(edges)];
@@ -110,7 +118,7 @@ function* chooseTimeBins({ all }: Census): PooledSteps<Edges> {
 				return weights;
 			}),
 	});
-	return chooseBins(ranges, { ...resolution, minWeight: 0 });
+	return chooseBins(ranges, { ...resolution, minWeight: minRows }, limits);
 }
 
 function* planScore(

@@ -35,6 +35,11 @@ export interface CurveAnalysis extends Counted {
 	readonly by?: string;
 	/** The width of the grid's intervals, in the unit of `time`. */
 	readonly step: number;
+	/**
+	 * Present in an exact study without `revealTimes`. A point then counts the steps that end since the previous point, and
+	 * `atRisk` is the number before them. A curve may end before its last records leave, and always has `atTimes`.
+	 */
+	readonly isGrouped?: true;
 	/** Present if the job chose it. Otherwise the intervals of an exact study are on the log-log scale. */
 	readonly intervalScale?: "log-log" | "log";
 }

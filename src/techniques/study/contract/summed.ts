@@ -18,8 +18,13 @@ export interface Quantity {
 	readonly role?: "outcome" | "time" | "exposure" | "strata" | undefined;
 	/** The values that mark a group of rows: none for a number, 1 for one of several levels, and otherwise 0 and 1. */
 	readonly groups: readonly number[];
-	/** Present if the sums list it, rounded up to `step`, with each row's event. That is the set's second quantity. */
-	readonly listed?: { readonly step: number | undefined } | undefined;
+	/**
+	 * Present if the sums count the rows by it, rounded up to `step`, and by their event. That is the set's second
+	 * quantity. They group the times unless `isSingle`.
+	 */
+	readonly listed?:
+		| { readonly step: number | undefined; readonly isSingle?: boolean | undefined }
+		| undefined;
 	/** Present if it is an event up to a horizon. The set's first quantity is then the time. */
 	readonly cut?: { readonly horizon: number; readonly whole: Quantity } | undefined;
 	/** Present if it marks a factor's reference level. The model has no term for it, but its sums follow from the others'. */

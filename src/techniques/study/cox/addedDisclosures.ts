@@ -9,7 +9,7 @@ import type { CoxSpec } from "../survival/survivalKeys.ts";
 import { isBeyond } from "../survival/timeGrid.ts";
 
 export function describeAddedSums(
-	{ times, competing, baseline, splitAt, proportionalHazardsTest }: CoxSpec,
+	{ times, competing, baseline, splitAt, proportionalHazardsTest, revealTimes }: CoxSpec,
 	{ smallestCell }: StudySetting,
 ): string[] {
 	const ofTimes = [
@@ -32,7 +32,10 @@ export function describeAddedSums(
 		"for the terms whose effects change between periods, the counts, means, variances and sums among those who reach each period, and by subtraction among those whose follow-up ends in it (where a single record may be the only one with some level)",
 	];
 	const ofCurve = [
-		"for the transform km, the time of every single event and the number at risk then (anyone who knows a person's time may learn that it ended in an event), and the sums that test proportional hazards, weighted by the Kaplan-Meier estimate in place of the time",
+		revealTimes
+			? "for the transform km, the time of every single event and the number at risk then (anyone who knows a person's time may learn that it ended in an event)"
+			: `for the transform km, the numbers of events in intervals of time, which are halved only while they hold at least ${smallestCell} (these counts can be 1), and the numbers at risk in intervals with at least ${smallestCell} events`,
+		"the sums that test proportional hazards, weighted by the Kaplan-Meier estimate in place of the time",
 	];
 	return [
 		...(times ? ofTimes : []),
@@ -46,7 +49,8 @@ export function describeAddedSums(
 /** @param sets those of the model without these keys, with the complete records first */
 export function addSets(sets: readonly Summed[], spec: CoxSpec, setting: StudySetting): Summed[] {
 	const { times = [], splitAt = [], competing, horizon } = spec;
-	const listing = spec.proportionalHazardsTest === "km" ? sets.map(withListedTimes) : sets;
+	const listing =
+		spec.proportionalHazardsTest === "km" && !spec.revealTimes ? sets.map(withListedTimes) : sets;
 	const [whole, ...others] = listing as [Summed, ...Summed[]];
 	// A sum up to a time differs from one up to a nearby time as two horizons do.
 	const upTo = [...times, ...splitAt]

@@ -20,7 +20,7 @@ export const cumulativeIncidenceKind: AnalysisKind<CumulativeIncidenceSpec, Cumu
 	columns: (spec, setting) => incidenceRecordsOf(spec, setting).columns,
 	needs: (spec, setting) => curveNeeds(incidenceRecordsOf(spec, setting)),
 	exact: exactIncidence,
-	reveals: (spec) => curvesReveal(spec, `its level of ${spec.event}, however rare`),
+	reveals: (spec, setting) => curvesReveal(spec, setting, `its level of ${spec.event}, however rare`),
 	disclosedAs: CURVE_SUMS,
 	summed: (spec, setting) => listCurveSets(spec, setting, incidenceRecordsOf),
 	smallCells: cumulativeIncidenceCells,

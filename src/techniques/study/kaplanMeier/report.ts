@@ -39,15 +39,15 @@ export function curveFigures(
 		curves: curves.map((curve) => ({
 			label: groupLabel(result, curve, context),
 			points: curve.points,
-			atRisk: atRiskTexts(curve, times, context),
+			atRisk: atRiskTexts(result, curve, times, context),
 		})),
-		hasSteps: !context.isPrivate,
+		hasSteps: !context.isPrivate && !result.isGrouped,
 		isIncidence,
 		note: test && `${test}${curves.length > 2 ? ` (all ${curves.length} groups)` : ""}`,
 	});
 	const caption = context.isPrivate
 		? "Lines join the estimates at the ends of the time intervals, and stop where the noise obscures the number at risk. Bands are pointwise 95% intervals that include the noise."
-		: `Bands are pointwise 95% intervals on the ${result.intervalScale ?? "log-log"} scale. Ticks on a curve mark censoring.`;
+		: `Bands are pointwise 95% intervals on the ${result.intervalScale ?? "log-log"} scale. ${result.isGrouped ? "Lines join the estimates at the ends of groups of events." : "Ticks on a curve mark censoring."}`;
 	const axis = isIncidence || findAxisFloor(curves) === 0 ? [] : ["The vertical axis does not start at 0."];
 	return pagedFigures(
 		`${title}${by === undefined ? "" : ` by ${labelOf(by, context)}`}`,

@@ -1,6 +1,5 @@
 /** The tables and the method of Kaplan-Meier curves, and what cumulative incidences share with them. */
 
-import { numberTicks } from "#src/charts/scales.ts";
 import { listText } from "#src/jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "#src/jobs/results/presentation.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
@@ -32,8 +31,8 @@ import { partText } from "../presentation/sizes.ts";
 import { cellText, hiddenNotes, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
 import { estimateAt } from "../survival/chosenTimes.ts";
 import type { KaplanMeierSpec } from "../survival/survivalKeys.ts";
+import { gridTicks, MAX_TICKS } from "../survival/timeGrid.ts";
 
-const MAX_RISK_STEPS = 8;
 const NOT_REACHED = "NR";
 
 export type Curves = CurveAnalysis & { readonly curves: readonly Curve[] };
@@ -69,32 +68,29 @@ export function riskTimes(result: Curves, { isPrivate }: Context): number[] {
 	if (!isPrivate) return gridTicks(last, result.step);
 	const longest = result.curves.find(({ points }) => points.at(-1)?.time === last)!;
 	const ends = longest.points.map(({ time }) => time).filter((time) => time > 0);
-	const every = Math.ceil(ends.length / MAX_RISK_STEPS);
+	const every = Math.ceil(ends.length / MAX_TICKS);
 	return [0, ...ends].filter((_, at) => at % every === 0);
 }
 
-/** Returns round times if they are multiples of the step, and otherwise other multiples. */
-function gridTicks(last: number, step: number): number[] {
-	const round = (numberTicks([0, last], MAX_RISK_STEPS)[1]?.value ?? last) / step;
-	const isOnGrid = Math.abs(round - Math.round(round)) < 1e-9 * round;
-	const spacing = step * (isOnGrid ? Math.round(round) : Math.ceil(last / step / MAX_RISK_STEPS));
-	const length = 1 + Math.floor(last / spacing + 1e-9);
-	return Array.from({ length }, (_, at) => Number((at * spacing).toPrecision(15)));
-}
-
 /**
- * Returns the number at risk at each time. A noisy point counts those who entered the interval that it ends, and a noisy
- * curve stops before all have left.
+ * Returns the number at risk at each time. A noisy or grouped point counts those who entered the interval that it ends,
+ * and such a curve stops before all have left.
  */
-export function atRiskTexts({ points }: Curve, times: readonly number[], context: Context): string[] {
+export function atRiskTexts(
+	{ isGrouped }: Curves,
+	{ points }: Curve,
+	times: readonly number[],
+	context: Context,
+): string[] {
 	const { isPrivate, setting } = context;
+	const hasIntervals = isPrivate || isGrouped;
 	return times.map((time) => {
 		const next = points.find((point) =>
-			isPrivate && time > 0 ? point.time > time : point.time >= time * (1 - 1e-12),
+			hasIntervals && time > 0 ? point.time > time : point.time >= time * (1 - 1e-12),
 		);
 		if (next !== undefined)
 			return next.atRisk === null ? `<${setting.smallestCell}` : partText(next.atRisk, context);
-		return isPrivate ? NO_VALUE : "0";
+		return hasIntervals ? NO_VALUE : "0";
 	});
 }
 
@@ -119,10 +115,10 @@ export function timeTables(result: Curves, context: Context) {
 	};
 	const later = times.slice(1);
 	return {
-		atRisk: byTime("Numbers at risk", times, (curve) => atRiskTexts(curve, times, context)),
+		atRisk: byTime("Numbers at risk", times, (curve) => atRiskTexts(result, curve, times, context)),
 		estimates: (title: string, initial: 0 | 1) =>
 			byTime(title, later, (curve) =>
-				later.map((time) => percentWithInterval(estimateAt(curve, time, initial))),
+				later.map((time, at) => percentWithInterval(curve.atTimes?.[at] ?? estimateAt(curve, time, initial))),
 			),
 	};
 }
@@ -136,12 +132,13 @@ export function weightNotes({ spec: { weights } }: Context): string[] {
 }
 
 export function describeIntervals(
-	{ intervalScale = "log-log" }: CurveAnalysis,
-	{ isPrivate }: Context,
+	{ intervalScale = "log-log", isGrouped }: CurveAnalysis,
+	{ isPrivate, setting }: Context,
 ): string {
-	return isPrivate
-		? "The curves' intervals include the noise."
-		: `The curves' intervals are computed on the ${intervalScale} scale.`;
+	if (isPrivate) return "The curves' intervals include the noise.";
+	const scale = `The curves' intervals are computed on the ${intervalScale} scale.`;
+	if (!isGrouped) return scale;
+	return `${scale} Times are grouped into steps of at least ${setting.smallestCell} events or censored records. Estimates within a step are rounded, numbers at risk can be too high, and an estimate is omitted where grouping makes it inaccurate.`;
 }
 
 function describeStrata({ strata }: KaplanMeier): string {
@@ -248,13 +245,14 @@ function describeContrasts({ riskContrasts, restrictedMeans }: KaplanMeier): str
 
 /** States the grid, the horizon and the weights. */
 export function gridText(
-	{ step }: CurveAnalysis,
-	{ spec: { horizon, weights }, isPrivate, hasPropensityWeights }: Context,
+	{ step, isGrouped }: CurveAnalysis,
+	{ spec: { horizon, weights }, setting, isPrivate, hasPropensityWeights }: Context,
 ): string {
 	// A private curve divides a censored record between the ends of its interval.
 	const grid = isPrivate ? "from counts in intervals of" : "on times rounded up to multiples of";
 	const source = hasPropensityWeights
 		? `the propensity weights "${weights}" (treated as known)`
 		: `the weights in ${weights}`;
-	return `${grid} ${timeText(step)}${horizon === undefined ? "" : `, with follow-up censored at ${horizon}`}${weights === undefined ? "" : `, with ${source}`}`;
+	const grouped = isGrouped ? ` and grouped into intervals of at least ${setting.smallestCell} records` : "";
+	return `${grid} ${timeText(step)}${grouped}${horizon === undefined ? "" : `, with follow-up censored at ${horizon}`}${weights === undefined ? "" : `, with ${source}`}`;
 }

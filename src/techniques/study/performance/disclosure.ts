@@ -14,14 +14,12 @@ const hasSites = ({ spec }: SpecWithKind) => (spec as PerformanceSpec).sites ===
 export const performanceSums: SumsItem = {
 	id: "performance_sums",
 	describe(analyses, setting) {
-		const listsTimes = analyses.some(
-			({ spec }) => prepareEvaluation(spec as PerformanceSpec, setting).question.task === "survival",
-		);
+		const listsTimes = analyses.some(({ spec }) => (spec as PerformanceSpec).revealTimes);
 		return [
 			`for each model's performance, a histogram of its predictions, and the outcomes in each range of predictions that holds at least ${setting.smallestCell} records or persons, with counts however small`,
 			...(listsTimes
 				? [
-						"for survival, the approximate time and the event of single records, with their range of predictions",
+						"with `revealTimes`, the approximate time and the event of single records, with their range of predictions",
 					]
 				: []),
 			...(analyses.some(({ spec }) => (spec as PerformanceSpec).by !== undefined)
@@ -71,7 +69,10 @@ function listTaskSums(question: PooledQuestion, cell: string): string[] {
 			"the sums of the predictions, the squared errors and the log losses, and the number of correct predictions, also if the answer withholds it",
 		];
 	return [
-		"the events and censored records between the horizons, however few, and a histogram of the times, which can show the leading digits of a single record's time",
+		"the events and censored records between the horizons and exactly at each, however few",
+		question.revealTimes
+			? "a histogram of the times, which can show the leading digits of a single record's time"
+			: `a histogram of the times, by order of magnitude and halved wherever a range holds twice ${cell}, with counts however small. Its ranges are joined into intervals of that many, which the horizons divide`,
 		`the events, censored records and late entries in a table of up to 320 intervals of time by up to 48 bins of scores, and by the calibration groups of each horizon. A bin or group holds at least ${cell}, but a cell often holds one record`,
 		`for each horizon, ${bins}, also weighted to undo censoring, and the sums of the predictions and the squared errors`,
 	];
@@ -132,7 +133,10 @@ function listQuantities(spec: PerformanceSpec, { source }: Evaluation, setting: 
 	if (predicts.task === "survival")
 		return [
 			define(
-				{ ...quantify("the time", ({ times }) => times!), listed: { step: undefined } },
+				{
+					...quantify("the time", ({ times }) => times!),
+					listed: { step: undefined, isSingle: spec.revealTimes },
+				},
 				spec.coefficients?.formula ?? spec.outcome,
 			),
 			outcome([0, 1]),

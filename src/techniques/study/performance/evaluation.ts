@@ -27,9 +27,12 @@ export function prepareEvaluation(spec: PerformanceSpec, setting: StudySetting):
 	if (spec.by === SITE)
 		throw new AlthingError("job.invalid", `\`by\` takes a column. Write \`sites: true\` instead of ${SITE}.`);
 	const source = openSource(spec, setting);
+	const question = buildQuestion(source, spec.thresholds);
+	if (spec.revealTimes && question.task !== "survival")
+		throw new AlthingError("job.invalid", "`revealTimes` applies only to survival models. Remove it.");
 	return {
 		source,
-		question: buildQuestion(source, spec.thresholds),
+		question: question.task === "survival" ? { ...question, revealTimes: spec.revealTimes } : question,
 		by: spec.by === undefined ? undefined : groupingOf(columnOf(setting, spec.by)),
 		hasPersons: setting.hasPersons,
 	};

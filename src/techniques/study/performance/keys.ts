@@ -25,6 +25,12 @@ export const performanceKeys = z.strictObject({
 		.max(256)
 		.optional()
 		.describe("A grouping column. Performance is also reported separately for each level."),
+	revealTimes: z
+		.boolean()
+		.optional()
+		.describe(
+			"For a survival model, uses bins of time that may hold a single record, which is more accurate with few records. A person at each organization must approve it. Only in an exact study.",
+		),
 	sites: z
 		.boolean()
 		.optional()

@@ -6,6 +6,7 @@ import { type NoisedPass, shareBudget, splitRows } from "#src/learning/performan
 import type { Row } from "#src/learning/performance/passes.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import { HELD_OUT_FRACTION } from "../../training/local/localData.ts";
+import { refuseExactKey } from "../contract/addedKeys.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { Prospect } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -36,6 +37,7 @@ export function buildPrivatePerformance(
 	spec: PerformanceSpec,
 	setting: StudySetting,
 ): PrivateAnalysis<ModelPerformance> {
+	if (spec.revealTimes) throw refuseExactKey("revealTimes");
 	const evaluation = prepareEvaluation(spec, setting);
 	const { question } = evaluation;
 

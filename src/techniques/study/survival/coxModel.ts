@@ -84,8 +84,14 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 		throw refuseJob(
 			"`proportionalHazardsTest` cannot be combined with `baseline: common` or `ridge`. Run the test in a second analysis without those keys.",
 		);
-	if (spec.revealTimes && (spec.baseline !== "common" || spec.step !== undefined))
-		throw refuseJob("`revealTimes` applies only to `baseline: common` without `step`. Remove it.");
+	if (
+		spec.revealTimes &&
+		spec.proportionalHazardsTest !== "km" &&
+		(spec.baseline !== "common" || spec.step !== undefined)
+	)
+		throw refuseJob(
+			"`revealTimes` applies only to `baseline: common` without `step`, and to the transform km. Remove it.",
+		);
 	const end = findEnd(design, spec.horizon);
 	if (spec.proportionalHazardsTest === "km" && !(end > 0 && Number.isFinite(end)))
 		throw refuseJob(

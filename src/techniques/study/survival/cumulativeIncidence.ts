@@ -8,6 +8,7 @@ import { levelIndex } from "../formula/numbers.ts";
 import { withTimes } from "./chosenTimes.ts";
 import { exitsAnalysis } from "./exits.ts";
 import { grayTest } from "./grayTest.ts";
+import { reduceCurve } from "./groupedCurves.ts";
 import { incidenceCurve } from "./jackknife.ts";
 import type { CumulativeIncidenceSpec } from "./survivalKeys.ts";
 import { type SurvivalRecords, survivalRecordsOf } from "./survivalRecords.ts";
@@ -51,15 +52,20 @@ export function exactIncidence(
 ): ExactAnalysis<CumulativeIncidence> {
 	const records = incidenceRecordsOf(spec, setting);
 	const censoredLevel = statusOf(spec, setting).levels[0]!;
-	return exitsAnalysis(spec, records, setting, ({ groups, grid, summary }) => ({
+	const place = { initial: 0, times: spec.times, smallestCell: setting.smallestCell } as const;
+	return exitsAnalysis(spec, records, setting, ({ groups, grid, summary, scores }) => ({
 		kind: "cumulative_incidence",
 		...summary,
 		censoredLevel,
 		causes: records.causes.map((cause, at) => {
-			const curves = groups.map((one) =>
-				withTimes(incidenceCurve(one, at, grid.timeOf, spec.intervalScale), spec, 0),
-			);
-			const test = spec.weights === undefined ? grayTest(groups, at) : undefined;
+			const curves = groups.map((one) => {
+				const whole = incidenceCurve(one, at, grid.timeOf, spec.intervalScale);
+				return one.grouped
+					? reduceCurve(whole, one, grid, { ...place, cause: at })
+					: withTimes(whole, spec, 0);
+			});
+			const isTested = spec.weights === undefined && (!scores || scores[at]);
+			const test = isTested ? grayTest(groups, at, scores?.[at]) : undefined;
 			return { cause, curves, ...(test && { test }) };
 		}),
 	}));

@@ -1,8 +1,12 @@
 /** Restricted means and risk differences of Kaplan-Meier curves. They follow from the curves' sums, and take no others. */
 import { AlthingError } from "#crypto/error.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import type { Curve } from "../contract/answer.ts";
 import type { GroupComparison, GroupContrast } from "../contract/contrasts.ts";
 import { compareGroups, type Measured } from "../regression/contrasts.ts";
+import { isSmall } from "../regression/smallCounts.ts";
 import type { GroupExits } from "./exits.ts";
+import { findKnownCells } from "./groupedCurves.ts";
 import { totalsAtRisk } from "./jackknife.ts";
 import { isBeyond, type TimeGrid } from "./timeGrid.ts";
 
@@ -20,6 +24,7 @@ export function compareRestrictedMeans(
 	groups: readonly GroupExits[],
 	grid: TimeGrid,
 	end: number,
+	smallestCell: number,
 ): GroupComparison {
 	const measured = groups.map((exits) =>
 		measureCurve(exits, grid, end, (survival) => {
@@ -30,7 +35,10 @@ export function compareRestrictedMeans(
 				const next = cell === survival.length - 1 ? end : clip(cell + 1);
 				areas[cell] = areas[cell + 1]! + survival[cell]! * (next - clip(cell));
 			}
-			return { value: areas[0]! + clip(0), affected: areas };
+			// The area would give the time of a few events.
+			const events = Math.round(sumOf(exits.counts[0]!.subarray(0, survival.length)));
+			const isHidden = exits.grouped && isSmall(events, smallestCell);
+			return { value: isHidden ? Number.NaN : areas[0]! + clip(0), affected: areas };
 		}),
 	);
 	return compareGroups(measured, { time: end, range: [0, end], hasRatios: true });
@@ -41,12 +49,17 @@ export function compareRisks(
 	groups: readonly GroupExits[],
 	grid: TimeGrid,
 	times: readonly number[],
+	curves: readonly Curve[],
 ): GroupContrast[] {
-	return times.flatMap((time) => {
-		const measured = groups.map((exits) =>
+	return times.flatMap((time, at) => {
+		const measured = groups.map((exits, g) =>
 			measureCurve(exits, grid, time, (survival) => {
 				const left = survival.at(-1) ?? 1;
-				return { value: 1 - left, affected: survival.map(() => left) };
+				if (!exits.grouped) return { value: 1 - left, affected: survival.map(() => left) };
+				// The variance keeps its effective sample size, and so does not undo the rounding of the reported estimate.
+				const shown = curves[g]!.atTimes![at]!.estimate ?? Number.NaN;
+				const scale = Math.sqrt((shown * (1 - shown)) / (left * (1 - left) || 1));
+				return { value: 1 - shown, affected: survival.map(() => left * scale) };
 			}),
 		);
 		return compareGroups(measured, { time, hasRatios: true }).contrasts;
@@ -60,11 +73,12 @@ export function compareRisks(
  *   that is proportional to the share of survivors in that cell
  */
 function measureCurve(
-	{ group, weights, squaredWeights }: GroupExits,
+	exits: GroupExits,
 	{ timeOf, cells }: TimeGrid,
 	end: number,
 	read: (survival: Float64Array) => { value: number; affected: Float64Array },
 ): Measured {
+	const { group, weights, squaredWeights, grouped } = exits;
 	const [atRisk, squaresAtRisk] = [totalsAtRisk(weights), totalsAtRisk(squaredWeights)];
 	const countSurvivors = (cell: number) => atRisk[cell + 1]! + weights[1]![cell]!;
 	const curve: number[] = [];
@@ -72,7 +86,9 @@ function measureCurve(
 		if (weights[0]![cell]! > 0) left *= countSurvivors(cell) / atRisk[cell]!;
 		curve.push(left);
 	}
-	const lastTime = timeOf(atRisk.findLastIndex((weight) => weight > 0));
+	const lastTime = timeOf(
+		grouped ? findKnownCells(exits).last : atRisk.findLastIndex((weight) => weight > 0),
+	);
 	if (isBeyond(end, lastTime) && curve.at(-1) !== 0)
 		return { group, value: Number.NaN, variance: Number.NaN };
 

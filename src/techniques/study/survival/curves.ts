@@ -113,13 +113,17 @@ function addExcessEvents(
  * Returns the log-rank test of equal hazards, or undefined if no event compares two groups. A group that is not at risk
  * at any event adds no degree of freedom.
  * @param strata the same groups in each
+ * @param scores replace those of the counts, if these are grouped
  */
-export function logRankTest(...strata: (readonly GroupCounts[])[]): HypothesisTest | undefined {
+export function logRankTest(
+	strata: readonly (readonly GroupCounts[])[],
+	scores?: Float64Array,
+): HypothesisTest | undefined {
 	const k = strata[0]!.length;
 	if (k < 2) return undefined;
 	const [excess, covariance] = [new Float64Array(k), new Float64Array(k * k)];
 	for (const groups of strata) addExcessEvents(groups, excess, covariance);
-	return scoreTest(TEST_NAMES.logRank, excess, covariance);
+	return scoreTest(TEST_NAMES.logRank, scores ?? excess, covariance);
 }
 
 /** Tests the groups' scores, whose covariance is singular. Returns undefined if it is 0. */

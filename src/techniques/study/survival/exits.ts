@@ -1,5 +1,6 @@
-/** The sums of exact survival curves: the groups' sizes, and then who leaves when and why, on a time grid. */
+/** The sums of exact survival curves: the groups' sizes, and then who leaves when and why. */
 
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { CurveAnalysis } from "../contract/answer.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
@@ -10,15 +11,21 @@ import { momentsOf } from "../regression/moments.ts";
 import { canMergeLevels, isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { checkTimes } from "./chosenTimes.ts";
 import { curveFindings } from "./findings.ts";
+import { type Grouped, sumGroupedExits } from "./groupedExits.ts";
+import { computeScores } from "./groupedScores.ts";
+import { totalsAtRisk } from "./jackknife.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
 import type { SurvivalRecords } from "./survivalRecords.ts";
 import { finestStep, roundedTimes, type TimeGrid, timeGridOf } from "./timeGrid.ts";
+import { MAX_INTERVALS, MAX_SEARCH_SUMS } from "./timeIntervals.ts";
 
 /** The limits of the default grid: the intervals of one group, and the values of all groups together. */
 const DEFAULT_INTERVALS = 25_000;
 const DEFAULT_VALUES = 200_000;
 /** The limit with any step. */
 const MAX_VALUES = 240_000;
+/** With grouped times, the limit for all groups together. */
+const MAX_ALL_INTERVALS = 4000;
 const MAX_MOMENT_SUMS = 8;
 /** The numbers of units, dropped rows and rounded times. */
 const ROW_COUNTS = 3;
@@ -34,6 +41,8 @@ export interface GroupExits {
 	readonly counts: ByExit;
 	readonly weights: ByExit;
 	readonly squaredWeights: ByExit;
+	/** Absent with `revealTimes`. */
+	readonly grouped?: Grouped;
 }
 
 interface Exits {
@@ -43,6 +52,8 @@ interface Exits {
 	readonly strata: readonly (readonly GroupExits[])[];
 	readonly grid: TimeGrid;
 	readonly summary: CurveAnalysis;
+	/** Present if the times are grouped. By cause, the groups' scores in its test, unless it has too few events for one. */
+	readonly scores?: readonly (Float64Array | undefined)[];
 }
 
 interface Plan {
@@ -71,14 +82,21 @@ export function exitsAnalysis<Result>(
 		spec.step ?? finestStep(bounds, horizon, Math.min(DEFAULT_INTERVALS, DEFAULT_VALUES / valuesPerCell));
 	const grid = timeGridOf(bounds, { step, horizon }, Math.floor(MAX_VALUES / valuesPerCell) + 1);
 	checkTimes(spec, bounds);
+	const [sums, length] = spec.revealTimes
+		? [2, valuesPerCell * grid.cells]
+		: [4 + 2 * (MAX_SEARCH_SUMS + 2), 2 * parts * Math.min(grid.cells, limitIntervals(records))];
 	return {
-		maxSums: isWeighted ? 3 + MAX_MOMENT_SUMS : 2,
-		maxLength: valuesPerCell * grid.cells + tailLength(records),
+		maxSums: sums + (isWeighted ? 1 + MAX_MOMENT_SUMS : 0),
+		maxLength: length + tailLength(records),
 		*steps(weights?: RowWeights) {
 			const read = (table: StudyTable) => records.read(table, weights);
 			return resultOf(yield* exitsOf({ spec, records, grid, setting, slots: parts * grid.cells, read }));
 		},
 	};
+}
+
+function limitIntervals({ parts }: SurvivalRecords): number {
+	return Math.min(MAX_INTERVALS, Math.floor(MAX_ALL_INTERVALS / parts));
 }
 
 function tailLength({ columns, faults }: SurvivalRecords): number {
@@ -96,6 +114,8 @@ function* exitsOf(plan: Plan): Steps<ExactSum, Exits> {
 	guardGroups(plan, addStrata(sizes, records));
 	guardStrata(plan, sizes);
 	const scales = spec.weights === undefined ? undefined : yield* guardWeights(plan, sizes);
+	const occupied = [...addStrata(sizes, records).entries()].filter(([, size]) => size > 0).map(([g]) => g);
+	if (!spec.revealTimes) return yield* sumGrouped(plan, occupied, scales);
 
 	const counts = yield {
 		name: "events and censorings",
@@ -106,32 +126,115 @@ function* exitsOf(plan: Plan): Steps<ExactSum, Exits> {
 	};
 	const [weights, squares] = scales ? yield* weightSums(plan, counts, scales) : [counts, counts];
 
-	const exits = records.causes.length + 1;
-	const byExit = (values: Float64Array, group: number) =>
-		Array.from({ length: exits }, (_, exit) =>
-			values.subarray((group * exits + exit) * grid.cells).subarray(0, grid.cells),
-		);
-	const occupied = [...addStrata(sizes, records).entries()].filter(([, size]) => size > 0).map(([g]) => g);
-	const strata: GroupExits[][] = Array.from({ length: records.parts / records.groups.length }, (_, stratum) =>
-		occupied.map((g) => {
-			const part = stratum * records.groups.length + g;
-			return {
-				group: records.groups[g]!,
-				counts: byExit(counts, part),
-				weights: byExit(weights, part),
-				squaredWeights: byExit(squares, part),
-			};
-		}),
-	);
+	const strata = arrangeStrata(records, occupied, (part) => ({
+		counts: readPart(plan, counts, part),
+		weights: readPart(plan, weights, part),
+		squaredWeights: readPart(plan, squares, part),
+	}));
 	const groups = strata.reduce((all, own) => all.map((one, g) => addExits(one, own[g]!)));
-	const rows = groups
-		.flatMap((one) => one.counts)
-		.reduce((all, part) => part.reduce((sum, count) => sum + count, all), 0);
-	return { groups, strata, grid, summary: summaryOf(plan, rows, counts.subarray(slots)) };
+	return { groups, strata, grid, summary: summaryOf(plan, groups, counts.subarray(slots)) };
+}
+
+function readPart({ records, grid }: Plan, bySlot: Float64Array, part: number): ByExit {
+	const exits = records.causes.length + 1;
+	return Array.from({ length: exits }, (_, exit) =>
+		bySlot.subarray((part * exits + exit) * grid.cells).subarray(0, grid.cells),
+	);
+}
+
+function arrangeStrata<Own>(
+	{ parts, groups }: SurvivalRecords,
+	occupied: readonly number[],
+	read: (part: number) => Own,
+) {
+	return Array.from({ length: parts / groups.length }, (_, stratum) =>
+		occupied.map((g) => ({ group: groups[g]!, ...read(stratum * groups.length + g) })),
+	);
+}
+
+function* sumGrouped(
+	stated: Plan,
+	occupied: readonly number[],
+	scales: number[][] | undefined,
+): Steps<ExactSum, Exits> {
+	const { spec, records, read, setting } = stated;
+	const [fractional, ...tail] = yield {
+		name: "records",
+		length: 1 + tailLength(records),
+		span: "counts",
+		isPastGuards: true,
+		local: (table) =>
+			Float64Array.of(
+				read(table).time.filter((time) => time % 1 > 0).length,
+				...localCounts(stated, table).subarray(stated.slots),
+			),
+	};
+	// Whole months are ties, which a finer grid would spread. Negative times are dropped, so this grid starts at 0.
+	const step = spec.step ?? Math.max(stated.grid.step, Number(fractional === 0));
+	const grid = timeGridOf([0, records.bounds[1]], { step, horizon: spec.horizon }, Infinity);
+	const exits = records.causes.length + 1;
+	const plan = { ...stated, grid, slots: records.parts * exits * grid.cells };
+
+	const sumParts = (parts: number) =>
+		sumGroupedExits({
+			parts,
+			exits,
+			scales: scales
+				?.slice(0, parts)
+				.map((_, own) =>
+					[0, 1].map((power) => sumOf(scales.map((one, part) => (part % parts === own ? one[power]! : 0)))),
+				),
+			lastCell: grid.cells - 1,
+			chosen: (spec.times ?? []).map((time) => grid.cellOf(time) - Number(grid.isRounded(time))),
+			smallestCell: setting.smallestCell,
+			maxIntervals: limitIntervals(records),
+			locate(table) {
+				const { time, event, group, weight } = read(table);
+				const series = group.map((part, row) => (part % parts) * exits + (event[row] || exits) - 1);
+				return { series, cell: time.map(grid.cellOf), weight, unitStarts: table.unitStarts };
+			},
+		});
+	// The curves get intervals of their own, because those of the strata are wider.
+	const byGroup = yield* sumParts(records.groups.length);
+	const byPart = spec.strata === undefined ? byGroup : yield* sumParts(records.parts);
+	const groups = occupied.map((g) => ({ group: records.groups[g]!, ...byGroup[g]! }));
+	const strata = arrangeStrata(records, occupied, (part) => byPart[part]!);
+	const scores = yield* sumScores(plan, occupied, { groups, strata });
+	const summary = { ...summaryOf(plan, groups, Float64Array.from(tail)), isGrouped: true as const };
+	return { groups, strata, grid, summary, scores };
+}
+
+/** The score of a few events would show when they occurred, so such a cause has none. */
+function* sumScores(
+	plan: Plan,
+	occupied: readonly number[],
+	{ groups, strata }: Pick<Exits, "groups" | "strata">,
+): Steps<ExactSum, Exits["scores"] & {}> {
+	const { records, setting } = plan;
+	const countUnits = (cause: number) =>
+		groups.flatMap(({ grouped }) => grouped!.steps[cause]!.map(({ units }) => units));
+	const tested = [...records.causes.keys()].filter(
+		(cause) => sumOf(countUnits(cause)) >= setting.smallestCell,
+	);
+	if (groups.length < 2 || tested.length === 0) return [];
+
+	const local = (table: StudyTable) => {
+		const [values, bySlot] = [plan.read(table), new Float64Array(plan.slots)];
+		for (const [row, slot] of slotsOf(plan, values).entries())
+			if (slot >= 0) bySlot[slot]! += values.weight[row]!;
+		const own = arrangeStrata(records, occupied, (part) => ({ weights: readPart(plan, bySlot, part) }));
+		return Float64Array.from(tested.flatMap((cause) => [...computeScores(own, strata, cause)]));
+	};
+	const span = 4 * sumOf(groups.map(({ weights }) => totalsAtRisk(weights)[0]!));
+	const totals = yield { name: "scores", length: tested.length * groups.length, span, local };
+	const scores: Float64Array[] = [];
+	for (const [at, cause] of tested.entries())
+		scores[cause] = totals.subarray(at * groups.length, (at + 1) * groups.length);
+	return scores;
 }
 
 function addExits(one: GroupExits, other: GroupExits): GroupExits {
-	const add = (key: Exclude<keyof GroupExits, "group">) =>
+	const add = (key: Exclude<keyof GroupExits, "group" | "grouped">) =>
 		one[key].map((cells, exit) => cells.map((value, cell) => value + other[key][exit]![cell]!));
 	return {
 		group: one.group,
@@ -148,7 +251,12 @@ function addStrata(sizes: Float64Array, { groups }: SurvivalRecords): Float64Arr
 	return totals;
 }
 
-function summaryOf({ spec, records, grid, setting }: Plan, rows: number, tail: Float64Array): CurveAnalysis {
+function summaryOf(
+	{ spec, records, grid, setting }: Plan,
+	groups: readonly GroupExits[],
+	tail: Float64Array,
+): CurveAnalysis {
+	const rows = Math.round(sumOf(groups.map(({ counts }) => totalsAtRisk(counts)[0]!)));
 	const { columns, faults } = records;
 	const [units = 0, dropped = 0, rounded = 0, ...outside] = tail;
 	return {

@@ -21,7 +21,11 @@ interface GroupAt {
 }
 
 /** Returns undefined if no event compares two groups. */
-export function grayTest(groups: readonly GroupExits[], cause: number): HypothesisTest | undefined {
+export function grayTest(
+	groups: readonly GroupExits[],
+	cause: number,
+	scores?: Float64Array,
+): HypothesisTest | undefined {
 	const times = eventTimes(groups, cause);
 	const score = new Float64Array(groups.length);
 	for (const states of times) {
@@ -35,7 +39,7 @@ export function grayTest(groups: readonly GroupExits[], cause: number): Hypothes
 	const pooled = times.map((states) => (incidence += totalOf(states, "own") / totalOf(states, "size")));
 	const covariance = new Float64Array(packedLength(groups.length));
 	for (const g of groups.keys()) addCovariance(covariance, times, pooled, g);
-	return scoreTest(TEST_NAMES.gray, score, unpackUpper(covariance));
+	return scoreTest(TEST_NAMES.gray, scores ?? score, unpackUpper(covariance));
 }
 
 function totalOf(states: readonly GroupAt[], key: keyof GroupAt): number {

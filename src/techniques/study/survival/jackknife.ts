@@ -93,11 +93,14 @@ function jackknifed(exits: GroupExits, cause: number, timeOf: TimeOf, estimateOf
  * groups, with Breslow's ties (Lin and Wei, 1989).
  * @param strata the same groups in each
  */
-export function weightedLogRank(...strata: (readonly GroupExits[])[]): HypothesisTest | undefined {
+export function weightedLogRank(
+	strata: readonly (readonly GroupExits[])[],
+	scores?: Float64Array,
+): HypothesisTest | undefined {
 	const k = strata[0]!.length;
 	const [excess, scatter] = [new Float64Array(k), new Float64Array(packedLength(k))];
 	for (const groups of strata) addWeightedScores(groups, excess, scatter);
-	return scoreTest(TEST_NAMES.weightedLogRank, excess, unpackUpper(scatter));
+	return scoreTest(TEST_NAMES.weightedLogRank, scores ?? excess, unpackUpper(scatter));
 }
 
 function addWeightedScores(groups: readonly GroupExits[], excess: Float64Array, scatter: Float64Array): void {

@@ -45,6 +45,7 @@ interface Fitted {
 	readonly risks: LocalRisks;
 	/** The latest possible time. */
 	readonly end: number;
+	readonly model: { readonly spec: { readonly revealTimes?: boolean | undefined } };
 }
 
 export interface HazardsTest {
@@ -72,7 +73,10 @@ export function* testHazards(fit: Fitted, transform: Transform): Steps<ExactSum,
 
 	// Standardizing g changes no test, and gives the sums a known size.
 	const transforms = { log, identity: (time: number) => time };
-	const apply = transform === "km" ? yield* estimateRiskBefore(pool, fit.end) : transforms[transform];
+	const apply =
+		transform === "km"
+			? yield* estimateRiskBefore(pool, fit.end, fit.model.spec.revealTimes)
+			: transforms[transform];
 	const bounds = [transform === "log" ? -10 : 0, apply(pool.design.time!.bounds[1])] as const;
 	const values = (table: StudyTable) => eventTimes(table).map((time) => apply(time));
 	const [moments] = yield* momentsOf(

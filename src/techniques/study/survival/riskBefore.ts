@@ -1,9 +1,11 @@
-/** The transform `km` of R's `cox.zph`. Its sums reveal every event's time, as those of a curve do. */
+/** The transform `km` of R's `cox.zph`. Without `revealTimes`, it groups the events' times. */
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Pool } from "../regression/valueGuards.ts";
+import { binAt } from "./eventBins.ts";
+import { joinIntervals, MAX_INTERVALS, MAX_SEARCH_SUMS, searchIntervals } from "./timeIntervals.ts";
 
-export const RISK_BEFORE_SUMS = 2;
+export const RISK_BEFORE_SUMS = MAX_SEARCH_SUMS + 2;
 /** The follow-up is divided into this many equal parts, and the times within one count as tied. */
 export const TIME_PARTS = 20_000;
 
@@ -11,8 +13,14 @@ export const TIME_PARTS = 20_000;
  * Returns the function that gives one minus the Kaplan-Meier estimate just before a time, without strata and weights.
  * @param end the latest possible time
  */
-export function* estimateRiskBefore(pool: Pool, end: number): Steps<ExactSum, (time: number) => number> {
-	const findPart = (time: number) => Math.min(Math.floor((time / end) * TIME_PARTS), TIME_PARTS - 1);
+export function* estimateRiskBefore(
+	pool: Pool,
+	end: number,
+	revealTimes = false,
+): Steps<ExactSum, (time: number) => number> {
+	const findCell = (time: number) => Math.min(Math.floor((time / end) * TIME_PARTS), TIME_PARTS - 1);
+	const intervals = revealTimes ? undefined : yield* groupEvents(pool, findCell);
+	const findPart = (time: number) => (intervals ? binAt(intervals, findCell(time)) : findCell(time));
 	const countEvents = (table: StudyTable) => {
 		const { time, y } = pool.frameOf(table);
 		const counts = new Float64Array(TIME_PARTS);
@@ -40,5 +48,26 @@ export function* estimateRiskBefore(pool: Pool, end: number): Steps<ExactSum, (t
 		factors[part] = 1 - events[part]! / Math.max(events[part]!, atRisk[at]!);
 	const survival = new Float64Array(TIME_PARTS).fill(1);
 	for (let part = 1; part < TIME_PARTS; part++) survival[part] = survival[part - 1]! * factors[part - 1]!;
-	return (time) => 1 - survival[findPart(time)]!;
+	return (time) => {
+		const part = findPart(time);
+		const interval = intervals?.[part];
+		const passed = interval ? (findCell(time) - interval.from) / (interval.to - interval.from) : 0;
+		return 1 - survival[part]! * (1 - passed * (1 - factors[part]!));
+	};
+}
+
+function* groupEvents({ frameOf, smallestCell }: Pool, findCell: (time: number) => number) {
+	const locate = (table: StudyTable) => {
+		const { time, y, unitStarts } = frameOf(table);
+		return {
+			unitStarts,
+			series: y.map((event) => (event ? 0 : Number.NaN)),
+			cell: time.map(findCell),
+			weight: y,
+		};
+	};
+	const lastCell = TIME_PARTS - 1;
+	const search = { lastCell, chosen: [lastCell], smallestCell, maxIntervals: MAX_INTERVALS };
+	const { searched } = yield* searchIntervals(1, locate, search);
+	return joinIntervals(searched[0]!, smallestCell);
 }

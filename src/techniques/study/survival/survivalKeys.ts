@@ -48,7 +48,13 @@ export const kaplanMeierKeys = z
 		step: duration
 			.optional()
 			.describe(
-				"Times are rounded up to multiples of this value. A larger step reveals less. In an exact study, the default is the smallest power of ten that gives at most 25,000 intervals within the time's bounds, or fewer with more than four groups. A differentially private study has at most 200 intervals, and by default chooses the step from noised follow-up times.",
+				"Times are rounded up to multiples of this value. In an exact study, the default is the smallest power of ten that gives at most 25,000 intervals within the time's bounds, or fewer with more than four groups. A differentially private study has at most 200 intervals, and by default chooses the step from noised follow-up times.",
+			),
+		revealTimes: z
+			.boolean()
+			.optional()
+			.describe(
+				"Reveals every record's time, status and group, so that the curves equal R's. A person at each organization must approve it. By default, times are grouped into intervals of at least `smallestCell` records. Only in an exact study.",
 			),
 		horizon,
 		times: listTimes(MAX_TIMES).describe(
@@ -87,7 +93,7 @@ export const cumulativeIncidenceKeys = kaplanMeierKeys
 		step: duration
 			.optional()
 			.describe(
-				"Times are rounded up to multiples of this value. A larger step reveals less. The default is as for `kaplan_meier`, and coarser with many groups and causes.",
+				"Times are rounded up to multiples of this value. The default is as for `kaplan_meier`, and coarser with many groups and causes.",
 			),
 	})
 	.describe("Aalen-Johansen estimates of each cause's probability by each time, with pointwise 95% bands.");
@@ -131,7 +137,7 @@ export const coxKeys = z
 			.boolean()
 			.optional()
 			.describe(
-				"With `baseline: common`, reveals every event time and the number at risk at that time, as a Kaplan-Meier curve does. The fit is then usually closer to that of the pooled records. Only in an exact study.",
+				"With `baseline: common` or `proportionalHazardsTest: km`, reveals every event time and the number at risk at that time. The result is then usually closer to that of the pooled records. A person at each organization must approve it. Only in an exact study.",
 			),
 		ties: z
 			.enum(["efron", "breslow"])
@@ -166,7 +172,7 @@ export const coxKeys = z
 			})
 			.optional()
 			.describe(
-				"Tests for each term, and for all together, whether the hazard ratio changes with time, as R's `cox.zph` does. The value selects the time transform: `identity` (or `true`) for time itself, and `log` for its logarithm. `km` is R's default, and reveals every event time, as a Kaplan-Meier curve does.",
+				"Tests for each term, and for all together, whether the hazard ratio changes with time, as R's `cox.zph` does. The value selects the time transform: `identity` (or `true`) for time itself, and `log` for its logarithm. `km` is R's default, and is approximate without `revealTimes`.",
 			),
 	})
 	.describe("Hazard ratios from Cox's model.");

@@ -4,6 +4,7 @@
  */
 
 import { AlthingError } from "#crypto/error.ts";
+import { numberTicks } from "#src/charts/scales.ts";
 import { log10 } from "#src/statistics/elementary.ts";
 import type { Finding } from "../contract/finding.ts";
 import { createFinding } from "../findings/shared.ts";
@@ -11,6 +12,8 @@ import type { Frame } from "../formula/types.ts";
 
 /** A multiple of the step may miss it by this share after a division, or after storage as float32. */
 const TOLERANCE = 1.2e-7;
+
+export const MAX_TICKS = 8;
 
 export interface TimeGrid {
 	readonly step: number;
@@ -93,6 +96,16 @@ export function timeGridOf(
 		cellOf: (time) => Math.max(0, Math.min(cells - 1, stepsTo(time) - first)),
 		isRounded: (time) => !isAtEnd(time) && !isMultiple(time, step),
 	};
+}
+
+/** Returns round times from 0 if they are multiples of the step, and otherwise other multiples. */
+export function gridTicks(last: number, step: number): number[] {
+	if (last === 0) return [0];
+	const round = (numberTicks([0, last], MAX_TICKS)[1]?.value ?? last) / step;
+	const isOnGrid = Math.abs(round - Math.round(round)) < 1e-9 * round;
+	const spacing = step * (isOnGrid ? Math.round(round) : Math.ceil(last / step / MAX_TICKS));
+	const length = 1 + Math.floor(last / spacing + 1e-9);
+	return Array.from({ length }, (_, at) => Number((at * spacing).toPrecision(15)));
 }
 
 /** The warning that the times of `rounded` records were not on the grid. */

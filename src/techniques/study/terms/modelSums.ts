@@ -17,12 +17,6 @@ function showsOwnTotals({ spec, kind }: SpecWithKind, setting: StudySetting): bo
 	return showsOwnEffects(model, setting);
 }
 
-function revealsEventTimes(
-	model: AnalysisSpec & { revealTimes?: boolean; proportionalHazardsTest?: unknown },
-): boolean {
-	return model.revealTimes === true || model.proportionalHazardsTest === "km";
-}
-
 function describeModelSums(analyses: readonly SpecWithKind[], setting: StudySetting): string {
 	const models = analyses.map(({ spec, kind }) => ({
 		...(spec as AnalysisSpec & { formula: string; baseline?: string; family?: string }),
@@ -47,8 +41,8 @@ function describeModelSums(analyses: readonly SpecWithKind[], setting: StudySett
 		...(models.some(({ baseline }) => baseline === "common")
 			? ["with a common baseline, counts and sums of the terms in each time interval"]
 			: []),
-		...(models.some(revealsEventTimes)
-			? ["with `revealTimes` or the transform km, the time of every single event"]
+		...(models.some((model) => "revealTimes" in model && model.revealTimes)
+			? ["with `revealTimes`, the time of every single event"]
 			: []),
 		...(models.some(({ clusters }) => clusters === "baselines")
 			? ["for a Cox model's baseline hazard, counts of events and summed risks in intervals of time"]

@@ -33,7 +33,10 @@ export function* findIdentifying(
 	yield (slice) => {
 		for (const check of checks) check.add(slice);
 	};
-	return checks.flatMap((check) => check.findings());
+	const single = study.parts
+		.filter(({ values }) => values.some(({ listed }) => listed?.isSingle))
+		.map(({ name }) => `With \`revealTimes\`, ${describePart(name)} reveals the times of single records.`);
+	return [...checks.flatMap((check) => check.findings()), ...single];
 }
 
 /** A use is fine if moving every value to the start of its bin changes nothing. */

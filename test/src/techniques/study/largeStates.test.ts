@@ -13,7 +13,7 @@ import { detailOfStudy } from "./presentation/jobDetail.ts";
 import { runStudy } from "./wholeStudy.ts";
 
 const ARMS = ["control", "low", "high"];
-const CURVES = { kind: "kaplan_meier", time: "time", event: "died", by: "arm" };
+const CURVES = { kind: "kaplan_meier", time: "time", event: "died", by: "arm", revealTimes: true };
 
 function trialOf(lastTime: number, analyses: readonly object[]): ResolvedStudyJob {
 	const columns = {

@@ -64,10 +64,9 @@ describe("an exact study of 40 billion records", { tags: "slow" }, () => {
 	});
 
 	test("has Table 1 and survival curves", async () => {
-		const [table, { curves }] = (await answersTo(jobOf([TABLE, { ...CURVES, horizon: 500 }]))) as [
-			TableOne,
-			KaplanMeier,
-		];
+		const [table, { curves }] = (await answersTo(
+			jobOf([TABLE, { ...CURVES, horizon: 500, revealTimes: true }]),
+		)) as [TableOne, KaplanMeier];
 		expect(table.records).toBe(4e10);
 		for (const [key, value] of Object.entries<number>(EXPECTED.age))
 			expect(table.rows[0]).toMatchObject({ overall: { [key]: expect.closeTo(value, 9) } });

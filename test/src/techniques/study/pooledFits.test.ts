@@ -26,7 +26,7 @@ describe("an exact study of files with missing values", { tags: "slow" }, () => 
 	it("agrees with lifelines", async () => {
 		const [cox, { curves, logRank }] = (await answersTo([
 			{ kind: "cox", formula: `Surv(days, status) ${TERMS}` },
-			{ kind: "kaplan_meier", time: "days", event: "status", by: "smoker" },
+			{ kind: "kaplan_meier", time: "days", event: "status", by: "smoker", revealTimes: true },
 		])) as [CoxFit, KaplanMeier];
 		expectAgreement(cox, POOLED.cox);
 		expect(cox.concordance).toBeCloseTo(POOLED.cox.concordance, 8);

@@ -65,7 +65,7 @@ test.each([1e3, 1e7, 1e8, 1e10, 1e13])(
 		});
 		for (const large of [1, 2])
 			for (const records of [20, 21, 22, 23]) {
-				const found = logRankTest([...new Array(large).fill(group(size / 2, size)), group(15, records)])!;
+				const found = logRankTest([[...new Array(large).fill(group(size / 2, size)), group(15, records)]])!;
 				expect(found.degreesOfFreedom).toEqual([large]);
 				expect(found.statistic / ((30 - records) ** 2 / records)).toBeCloseTo(1, size > 1e3 ? 4 : 1);
 			}

@@ -22,7 +22,7 @@ const REFERENCE = JSON.parse(
 	readFileSync(new URL("../../../../vectors/performance/reference.json", import.meta.url), "utf8"),
 );
 const CLASSIFIER: Question = { task: "classification", thresholds: [] };
-const SURVIVAL = { task: "survival", horizons: [2, 5] } as const;
+const SURVIVAL = { task: "survival", horizons: [2, 5], revealTimes: true } as const;
 const REGRESSION = { task: "regression" } as const;
 
 /** Ten values, as the points of a clinical score have. */
@@ -84,7 +84,11 @@ describe("on the 240 rows of the test vectors", () => {
 	});
 
 	it("the concordance agrees with lifelines", () => {
-		const { measures } = pool(toRows(REFERENCE.survival), { task: "survival", horizons: REFERENCE.horizons });
+		const { measures } = pool(toRows(REFERENCE.survival), {
+			task: "survival",
+			horizons: REFERENCE.horizons,
+			revealTimes: true,
+		});
 		expect(measures.concordance!.value).toBeCloseTo(REFERENCE.survival.concordance, 2);
 	});
 });
@@ -150,7 +154,7 @@ describe("equals the report of one file", () => {
 				measure(ranked, CLASSIFIER).measures.auc!.value,
 				2,
 			);
-			const question = { task: "survival", horizons: [] } as const;
+			const question = { task: "survival", horizons: [], revealTimes: true } as const;
 			const [found, expected] = [pool(followed, question), measure(followed, question)].map(
 				({ measures }) => measures.concordance!.value,
 			);
@@ -219,8 +223,33 @@ describe("equals the report of one file", () => {
 		expectSameReport(pool(rows, SURVIVAL), measure(rows, SURVIVAL));
 	});
 
+	it.each([
+		["distinct times", drawSurvival(1000, 1, SURVIVAL)],
+		["months and points", drawSurvival(1000, 2, { ...SURVIVAL, step: 1 / 12, shape: toSteps })],
+		["no censoring", drawSurvival(1000, 3, { ...SURVIVAL, followUp: 1e9, shape: (x) => 1.5 * x })],
+	])("for survival with %s, nearly, if the times are grouped", (_, rows) => {
+		const [found, expected] = [pool(rows, { ...SURVIVAL, revealTimes: false }), measure(rows, SURVIVAL)].map(
+			({ measures, horizons }) => [
+				measures.concordance!,
+				...horizons!.flatMap((one) => [one.measures.meanObserved!, one.measures.brier!]),
+			],
+		);
+		for (const [at, { value }] of found!.entries()) expect(value).toBeCloseTo(expected![at]!.value, 2);
+	});
+
+	it("for grouped times, whatever a record's time is within its interval", () => {
+		const rows = drawSurvival(500, 1, SURVIVAL);
+		const [one, other] = [3.301, 3.309].map((time) =>
+			pool(
+				{ ...rows, times: rows.times!.with(0, time).with(1, 3.305), outcomes: rows.outcomes.with(0, 1) },
+				{ ...SURVIVAL, revealTimes: false },
+			),
+		);
+		expect(one).toEqual(other);
+	});
+
 	it("for the concordance with delayed entry", () => {
-		const question = { task: "survival", horizons: [] } as const;
+		const question = { task: "survival", horizons: [], revealTimes: true } as const;
 		const cohort = drawSurvival(1000, 1, question);
 		const rows = {
 			...cohort,

@@ -147,7 +147,7 @@ describe("the result", () => {
 	});
 
 	it("is in the job's report, with its methods", () => {
-		const study = finishedStudy([{ ...NODES, by: "horTh" }]);
+		const study = finishedStudy([{ ...NODES, by: "horTh", revealTimes: true }]);
 		const outcome = { answer: study.answer, nameOf: String };
 		const report = htmlOf(jobDocument(detailOfStudy(study), studyFigures(study.job, outcome)));
 		// lifelines gives 0.645 for the number of positive nodes.
@@ -246,7 +246,10 @@ describe("before it runs", () => {
 		const points = { ...NODES, outcome: "cens" };
 		expect(findItem(points)).not.toHaveProperty("showsOwnTotals");
 		expect(findItem(points).what).not.toContain("single records");
-		expect(findItem(NODES).what).toContain("the approximate time and the event of single records");
+		expect(findItem(NODES).what).not.toContain("single records");
+		expect(findItem({ ...NODES, revealTimes: true }).what).toContain(
+			"the approximate time and the event of single records",
+		);
 		expect(findItem({ ...points, by: "horTh" }).details!.join()).toContain("each subgroup of horTh");
 		expect(findItem({ ...points, sites: true }).showsOwnTotals).toBe(true);
 		expect(plainDisclosure(propose(points), 0).exact).toContain("with counts however small");

@@ -7,7 +7,7 @@ import { studyFigures, tidyRows } from "./reporting.ts";
 
 const ANALYSES = [
 	{ kind: "propensity", name: "ipw", formula: "smoker ~ age" },
-	{ ...CURVES, weights: "ipw", times: [365] },
+	{ ...CURVES, weights: "ipw", times: [365], revealTimes: true },
 	{ kind: "cox", formula: "Surv(days, status) ~ smoker", baseline: "common", weights: "ipw" },
 	{ kind: "cumulative_incidence", time: "days", event: "end", by: "smoker", times: [365] },
 ];

@@ -62,7 +62,14 @@ describe("a published result", () => {
 		[51, "*"],
 	])("a curve prints %i events of 60 as %s", (events, cell) => {
 		const rows = rowsOf(60, (row) => ({ time: row === 0 ? 0.5 : row + 1, died: Number(row < events) }));
-		const text = shown(rows, { kind: "kaplan_meier", time: "time", event: "died", step: 1, times: [51, 52] });
+		const text = shown(rows, {
+			kind: "kaplan_meier",
+			time: "time",
+			event: "died",
+			step: 1,
+			times: [51, 52],
+			revealTimes: true,
+		});
 		expect(text).toContain(`All records | 60 | ${cell} |`);
 		expect(text).toContain("51 | 10\n52 | <10");
 		expect(text).not.toContain("The times of 1 ");

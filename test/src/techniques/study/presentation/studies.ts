@@ -11,7 +11,7 @@ import { gbsg2 } from "../survival/tables.ts";
 export const ANALYSES = [
 	{ kind: "table_one", by: "horTh", columns: ["age", "tgrade", "pnodes"] },
 	{ kind: "glm", family: "binomial", formula: "cens ~ age + horTh + tgrade" },
-	{ kind: "kaplan_meier", time: "time", event: "cens", by: "horTh" },
+	{ kind: "kaplan_meier", time: "time", event: "cens", by: "horTh", revealTimes: true },
 	{ kind: "cox", formula: "Surv(time, cens) ~ horTh + age + tgrade + pnodes" },
 ];
 

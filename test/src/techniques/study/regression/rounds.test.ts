@@ -30,7 +30,8 @@ describe("the rounds of an analysis", () => {
 		[model("died ~ x + y"), 8],
 		[model("days ~ x", { family: "poisson" }), 9],
 		[model("Surv(days, died) ~ x + y"), 11],
-		[{ kind: "kaplan_meier", time: "days", event: "died" }, 2],
+		[{ kind: "kaplan_meier", time: "days", event: "died", revealTimes: true }, 2],
+		[{ kind: "kaplan_meier", time: "days", event: "died" }, 12],
 	])("of %j are at most %i", (spec, rounds) => {
 		expect(listSums(spec).length).toBeLessThanOrEqual(rounds);
 	});

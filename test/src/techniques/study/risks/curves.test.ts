@@ -4,6 +4,7 @@ import { colon, expectComparison, inR, listCodes, lung, run, veteran } from "./c
 
 const curves = (by: string | undefined, keys: object) => ({
 	kind: "kaplan_meier",
+	revealTimes: true,
 	time: "time",
 	event: "status",
 	...(by && { by }),

@@ -53,7 +53,8 @@ describe("a job", () => {
 		[cox({ competing: [1], baseline: "common", revealTimes: true }), "how their follow-up ended"],
 		[cox({ competing: [1], baseline: "common", revealTimes: true }), "its competing event is the only one"],
 		[cox({ splitAt: [365] }), "who reach each period"],
-		[curves, "for every single record"],
+		[curves, "in intervals that hold at least 10"],
+		[{ ...curves, revealTimes: true }, "for every single record"],
 	])("with %j needs an exact study, and states its sums", (analysis, revealed) => {
 		const job = jobWith(analysis);
 		const [spec, setting] = [job.analyses[0]!, settingOf(job)];
@@ -76,18 +77,18 @@ describe("a job", () => {
 	});
 });
 
-it.each([{ baseline: "common", revealTimes: true }, { proportionalHazardsTest: "km" }])(
-	"the statement's summary admits that %o reveals each event's time",
-	(keys) => {
-		const summarize = (own: object) => {
-			const job = jobWith(cox(own));
-			const [spec, kind] = [job.analyses[0]!, kindOf(job.analyses[0]!)];
-			return kind.disclosedAs.describe([{ spec, kind }], settingOf(job));
-		};
-		expect(summarize(keys)).toContain("the time of every single event");
-		expect(summarize({})).not.toContain("every single event");
-	},
-);
+it.each([
+	{ baseline: "common", revealTimes: true },
+	{ proportionalHazardsTest: "km", revealTimes: true },
+])("the statement's summary admits that %o reveals each event's time", (keys) => {
+	const summarize = (own: object) => {
+		const job = jobWith(cox(own));
+		const [spec, kind] = [job.analyses[0]!, kindOf(job.analyses[0]!)];
+		return kind.disclosedAs.describe([{ spec, kind }], settingOf(job));
+	};
+	expect(summarize(keys)).toContain("the time of every single event");
+	expect(summarize({})).not.toContain("every single event");
+});
 
 describe("the local trial", () => {
 	const site = siteOf(TABLES.pbc!, (row) => row % 3 === 0);

@@ -49,7 +49,7 @@ describe("the score test, and the test of proportional hazards against the Kapla
 		["breslow", lung, IN_MONTHS, BRESLOW, RUNS[1]],
 		["heart", heart, "Surv(start, stop, event) ~ age + transplant", {}, {}],
 	])("agree with R: %s", (name, table, formula, keys, run) => {
-		const fit = fitOf(table, formula, { ...keys, proportionalHazardsTest: "km" }, run);
+		const fit = fitOf(table, formula, { ...keys, proportionalHazardsTest: "km", revealTimes: true }, run);
 		const { terms, global } = fit.proportionalHazards!;
 		const statistics = [...terms.map(({ test }) => test), global].map((test) => test!.statistic);
 		expect(statistics).toEqual(inR[name]!.km.map((value) => expect.closeTo(value, 4)));
@@ -77,7 +77,13 @@ describe("a common baseline with revealed times", () => {
 	});
 });
 
-test.each([REVEALED, { proportionalHazardsTest: "km" }])(
+test("the transform km groups the times by default, and stays near R", () => {
+	const { global } = fitOf(lung, IN_DAYS, { proportionalHazardsTest: "km" }).proportionalHazards!;
+	expect(Math.abs(Math.sqrt(global!.statistic) - Math.sqrt(inR.efron!.km.at(-1)!))).toBeLessThan(0.15);
+	expect(listReveals({ proportionalHazardsTest: "km" }).join()).not.toContain("every single event");
+});
+
+test.each([REVEALED, { proportionalHazardsTest: "km", revealTimes: true }])(
 	"the statement and the trial know that %j lists times",
 	(keys) => {
 		expect(listReveals(keys).join()).toContain("every single event");

@@ -27,6 +27,7 @@ const CAUSE = "ifelse(relapsed == 1, 1, 2 * died)";
 
 const curveSpec = (keys: object) => ({
 	kind: "kaplan_meier",
+	revealTimes: true,
 	time: "time",
 	event: "status",
 	by: "sex",

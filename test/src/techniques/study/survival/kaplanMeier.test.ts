@@ -9,7 +9,13 @@ import { category, gbsg2, numeric, references, rotterdam, sequence } from "./tab
 type Study = ReturnType<typeof splitStudy>;
 
 function curves({ setting, tables }: Study, keys: Partial<KaplanMeierSpec> = {}, sums: string[] = []) {
-	const spec = kaplanMeierKind.keys.parse({ kind: "kaplan_meier", time: "t", event: "e", ...keys });
+	const spec = kaplanMeierKind.keys.parse({
+		kind: "kaplan_meier",
+		time: "t",
+		event: "e",
+		revealTimes: true,
+		...keys,
+	});
 	return runExact(kaplanMeierKind.exact(spec, setting), tables, { onSum: (name) => sums.push(name) });
 }
 
@@ -26,7 +32,7 @@ function small(
 const codes = ({ warnings }: { warnings: readonly { code: string }[] }) => warnings.map(({ code }) => code);
 const oneTo = (last: number) => sequence(last, (row) => row + 1);
 
-describe("Kaplan-Meier curves", () => {
+describe("Kaplan-Meier curves with revealTimes", () => {
 	test.each([
 		["gbsg2", gbsg2, { time: "time", event: "cens", by: "horTh" }],
 		["months", rotterdam, { time: "months", event: "death", by: "size" }],

@@ -11,14 +11,23 @@ const DEATHS = { kind: "kaplan_meier" as const, time: "dtime", event: "death", b
 
 function survival({ setting, tables }: Study, keys: object, run: ExactRun = {}) {
 	return runExact(
-		kaplanMeierKind.exact({ kind: "kaplan_meier", time: "time", event: "event", ...keys }, setting),
+		kaplanMeierKind.exact(
+			{ kind: "kaplan_meier", time: "time", event: "event", revealTimes: true, ...keys },
+			setting,
+		),
 		tables,
 		run,
 	);
 }
 
 function incidence({ setting, tables }: Study, keys: object, run: ExactRun = {}) {
-	const spec = { kind: "cumulative_incidence", time: "time", event: "status", ...keys } as const;
+	const spec = {
+		kind: "cumulative_incidence",
+		time: "time",
+		event: "status",
+		revealTimes: true,
+		...keys,
+	} as const;
 	return runExact(cumulativeIncidenceKind.exact(spec, setting), tables, run);
 }
 

@@ -334,8 +334,17 @@ describe("sums that differ by one patient", () => {
 		const curve = { kind: "kaplan_meier", time: "time", event: "died" };
 		const followedTo = (last: number) => ({ records: siteOf(PATIENTS, (row) => time![row]! <= last) });
 
-		it("pass beside a curve, which lists the last event anyway", async () => {
-			expect(await findingsOf({ derive, analyses: [curve, cut] }, followedTo(deaths[0]!))).toBe("");
+		it("pass beside a curve with revealTimes, which lists the last event anyway and waits for a person", async () => {
+			const analyses = [{ ...curve, revealTimes: true }, cut];
+			expect(await findingsOf({ derive, analyses }, followedTo(deaths[0]!))).toBe(
+				"With `revealTimes`, analysis 1 (kaplan_meier) reveals the times of single records.",
+			);
+		});
+
+		it("are flagged for two grouped curves with a few events between their horizons", async () => {
+			const analyses = [399, 400].map((horizon) => ({ ...curve, horizon }));
+			expect(await findingsOf({ derive, analyses })).toMatch(VALUES);
+			expect(await findingsOf({ derive, analyses: [curve, analyses[0]!] })).toBe("");
 		});
 
 		it("pass beside the whole model only if more than a few are still at risk", async () => {

@@ -1,0 +1,90 @@
+/** Sums a curve's exits in intervals, and spreads them over the grid again, so that the usual estimators apply. */
+import type { ExactSum, Steps } from "../contract/analysis.ts";
+import type { GroupExits } from "./exits.ts";
+import {
+	type Counted,
+	joinIntervals,
+	type Locate,
+	type Search,
+	searchIntervals,
+	sumByInterval,
+} from "./timeIntervals.ts";
+
+export interface Grouping extends Search {
+	readonly parts: number;
+	/** The causes, and censoring. */
+	readonly exits: number;
+	/** Its series lists the exits of each part in turn. */
+	readonly locate: Locate;
+	/** Present with weights. By part, the totals of the weights and of their squares. */
+	readonly scales: readonly (readonly number[])[] | undefined;
+}
+
+export interface Grouped {
+	/** The intervals of the search that hold a row. */
+	readonly found: readonly Counted[];
+	/** The cells that end at the times of the tables. */
+	readonly chosen: readonly number[];
+	/** The cells up to which each exit was counted and weighed. Elsewhere, the counts are interpolated. */
+	readonly counted: readonly number[];
+	/** By exit. Each has the smallest cell of units with that exit, unless it is the only one. */
+	readonly steps: readonly (readonly Counted[])[];
+}
+
+/** Returns the exits of each part. Their counts are fractions. */
+export function* sumGroupedExits(grouping: Grouping): Steps<ExactSum, Omit<GroupExits, "group">[]> {
+	const { parts, exits, locate, scales, smallestCell } = grouping;
+	const locatePart: Locate = (table) => {
+		const rows = locate(table);
+		return { ...rows, series: rows.series.map((series) => Math.floor(series / exits)) };
+	};
+	const repeat = <One>(byPart: readonly One[]) => byPart.flatMap((one) => Array<One>(exits).fill(one));
+	const { searched, chosen } = yield* searchIntervals(parts, locatePart, grouping);
+	const joined = searched.map((intervals) => joinIntervals(intervals, smallestCell));
+	const counted = yield* sumByInterval("events and censorings", repeat(joined), locate);
+	const steps = counted.map((intervals) => joinIntervals(intervals, smallestCell));
+	const spans = scales && repeat(scales).map((scale) => scale.map((total) => 2 * total));
+	const weighed = spans && (yield* sumByInterval("weights", steps, locate, spans));
+
+	return searched.map((intervals, part) => {
+		const series = Array.from({ length: exits }, (_, exit) => part * exits + exit);
+		const counts = series.map((own, exit) =>
+			rescale(spreadRows(intervals, grouping, exit === exits - 1), joined[part]!, counted[own]!, "rows"),
+		);
+		const weigh = (key: "rows" | "units") =>
+			series.map((own, exit) =>
+				weighed ? rescale(counts[exit]!, steps[own]!, weighed[own]!, key) : counts[exit]!,
+			);
+		const found = intervals.filter(({ rows }) => rows > 0);
+		const ends = [...(weighed ? steps[part * exits]! : joined[part]!), ...found.slice(-1)].map(
+			({ to }) => to,
+		);
+		const grouped = { chosen, counted: ends, found, steps: series.map((own) => steps[own]!) };
+		return { counts, weights: weigh("rows"), squaredWeights: weigh("units"), grouped };
+	});
+}
+
+/** A crowded interval beside an empty one holds a time that many records share. Its censorings then follow its events. */
+function spreadRows(intervals: readonly Counted[], search: Search, isCensoring: boolean): Float64Array {
+	const cells = new Float64Array(search.lastCell + 1);
+	for (const [at, { from, to, rows }] of intervals.entries()) {
+		const isTie = rows >= search.smallestCell && 8 * (to - from) <= to;
+		const isAlone = [intervals[at - 1], intervals[at + 1]].some((one) => (one?.rows ?? 0) < rows / 8);
+		if (isCensoring && isTie && isAlone) cells[to] = rows;
+		else cells.fill(rows / (to - from), from + 1, to + 1);
+	}
+	return cells;
+}
+
+/** Scales the cells of each interval, which add up to its rows, so that they add up to its total instead. */
+function rescale(
+	cells: Float64Array,
+	intervals: readonly Counted[],
+	totals: readonly Counted[],
+	key: "rows" | "units",
+) {
+	const scaled = cells.slice();
+	for (const [at, { from, to, rows }] of intervals.entries())
+		for (let cell = from + 1; cell <= to; cell++) scaled[cell]! *= totals[at]![key] / (rows || 1);
+	return scaled;
+}

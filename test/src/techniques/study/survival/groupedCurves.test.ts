@@ -1,0 +1,147 @@
+import { describe, expect, test } from "vitest";
+import type { KaplanMeier } from "#src/techniques/study/contract/answer.ts";
+import { sampleSize } from "#test/sampleSize.ts";
+import { splitStudy } from "../harness.ts";
+import { INCIDENCE, measureDistance, runCurves, SCENARIOS, type Study, simulate } from "./simulatedCurves.ts";
+import { gbsg2, numeric, rotterdam, sequence } from "./tables.ts";
+
+const TIMES = [90, 365, 730, 1825];
+const VARIANTS = [{}, { times: TIMES }, { weights: "w" }, { strata: "s" }, INCIDENCE];
+const isSmall = (count: number) => count > 0 && count < 10;
+
+function tabulate(times: number[], events: number[], persons?: number[]): Study {
+	const columns = [numeric("t", 4000, times), numeric("e", 1, events)];
+	return splitStudy(columns, persons ? { persons } : {});
+}
+
+function listSums(study: Study, keys: object): number[][] {
+	const sums: number[][] = [];
+	runCurves(study, keys, { onSum: (_, totals) => sums.push([...totals]) });
+	return sums;
+}
+
+describe("curves of grouped times", () => {
+	test.each(VARIANTS)("have no step of a few events or censorings: %j", (keys) => {
+		for (const scenario of [SCENARIOS["staggered entry"], SCENARIOS["rare events"]])
+			for (const { points } of runCurves(simulate(scenario, 300, 1), keys).curves) {
+				const left = points.slice(1).map(({ atRisk }, at) => points[at]!.atRisk! - atRisk!);
+				const counts = points.flatMap(({ events, censored, atRisk }) => [events!, censored!, atRisk!]);
+				expect(points.length).toBeGreaterThan(2);
+				expect([...counts, ...left].filter(isSmall)).toEqual([]);
+			}
+	});
+
+	test("count persons, and not their rows", () => {
+		const times = sequence(400, (row) => 10 * row + 5);
+		const study = tabulate(
+			times,
+			Array(400).fill(1),
+			sequence(400, (row) => Math.floor(row / 5)),
+		);
+		const steps = runCurves(study, { by: undefined }).curves[0]!.points.filter(({ events }) => events! > 0);
+		expect(Math.min(...steps.map(({ events }) => events!))).toBeGreaterThanOrEqual(46);
+	});
+
+	test("send no sum that depends on a record's day, even beside a time that many share", () => {
+		const withLoneTime = (time: number) =>
+			tabulate(
+				[time, ...Array(300).fill(365), ...sequence(200, (row) => row + 1)],
+				[1, ...Array(300).fill(0), ...Array(200).fill(1)],
+			);
+		expect(listSums(withLoneTime(364), { by: undefined })).toEqual(
+			listSums(withLoneTime(362), { by: undefined }),
+		);
+	});
+
+	test("do not cut between two chosen times that are a day apart", () => {
+		const withLoneTime = (time: number) =>
+			tabulate([time, ...sequence(500, (row) => 7 * row + 3)], Array(501).fill(1));
+		const keys = { by: undefined, times: [1000, 1001] };
+		expect(
+			new Set([999, 1000, 1001, 1002].map((time) => String(listSums(withLoneTime(time), keys)))).size,
+		).toBe(2);
+	});
+
+	test("round an estimate that would count a few events, and give those no test or restricted mean", () => {
+		const events = sequence(1000, (row) => Number(row === 100));
+		const columns = [
+			numeric(
+				"t",
+				4000,
+				sequence(1000, (row) => 3 * row + 1),
+			),
+			numeric("e", 1, events),
+			numeric(
+				"g",
+				1,
+				sequence(1000, (row) => row % 2),
+			),
+		];
+		const { result, curves, test } = runCurves(splitStudy(columns), { times: [1000], restrictedMean: 1000 });
+		const { riskContrasts, restrictedMeans } = result as KaplanMeier;
+		expect(curves.flatMap(({ points }) => points.filter(({ estimate }) => estimate !== 1))).toEqual([]);
+		expect([test, riskContrasts![0]!.estimate]).toEqual([undefined, 0]);
+		expect(restrictedMeans!.estimates.map(({ estimate }) => estimate)).toEqual([null, 1000]);
+	});
+
+	test("do not depend on how the records are streamed", () => {
+		const study = simulate(SCENARIOS["staggered entry"], 200, 1);
+		const [whole, streamed] = [runCurves(study), runCurves(study, {}, { blockUnits: 70 })];
+		expect(streamed.curves).toEqual(whole.curves);
+		expect(streamed.test!.statistic).toBeCloseTo(whole.test!.statistic, 8);
+	});
+});
+
+describe("from 500 records a group, the curves are within 0.01 of those of the single times", () => {
+	test.each(Object.entries(SCENARIOS))("with %s", (_, scenario) => {
+		const times = "bound" in scenario ? [7, 30] : TIMES;
+		for (const [seed, keys] of [{}, { times }, { times, weights: "w" }, { times, ...INCIDENCE }].entries())
+			expect(measureDistance(simulate(scenario, 500, seed + 1), keys)).toBeLessThan(0.01);
+	});
+
+	test.each([
+		["gbsg2", gbsg2, { time: "time", event: "cens", by: undefined, times: [365, 1825] }],
+		["rotterdam", rotterdam, { time: "dtime", event: "death", by: "meno", times: [365, 1825, 3650] }],
+	])("on %s, and so are the medians and restricted means", (_, load, stated) => {
+		const [study, keys] = [load(), { ...stated, restrictedMean: 1825 }];
+		const [grouped, single] = [false, true].map(
+			(revealTimes) => runCurves(study, { ...keys, revealTimes }).result as KaplanMeier,
+		);
+		const list = ({ curves, restrictedMeans }: KaplanMeier) => [
+			...curves.flatMap(({ median }) => [median, { estimate: median.lower }]),
+			...restrictedMeans!.estimates,
+		];
+		expect(measureDistance(study, keys)).toBeLessThan(0.01);
+		expect(
+			grouped!.curves.flatMap(({ atTimes }) => atTimes!.filter(({ estimate }) => estimate === null)),
+		).toEqual([]);
+		for (const [at, { estimate }] of list(grouped!).entries())
+			expect(Math.abs(estimate! / list(single!)[at]!.estimate! - 1)).toBeLessThan(0.03);
+	});
+});
+
+test.each([
+	["the log-rank test", {}, 1],
+	["the log-rank test", {}, 1.8],
+	["the stratified test", { strata: "s" }, 1],
+	["the weighted test", { weights: "w" }, 1],
+	["Gray's test", INCIDENCE, 1],
+])(
+	"%s of grouped times (%j) follows that of single times under unequal censoring, at the hazard ratio %d",
+	{ tags: ["slow"] },
+	(_, keys, hazardRatio) => {
+		const runs = sampleSize(40, 10);
+		let [squares, shift] = [0, 0];
+		for (let seed = 1; seed <= runs; seed++) {
+			const study = simulate(SCENARIOS["unequal censoring"], 100, seed, hazardRatio);
+			const [grouped, single] = [false, true].map(
+				(revealTimes) => runCurves(study, { ...keys, step: 20, revealTimes }).test!,
+			);
+			const difference = Math.sqrt(grouped!.statistic) - Math.sqrt(single!.statistic);
+			[squares, shift] = [squares + difference ** 2 / runs, shift + difference / runs];
+		}
+		// These are in standard errors. A shift of 0.1 would move a size of 5% to 6.3%.
+		expect(Math.sqrt(squares)).toBeLessThan(0.2);
+		expect(Math.abs(shift)).toBeLessThan(0.1);
+	},
+);
