@@ -134,9 +134,11 @@ function* stepsOf(
 	const own = competing ? buildSubdistributionBaselines(pool, competing) : ownBaselines(pool);
 	const baselines = common ? yield* common.prepare(pool, events) : own;
 	const hasCaseWeights = weights === undefined && fractions === 0 && competing === undefined;
+	// Splitting the follow-up also gives a unit several records.
+	const hasRepeatedPersons = setting.hasPersons && pool.units < pool.records;
 	const isRobust =
 		spec.errors === undefined
-			? pool.units < pool.records || !hasCaseWeights || pool.errorClusters !== undefined
+			? hasRepeatedPersons || !hasCaseWeights || pool.errorClusters !== undefined
 			: spec.errors === "robust";
 	const fit: Fitting = { model, pool, baselines, events };
 	function* estimate(maximizing: ReturnType<typeof maximize>) {

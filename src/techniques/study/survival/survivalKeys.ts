@@ -118,7 +118,7 @@ export const coxKeys = z
 			.enum(["model", "robust"])
 			.optional()
 			.describe(
-				"The kind of standard errors. As in R, the default is `robust` if a weight is not an integer, and otherwise `model`. If the schema names a person, the default is `robust`, clustered by person.",
+				"The kind of standard errors. As in R, the default is `robust` if a weight is not an integer, and otherwise `model`. If a person has several records, the default is `robust`, clustered by person.",
 			),
 		ridge: ridgeKey.optional(),
 		reference: referenceKey.optional(),
