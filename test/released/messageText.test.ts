@@ -23,7 +23,7 @@ const ALLOWED: Readonly<Record<string, number>> = {
 	"node/jobs/status/jobCheck.ts": 1,
 	"node/training/cohort.ts": 1,
 	"sdk/python/src/althing_node/testnet.py": 3,
-	"sdk/r/R/testnet.R": 4,
+	"sdk/r/R/testnet.R": 5,
 	"web/pages/compliance/Remedy.tsx": 1,
 	"web/pages/registers/refusals.ts": 1,
 

@@ -188,7 +188,8 @@ export async function register(node: Node, table: Table): Promise<DatasetDetail>
 	return addDataset(node.admin, {
 		name: description.name,
 		path,
-		description,
+		// A neighboring table may repeat a key, which would otherwise stop the registration.
+		description: { ...description, person: description.person ?? false },
 		accept: true,
 		...registration,
 	});
