@@ -1,11 +1,11 @@
-/** Stands in for the privacy officers of a kept testnet, whose nodes hold flagged studies as real ones do. */
+/** Stands in for the privacy officers of a kept testnet, whose nodes hold flagged jobs as real ones do. */
 import { hasCode } from "../crypto/error.ts";
 import { printable } from "../node/cli/common/text.ts";
 import type { Daemon } from "./daemon.ts";
 import type { EventFeed } from "./eventFeed.ts";
 import type { Reporter } from "./reporter.ts";
 
-/** Approves each study that a node holds from now on, and prints the node's findings. */
+/** Approves each flagged job that a node holds from now on, and prints the node's findings. */
 export function approveFlaggedStudies(feed: EventFeed, reporter: Reporter): void {
 	const say = (notice: string) => reporter.say("notice", notice, { notice }, "notable");
 
@@ -27,7 +27,7 @@ async function approveStudy({ name, client }: Daemon, job: string, say: (notice:
 	const { trial } = await client.call("inbox.show", { request: job });
 	if (trial === undefined) return;
 
-	const flagged = `${name} flags study ${job.slice(0, 12)}. The testnet approves it, but a real node waits for manual approval:`;
+	const flagged = `${name} flags job ${job.slice(0, 12)}. The testnet approves it, but a real node waits for manual approval:`;
 	if (trial.state === "flagged") say(printable([flagged, ...trial.findings].join(" ")));
 	await client.call("job.approve", { job });
 }

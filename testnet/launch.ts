@@ -350,6 +350,7 @@ class Testnet {
 		const daemons = this.#daemons;
 		const app = this.#trainer?.app;
 		const [submitter] = daemons as [Daemon];
+		approveFlaggedStudies(feed, reporter);
 		const { id: job, cannotRun } = await submitter.client.call("job.submit", { spec: { ...written } });
 		if (cannotRun !== undefined) throw new AlthingError(cannotRun.code, cannotRun.message);
 		const spec = (app ? (await submitter.client.call("job.show", { job })).spec : written) as TrainingJob;

@@ -229,7 +229,7 @@ const policy = z
 			.min(0)
 			.default(100)
 			.describe(
-				"The maximum number of jobs with exact results (PSI, or studies and computations without differential privacy) that can use one dataset within 365 days. Two exact results that differ in one record reveal that record. Training without noise is not counted here, although `althing budget show` lists it. A study counts once, whatever the number of its analyses.",
+				"The maximum number of jobs with exact results (PSI, vertical learning, and any study, computation or training without differential privacy) that can use one dataset within 365 days. Two exact results that differ in one record reveal that record. A study counts once, whatever the number of its analyses.",
 			),
 		keysQueriedPerYear: z
 			.int()

@@ -5,7 +5,6 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
 import type { CallContext } from "../api/call.ts";
 import type { RegisterService } from "../api/compliance/registers.ts";
 import type { OpeningService } from "../api/federation/decryption.ts";
@@ -19,6 +18,7 @@ import type { Datasets } from "../data/datasets.ts";
 import type { FederationCommands } from "../federation/commands.ts";
 import type { Federation } from "../federation/federation.ts";
 import type { Claim } from "../jobs/admission/standing.ts";
+import { isTried } from "../jobs/admission/studyTrials.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import type { JobRuntime } from "../jobs/runtime/jobRuntime.ts";
 import { codeItem, codeRequest, withCode } from "./codeRequests.ts";
@@ -140,8 +140,8 @@ export class Inbox implements InboxService {
 	}
 
 	#trialOf(job: WaitingJob, context: CallContext) {
-		const { jobId, spec, awaitsAgreement } = job;
-		return approves(context) && isExactStudy(spec) && !awaitsAgreement && !this.#parts.files.needsFile(job)
+		const { jobId, awaitsAgreement } = job;
+		return approves(context) && isTried(job) && !awaitsAgreement && !this.#parts.files.needsFile(job)
 			? this.#parts.jobs.trialOf({ job: jobId })
 			: undefined;
 	}

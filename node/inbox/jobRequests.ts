@@ -34,6 +34,7 @@ const MAX_BRIEF_COLUMNS = 12;
 
 export interface WaitingJob {
 	readonly jobId: string;
+	readonly self: PeerId;
 	readonly spec: ResolvedSpecification;
 	readonly proposal: { readonly submitter: PeerId; readonly createdAt: string };
 	/**

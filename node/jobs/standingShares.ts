@@ -2,9 +2,9 @@
 
 import { isCurrentProposal } from "../../protocols/agreement/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
-import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
 import { hasStartedWith } from "./admission/standing.ts";
 import { partsIn } from "./admission/studyNotes.ts";
+import { isTried } from "./admission/studyTrials.ts";
 import type { JobDecisions } from "./decisions/index.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { SharedParts } from "./sharedParts.ts";
@@ -23,9 +23,9 @@ export class StandingShares {
 		this.#parts = parts;
 	}
 
-	/** Accepts the held studies that are no longer flagged. Never rejects. */
+	/** Accepts the held jobs that are no longer flagged. Never rejects. */
 	async reconsiderStudies(): Promise<void> {
-		await this.reconsider(this.#parts.known.all().filter(({ spec }) => isExactStudy(spec)));
+		await this.reconsider(this.#parts.known.all().filter(isTried));
 	}
 
 	/** Accepts the waiting jobs that a standing approval now covers, in the order of their arrival. Never rejects. */

@@ -63,7 +63,7 @@ const TOPICS: readonly Topic[] = [
 	{
 		text: "the outcome of data checks",
 		items: `divergence above_cap threshold_reached intersection_threshold cohort_minimum round_count unusable_keys
-			unusable_column own_key_counts column_checks column_variation coarse_steps flagged_study
+			unusable_column own_key_counts column_checks column_variation coarse_steps flagged_study flagged_job
 			learned_buffers`,
 	},
 ];

@@ -9,7 +9,7 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../data/derivation/derivationText.ts";
-import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
+import { assuming, withChosenCohort, withLocalTrial, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import { type Disclosure, withCorruption, withRecipientNamed } from "../jobs/disclosure.ts";
 import { statusOf } from "../jobs/featureStatus.ts";
 import { choiceFacts } from "../jobs/keys/columnChoices.ts";
@@ -96,12 +96,12 @@ export function disclosureOf(spec: Specification): Disclosure {
 	const noised = isPrivateWithoutMasks(spec, traits) ? withOwnNoise(labeled) : labeled;
 	const stated = isOfTwo ? withPartner(noised) : noised;
 	const own = choices ? withTestedKeys(stated) : stated;
+	const isJointExact = promise === undefined && !technique.alone;
 	const chosen =
-		choices || spec.data.description?.derivation
-			? withChosenCohort(own, promise === undefined && !technique.alone, fixedSet)
-			: own;
+		choices || spec.data.description?.derivation ? withChosenCohort(own, isJointExact, fixedSet) : own;
+	const tried = isJointExact ? withLocalTrial(chosen) : chosen;
 	const ofPartner = stated.items.find((item) => !noised.items.includes(item));
-	const statement = withRecipientNamed(chosen, spec.recipient, ofPartner);
+	const statement = withRecipientNamed(tried, spec.recipient, ofPartner);
 	// A guarantee per person assumes a bound on the number of participants that hold the person's rows. That
 	// assumption does not apply if the job joins records by key, and so expects a person at every participant,
 	// or if it runs at one organization.

@@ -90,6 +90,26 @@ export function withChosenCohort(
 	return { ...statement, items: [...statement.items, chosen, ...(checksMinimum ? [minimum] : [])] };
 }
 
+/** After this many flagged jobs of a dataset, a node holds all until a person decides on one. */
+export const MAX_FLAGGED_JOBS = 3;
+
+/** Completes the statement of a job that each participant tries on its records. A study has its own item. */
+export function withLocalTrial(statement: Disclosure): Disclosure {
+	if (statement.items.some(({ id }) => id === "flagged_study")) return statement;
+	const flagged: DisclosedItem = {
+		id: "flagged_job",
+		what: "whether an organization's records flag the job, because it then waits for a person",
+		details: [
+			"how long the organization's trial of the job on its records takes",
+			`a submitter can use this to test one person's values, until ${MAX_FLAGGED_JOBS} jobs of the dataset were flagged since a person's last decision or the node's restart; the findings stay with the organization's approvers`,
+		],
+		to: { kind: "members" },
+		protection: EXACT,
+		assumes: [],
+	};
+	return { ...statement, items: [...statement.items, flagged] };
+}
+
 /** The ids of the items that answer, exactly, whether an organization holds given keys. */
 const KEY_ANSWERS = new Set(["intersection", "common_keys", "common_count", "common_sum"]);
 

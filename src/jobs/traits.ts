@@ -159,7 +159,10 @@ export interface JobTraits {
 	readonly alignment?: Alignment;
 	/** Whether the job uses a random sample of the aligned records if there are more than `alignment.fewest`. */
 	readonly samplesAligned?: boolean;
-	/** Whether the result is exact, so that two jobs whose inputs differ in one record reveal that record. */
+	/**
+	 * Whether a job with a {@link promise} has an exact result too, so that two jobs whose inputs differ in one record
+	 * reveal that record. A job without a promise always has one.
+	 */
 	readonly isExact?: boolean;
 	/** The number of analyses that the job bundles. The default is 1. */
 	readonly analyses?: number;

@@ -1,8 +1,9 @@
 /** Exact jobs on three nodes that set `autoApproveJobs`, and leave `exactDisclosures` at its default. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { createRpcClient } from "../../node/rpc/client.ts";
+import { runCli } from "../node/cli/cli.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
@@ -70,4 +71,18 @@ it("waits at its own node too if a data scientist submitted it", async () => {
 	const { id: job } = await analyst.call("job.submit", { spec: buildTraining("of-analyst") });
 	await untilAsked(node, job);
 	await node.call("job.abort", { job });
+});
+
+it("holds a training whose label singles out a patient, even where the policy allows exact results", async () => {
+	const node = fleet.node(1);
+	await node.stop();
+	await node.configure({});
+	await node.start();
+	const expression = "case when age between 30.05 and 30.15 then cd4 else 0 end";
+	const spec = buildTraining("one", { derive: { y: { expression, bounds: [0, 2000] } }, label: "y" });
+	const { id: job } = await fleet.node(0).call("job.submit", { spec });
+	await untilAsked(node, job);
+
+	const { stdout, stderr } = await runCli(["--data-dir", node.directory, "job", "approve", job]);
+	expect(stdout + stderr).toMatch(/Flagged when.*`y` in this job is the same for all but 1 of your records/s);
 });

@@ -1,7 +1,7 @@
 /** The default training without noise on whole nodes: its refusals, its request, and its way through a crash. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { warnIfUnapproved } from "../../node/cli/train/unapproved.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
 import { createRpcClient } from "../../node/rpc/client.ts";
@@ -95,6 +95,14 @@ it("waits for a member that was killed, and leaves one model at all three", {
 	// A second job has too few records. It uses up the submitter's two exact results of the year.
 	const few = { ...EXACT, features: ["crp", "sex"], where: ["lab1 > 2.3"], federation: true };
 	const { started: second } = await fleet.node(1).call("train.start", few);
+	for (const node of fleet.nodes) {
+		// The trial flags the cohort at a node that has only a few records in it.
+		const isAsked = () => node.eventsOf("job.approval_wanted", second!.job).length > 0;
+		const isAccepted = async () =>
+			(await node.call("job.status", { job: second!.job }).catch(() => undefined))?.decision === "accepted";
+		await vi.waitUntil(async () => isAsked() || (await isAccepted()), { timeout: 60_000, interval: 200 });
+		if (isAsked()) await node.call("job.approve", { job: second!.job });
+	}
 	const ended = await Promise.all(
 		fleet.nodes.map((node) =>
 			node.untilJob(second!.job, ({ state }) => ["failed", "aborted"].includes(state)),

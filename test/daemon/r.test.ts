@@ -85,7 +85,7 @@ describe.skipIf(!HAS_R)("from R", () => {
 			fit <- study_glm(node, mag ~ depth + zone, "records", gaussian)
 			said <- capture.output(type = "message", fewer <- study_glm(node, mag ~ depth + zone, "records", gaussian, where = "mag < 6.3"))
 			close(node)
-			cat(sum(grepl("flags study.*differ by 1 of your records", said)), grepl("no column", refused), isTRUE(all.equal(unname(coef(fit)), unname(coef(lm(mag ~ depth + zone, quakes))), 1e-5)), any(dir.exists(attr(node, "directories"))))`;
+			cat(sum(grepl("flags job.*differ by 1 of your records", said)), grepl("no column", refused), isTRUE(all.equal(unname(coef(fit)), unname(coef(lm(mag ~ depth + zone, quakes))), 1e-5)), any(dir.exists(attr(node, "directories"))))`;
 		expect(await rscript(fleet.node(0), code)).toMatch(/1 TRUE TRUE FALSE$/);
 	});
 

@@ -78,7 +78,7 @@ export const inboxDetail = inboxItem.extend({
 	trial: localTrial
 		.optional()
 		.describe(
-			"The findings of a local dry run of an exact study on this organization's records. Only roles that can approve jobs see them",
+			"The findings of a local dry run of an exact job on this organization's records. Only roles that can approve jobs see them",
 		),
 	needsFile: z
 		.literal(true)

@@ -40,7 +40,7 @@ const JOB_CHECK_SECONDS = 30;
 const UNCHECKED: LocalTrial = {
 	state: "running",
 	summary:
-		"The node is still checking this study, so the result of the trial run on your records is not available yet.",
+		"The node is still checking this job, so the result of the trial run on your records is not available yet.",
 	findings: [],
 };
 
@@ -118,17 +118,18 @@ export async function reviewJob(session: Session, job: string, yes: boolean | un
 }
 
 /**
- * Shows the local trial of a study that is about to be approved by its ID, and asks on a terminal unless it is clear. The
+ * Shows the local trial of a job that is about to be approved by its ID, and asks on a terminal unless it is clear. The
  * validation of a stored model is shown in full, because its trial cannot tell that the model was trained on the records.
  * @throws AlthingError `usage.cancelled`
  */
 export async function reviewTrial(session: Session, job: string, yes: boolean | undefined): Promise<void> {
 	const { client, out } = session;
 	const rpc = await client();
-	const { id, technique, decision } = await rpc.call("job.status", { job });
-	if (technique !== "study" || decision !== "pending") return;
-	const { spec } = await rpc.call("job.show", { job: id });
+	const { id, decision } = await rpc.call("job.status", { job });
+	if (decision !== "pending") return;
+	const { spec, promise } = await rpc.call("job.show", { job: id });
 	if (spec.predictions !== undefined) return reviewJob(session, id, yes);
+	if (promise !== undefined) return;
 
 	const request = await checkedRequest(rpc, id);
 	const trial = request instanceof Awaited ? UNCHECKED : request?.trial;

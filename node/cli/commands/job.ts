@@ -287,7 +287,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			)
 			.option(
 				"--yes",
-				"skip the confirmation prompt for a job selected by name, a study with disclosure warnings or a model validation",
+				"skip the confirmation prompt for a job selected by name, a flagged job or a model validation",
 			)
 			.option(...ACCEPT_KEYS),
 		async (

@@ -28,9 +28,11 @@ export async function runTrial(
 		"study" in other ? { ...other, study: studies.get(other.study)! } : other,
 	);
 
-	if (question.model !== undefined) return tryWithModel(set, { ...question, others }, question.model, signal);
+	const { study, model } = question;
+	if (model !== undefined && "analyses" in study)
+		return tryWithModel(set, { ...question, study, others }, model, signal);
 
-	const name = question.study.data.set;
+	const name = "analyses" in study ? study.data.set : study.dataset;
 	const memory = memories.get(name) ?? new TrialMemory();
 	memories.delete(name);
 	memories.set(name, memory);
@@ -46,7 +48,7 @@ export async function runTrial(
 /** The model's outputs count as registered columns. What earlier trials measured lacks them, so it is not used. */
 async function tryWithModel(
 	set: RegisteredStream,
-	question: TrialQuestion,
+	question: TrialQuestion & { readonly study: ResolvedStudyJob },
 	model: AppliedModel,
 	signal: AbortSignal,
 ): Promise<TrialOutcome> {

@@ -26,6 +26,8 @@ interface HoldState {
 	wasHeld?: boolean;
 	/** Whether it waits because of the flags of earlier studies. */
 	isHeldAnyway?: boolean;
+	/** Whether it waits because of its keys, which only a person can excuse. */
+	isHeldForKeys?: boolean;
 	/** The held analyses, which members may learn. Absent if no other may run. */
 	analyses?: number[];
 	/** Present once the job is held. A hold counts once for each occasion. */

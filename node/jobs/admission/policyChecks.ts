@@ -73,7 +73,7 @@ export function chooseExactRule(
  * limit.
  */
 export function answersExactly(spec: ResolvedSpecification, self: PeerId): boolean {
-	const { isExact = false, bringsRecords } = traitsOf(spec);
+	const { promise, isExact = promise === undefined, bringsRecords } = traitsOf(spec);
 	return isExact && (bringsRecords?.(self) ?? true);
 }
 

@@ -1,5 +1,5 @@
 /**
- * Runs the local trial of each exact study (src/techniques/study/trial). Its findings depend on the records, so they stay
+ * Runs the local trial of each exact job (src/techniques/study/trial). Its findings depend on the records, so they stay
  * in memory, and never enter a reason, an event or a log. Only digests of those that a person accepts are stored.
  */
 
@@ -7,8 +7,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError, hasCode } from "#crypto/error.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import { shownSchema } from "#src/catalog/ownSchema.ts";
-import { traitsOf } from "#src/catalog/techniques.ts";
+import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
+import { MAX_FLAGGED_JOBS } from "#src/jobs/commonDisclosures.ts";
+import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
+import { listProgramConditions } from "#src/techniques/mpc/conditions.ts";
 import { nameJob } from "#src/techniques/study/contract/trialNames.ts";
 import {
 	analysesText,
@@ -20,9 +23,10 @@ import {
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { applyModelAt } from "#src/techniques/study/passes/question.ts";
 import {
+	hasExpressions,
 	isExactStudy,
-	MAX_FLAGGED_STUDIES,
 	type OtherJob,
+	type Summary,
 	type TrialOutcome,
 } from "#src/techniques/study/trial/question.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
@@ -63,6 +67,22 @@ interface Job extends Omit<ProposedJob, "charter"> {
 	};
 }
 
+const NO_FINDINGS: TrialOutcome = {
+	findings: [],
+	flaggedAnalyses: [],
+	hasOrdinaryDifferences: false,
+	uncompared: [],
+};
+
+/**
+ * Whether this organization tries a job on its own records. Whether it accepts a private job must not depend on them.
+ * Only an admin, who may read them anyway, can submit a single-organization job without noise.
+ */
+export function isTried({ spec, self }: Pick<Job, "spec" | "self">): boolean {
+	const { promise, bringsRecords } = traitsOf(spec);
+	return promise === undefined && !techniqueOf(spec).alone && (bringsRecords?.(self) ?? true);
+}
+
 export interface StudyTrialsOptions {
 	readonly datasets: Pick<Datasets, "get" | "source" | "streams">;
 	readonly store: { readonly audit: Pick<AuditLog, "entries"> };
@@ -96,19 +116,19 @@ export class StudyTrials {
 	}
 
 	/**
-	 * Whether a study that the policy accepts must wait for a person. Members see that it waits, and a submitter can
-	 * abort it before anyone looks. So after {@link MAX_FLAGGED_STUDIES} holds, all wait until a person decides on one.
+	 * Whether a job that the policy accepts must wait for a person. Members see that it waits, and a submitter can
+	 * abort it before anyone looks. So after {@link MAX_FLAGGED_JOBS} holds, all wait until a person decides on one.
 	 */
 	async holds(job: Job): Promise<boolean> {
 		const { findings, flaggedAnalyses } = await this.#outcomeOf(job);
 
 		const { set } = job.spec.data;
 		const held = this.#holds.get(set) ?? 0;
-		if (findings.length === 0 && held < MAX_FLAGGED_STUDIES) return false;
+		if (findings.length === 0 && held < MAX_FLAGGED_JOBS) return false;
 		if (findings.length === 0) holdOf(job).isHeldAnyway = true;
 		holdOf(job).wasHeld = true;
 
-		const room = Math.max(0, MAX_FLAGGED_STUDIES - held);
+		const room = Math.max(0, MAX_FLAGGED_JOBS - held);
 		const told = isDivisible(job.spec) ? heldOf(job.spec, flaggedAnalyses, room) : undefined;
 		if (told !== undefined) holdOf(job).analyses = told;
 		// That no analysis runs says more than that one is flagged, so each counts then too.
@@ -133,8 +153,8 @@ export class StudyTrials {
 		const pinned = pinnedIfPresent(this.#options.datasets, job);
 		const isClear = findings.length === 0 && pinned !== undefined && editionOf(pinned) === edition;
 		if (!isClear) this.#holds.set(set, held + 1);
-		else if (held >= MAX_FLAGGED_STUDIES) holdOf(job).isHeldAnyway = true;
-		return isClear && held < MAX_FLAGGED_STUDIES;
+		else if (held >= MAX_FLAGGED_JOBS) holdOf(job).isHeldAnyway = true;
+		return isClear && held < MAX_FLAGGED_JOBS;
 	}
 
 	/** Returns the ids of the undecided jobs that a study is compared with. They do not depend on its findings. */
@@ -174,9 +194,9 @@ export class StudyTrials {
 		if (outcome === undefined) return RUNNING;
 		holdOf(job).shown = outcome;
 
-		const held = `${MAX_FLAGGED_STUDIES} earlier studies or analyses of this dataset were flagged, and nobody approved or rejected them. Their submitters may be testing what gets flagged. Nothing was flagged in this study itself.`;
+		const held = `${MAX_FLAGGED_JOBS} earlier jobs or analyses of this dataset were flagged, and nobody approved or rejected them. Their submitters may be testing what gets flagged. Nothing was flagged in this job itself.`;
 		const findings = outcome.findings.length === 0 && holdOf(job).isHeldAnyway ? [held] : outcome.findings;
-		const report = reportOf({ ...outcome, findings }, holdOf(job).wasHeld === true);
+		const report = reportOf({ ...outcome, findings }, job);
 		if (!isDivisible(job.spec)) return report;
 
 		const { part } = this.#options.notes.of(job.jobId);
@@ -266,51 +286,67 @@ export class StudyTrials {
 	}
 
 	async #run(job: Job): Promise<Outcome> {
-		const { datasets, limits, store, starting } = this.#options;
-		const { spec: study, agreement } = job;
+		const { spec, agreement } = job;
 		const dataset = this.#findDataset(job);
 		const isUndecided = agreement.isOpen && agreement.ownResponse === undefined;
-		if (!isExactStudy(study) || dataset === undefined || !isUndecided)
+		if (dataset === undefined || !isUndecided)
 			throw new AlthingError("study.trial_unfinished", "the job has ended, or its dataset was removed");
 
 		const { jobs, unreadable } = this.#comparedWith(job);
-		const others = jobs.map((other) => this.#described(other, dataset, study));
-		const { predictions } = study;
-		const model =
-			predictions && applyModelAt(job.self, predictions, await starting.fetchPacked(job, predictions));
-		const question = { study, others, model, timeoutMs: timeLimitsOf(limits).taskTimeoutMs };
-		const outcome = await datasets.streams.trial(datasets.source(dataset), question, this.#stopping.signal);
+		const smallestCell = traitsOf(spec).smallestCell ?? DEFAULT_SMALLEST_CELL;
+		const others = jobs.map((other) => this.#described(other, dataset, job));
+		const outcome = await this.#try(job, dataset, others, smallestCell);
 
+		const { store } = this.#options;
 		const missed = new Set(
 			await Array.fromAsync(store.audit.entries({ types: ["backup.job_missed"] }), ({ job }) => job),
 		);
 		const grown = jobs.flatMap((other) =>
-			this.#growthSince(other, dataset, traitsOf(study).smallestCell!, missed.has(other.jobId)),
+			this.#growthSince(other, dataset, smallestCell, missed.has(other.jobId)),
 		);
 		return {
 			...outcome,
 			edition: editionOf(dataset),
 			findings: [...outcome.findings, ...grown.slice(0, 1)],
-			flaggedAnalyses: grown.length > 0 ? otherAnalyses(study) : outcome.flaggedAnalyses,
+			flaggedAnalyses: grown.length > 0 && isExactStudy(spec) ? otherAnalyses(spec) : outcome.flaggedAnalyses,
 			uncompared: [...outcome.uncompared, ...unreadable.map((id) => `job ${id.slice(0, 12)}`)],
 		};
 	}
 
-	#described(job: Job, dataset: RegisteredDataset, tried: ResolvedStudyJob): OtherJob {
-		const { description } = dataset;
-		const { spec, proposal, self: peer } = job;
+	async #try(
+		job: Job,
+		dataset: RegisteredDataset,
+		others: readonly OtherJob[],
+		smallestCell: number,
+	): Promise<TrialOutcome> {
+		const { datasets, limits, starting } = this.#options;
+		const study = isExactStudy(job.spec)
+			? job.spec
+			: { ...summarize(job, dataset), dataset: dataset.name, smallestCell };
+		// Without an expression or a marked column there is nothing to find, and the node may be unable to read the columns.
+		const isPlain = (one: OtherJob | typeof study) => "columns" in one && !hasExpressions(one);
+		if ([study, ...others].every(isPlain) && dataset.description.identifying === undefined)
+			return NO_FINDINGS;
+
+		const predictions = findPredictions(job);
+		const model =
+			predictions && applyModelAt(job.self, predictions, await starting.fetchPacked(job, predictions));
+		const question = { study, others, model, timeoutMs: timeLimitsOf(limits).taskTimeoutMs };
+		return datasets.streams.trial(datasets.source(dataset), question, this.#stopping.signal);
+	}
+
+	#described(job: Job, dataset: RegisteredDataset, tried: Job): OtherJob {
+		const { spec } = job;
 		const named = { title: titleOf(job), isAccepted: job.agreement.ownResponse !== undefined };
 		const { review } = this.#options.notes.of(job.jobId);
 		const isReviewed =
 			named.isAccepted && spec.data.set === dataset.name && review?.edition === editionOf(dataset);
 		// A trial computes the outputs of one model. A study of another counts as a summary of the columns that it reads.
 		const isComputable = ({ predictions }: ResolvedStudyJob) =>
-			predictions === undefined || isSameValue(predictions, tried.predictions);
+			predictions === undefined || isSameValue(predictions, findPredictions(tried));
 		if (isExactStudy(spec) && isComputable(spec))
 			return { ...named, isReviewed, findingKeys: review?.findingKeys, study: spec };
-
-		const own = shownSchema(spec, { description, peer, submitted: proposal.submitter === peer });
-		return { ...named, description: own, columns: traitsOf(spec).columns?.() };
+		return { ...named, ...summarize(job, dataset) };
 	}
 
 	/** The same sums before and after a small delivery differ by its records. */
@@ -335,16 +371,28 @@ export class StudyTrials {
 	#failure({ jobId, spec }: Job, error: unknown): TrialOutcome {
 		const isExplained = hasCode(error, "study.trial_unfinished");
 		// A reader's error can have counts and line numbers, which are for the operator.
-		if (!isExplained) this.#options.log.warn({ job: jobId, err: error }, "could not try the study");
+		if (!isExplained) this.#options.log.warn({ job: jobId, err: error }, "could not try the job");
 
 		const why = isExplained ? (error as Error).message : "the node's log says why";
 		return {
+			...NO_FINDINGS,
 			findings: [`The trial did not finish: ${why}.`],
 			flaggedAnalyses: isExactStudy(spec) ? otherAnalyses(spec) : [],
-			hasOrdinaryDifferences: false,
-			uncompared: [],
 		};
 	}
+}
+
+function summarize({ spec, proposal, self: peer }: Job, { description }: RegisteredDataset): Summary {
+	const own = shownSchema(spec, { description, peer, submitted: proposal.submitter === peer });
+	return {
+		description: own,
+		columns: traitsOf(spec).columns?.(),
+		conditions: listProgramConditions(spec),
+	};
+}
+
+function findPredictions({ spec }: Job): ResolvedStudyJob["predictions"] {
+	return isExactStudy(spec) ? spec.predictions : undefined;
 }
 
 /** Leaves out the analyses that wait for a flagged one's weights anyway, which tells nothing more. */
@@ -387,21 +435,24 @@ function titleOf({ jobId, spec }: Job): string {
 
 function reportOf(
 	{ findings, hasOrdinaryDifferences, uncompared, acceptanceNote }: TrialOutcome,
-	wasHeld: boolean,
+	job: Job,
 ): LocalTrial {
+	const isStudy = isExactStudy(job.spec);
+	const noun = isStudy ? "study" : "job";
+	const checked = isStudy ? "tried the study on its own records" : "checked the job's cohort and columns";
 	// An approval that outlasts the study must cover no finding that was not shown.
 	const shown = acceptanceNote === undefined ? findings.slice(0, MAX_SHOWN_FINDINGS) : findings;
 	const more = findings.length - shown.length;
 	const summary = [
 		findings.length === 0
-			? "Not flagged: your node tried the study on its own records, and found no warning sign."
-			: "Flagged when your node tried the study on its own records. Only this organization's approvers see why.",
+			? `Not flagged: your node ${checked}, and found no warning sign.`
+			: `Flagged when your node ${checked}. Only this organization's approvers see why.`,
 		findings.length === 0 &&
-			wasHeld &&
-			"The study is still waiting for approval because an earlier trial flagged it.",
+			holdOf(job).wasHeld &&
+			`The ${noun} is still waiting for approval because an earlier trial flagged it.`,
 		acceptanceNote,
 		hasOrdinaryDifferences &&
-			"Some of the study's sums differ by a few records because of ordinary missing values, which is not a reason to flag it.",
+			`Some of the ${noun}'s sums differ by a few records because of ordinary missing values, which is not a reason to flag it.`,
 		uncompared.length > 0 && `It could not be compared with ${uncompared.join(", ")}.`,
 	];
 	return {

@@ -3,12 +3,12 @@
 import { AlthingError } from "#crypto/error.ts";
 import { keysQueriedOf } from "#src/catalog/keysQueried.ts";
 import { analysesText, partOf } from "#src/techniques/study/held/studyPart.ts";
-import { isExactStudy } from "#src/techniques/study/trial/question.ts";
 import { actorOf, type Caller } from "../../api/call.ts";
 import { RESTART_COMMANDS } from "../../api/restartText.ts";
 import { holdOf } from "../admission/holdStates.ts";
 import type { Acceptance } from "../admission/judgement.ts";
 import { declinedAnalyses } from "../admission/partRules.ts";
+import { isTried } from "../admission/studyTrials.ts";
 import type { TravelingCode } from "../admission/travelingCode.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { PolicyDecisions } from "./byPolicy.ts";
@@ -50,7 +50,7 @@ export class PersonDecisions {
 
 		if (holdOf(job).isReleased) return;
 		// The job may have been rejected, aborted or declined meanwhile, and other studies released because of that.
-		if (isExactStudy(job.spec) || !job.agreement.ownResponse?.accept) this.#requireApprovable(job);
+		if (isTried(job) || !job.agreement.ownResponse?.accept) this.#requireApprovable(job);
 		const keys = keysQueriedOf(job.spec, this.#options.self.peer);
 		requireAllowed(job, this.#parts.judge.recount(job, verdict));
 		this.#parts.byPolicy.noteDecision(job);

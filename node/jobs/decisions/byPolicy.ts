@@ -4,13 +4,13 @@ import { memberOf } from "#protocols/federation/index.ts";
 import type { Share, StandingUse } from "#src/audit/entryTypes/approvals.ts";
 import { keysQueriedOf } from "#src/catalog/keysQueried.ts";
 import { isHeldWhole, partOf } from "#src/techniques/study/held/studyPart.ts";
-import { isExactStudy } from "#src/techniques/study/trial/question.ts";
 import { isUnforeseeable } from "../admission/acceptance.ts";
 import { holdOf, type Occasion } from "../admission/holdStates.ts";
 import { type Acceptance, refuse } from "../admission/judgement.ts";
 import { keysPerYearOf } from "../admission/keyQuota.ts";
 import { mayHavePart } from "../admission/partRules.ts";
 import { type Claim, shareOf } from "../admission/standing.ts";
+import { isTried } from "../admission/studyTrials.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { Decision } from "../state/auditEntries.ts";
 import type { DecisionOptions, DecisionParts, Verdict } from "./contract.ts";
@@ -30,7 +30,7 @@ export class PolicyDecisions {
 	readonly #arriving = new WeakSet<JobRuntime>();
 	/** What each job that has passed the checks would take of a standing approval. */
 	readonly #shares = new WeakMap<JobRuntime, Share>();
-	/** By dataset, the last study that a person has decided on. */
+	/** By dataset, the last tried job that a person has decided on. */
 	readonly #lastDecisions = new Map<string, string>();
 	/** The trainings that arrived before their dataset had its measured schema. */
 	readonly #early = new WeakSet<JobRuntime>();
@@ -100,11 +100,11 @@ export class PolicyDecisions {
 	}
 
 	/**
-	 * Tries a held study once after each decision, and after the end of a job that waited beside it. It keeps its
+	 * Tries a held job once after each decision, and after the end of a job that waited beside it. It keeps its
 	 * deliveries, because its hold is about those.
 	 */
 	async #retry(job: JobRuntime, isWaiting: () => boolean): Promise<void> {
-		if (!isExactStudy(job.spec)) return;
+		if (!isTried(job) || holdOf(job).isHeldForKeys) return;
 		const [last, now] = [holdOf(job).occasion!, this.#occasionOf(job)];
 		if (last.lastDecision === now.lastDecision && this.#parts.trials.isComparedWithAll(job, last.waiting))
 			return;
@@ -121,7 +121,7 @@ export class PolicyDecisions {
 	}
 
 	#occasionOf(job: JobRuntime): Occasion {
-		const waiting = isExactStudy(job.spec) ? this.#parts.trials.waitingBeside(job) : [];
+		const waiting = isTried(job) ? this.#parts.trials.waitingBeside(job) : [];
 		return { lastDecision: this.#lastDecisions.get(job.spec.data.set), waiting };
 	}
 
@@ -213,9 +213,9 @@ export class PolicyDecisions {
 		const holdsAll = holdsJobs?.() === true || (isOfOther && followUps?.isReviewed(job));
 		const isHeld = judged.decision === "accept" && (holdsAll || (await this.#isHeldByRecords(job)));
 		const verdict: Verdict = isHeld ? { decision: "ask" } : judged;
-		// A study that waits for a file has no records to try yet.
+		// A job that waits for a file has no records to try yet.
 		const hasDataset = this.#options.datasets.get(job.spec.data.set) !== undefined;
-		if (verdict.decision === "ask" && isExactStudy(job.spec) && hasDataset) this.#parts.trials.begin(job);
+		if (verdict.decision === "ask" && isTried(job) && hasDataset) this.#parts.trials.begin(job);
 		return this.#prepareStartingModel(job, verdict);
 	}
 
@@ -223,7 +223,9 @@ export class PolicyDecisions {
 	async #isHeldByRecords(job: JobRuntime): Promise<boolean> {
 		const { trials, keyChecks } = this.#parts;
 		const occasion = this.#occasionOf(job);
-		const isHeld = await (isExactStudy(job.spec) ? trials.holds(job) : keyChecks.holds(job.spec));
+		const isHeldForKeys = await keyChecks.holds(job.spec);
+		holdOf(job).isHeldForKeys = isHeldForKeys;
+		const isHeld = isHeldForKeys || (isTried(job) && (await trials.holds(job)));
 		if (isHeld) holdOf(job).occasion = occasion;
 
 		const analyses = isHeld && mayHavePart(job) ? trials.heldAnalyses(job) : undefined;
@@ -266,10 +268,10 @@ export class PolicyDecisions {
 
 	/** Notes that a person has decided on a job, after which the held ones are tried again. */
 	noteDecision(job: JobRuntime): void {
-		if (isExactStudy(job.spec)) {
-			this.#parts.trials.resetHolds(job);
-			this.#lastDecisions.set(job.spec.data.set, job.jobId);
-		} else this.#parts.keyChecks.resetHolds(job.spec);
+		this.#parts.keyChecks.resetHolds(job.spec);
+		if (!isTried(job)) return;
+		this.#parts.trials.resetHolds(job);
+		this.#lastDecisions.set(job.spec.data.set, job.jobId);
 	}
 
 	/** Whether the job is still open and awaits a person's decision. */

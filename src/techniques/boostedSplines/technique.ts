@@ -101,7 +101,6 @@ function deriveTraits(spec: ResolvedSplineJob): JobTraits {
 		reportsProgress: true,
 		fixedSet: true,
 		readsSides: true,
-		isExact: true,
 		promise: undefined,
 		smallestCell: setting.smallestCell,
 		identifying: listIdentifyingColumns(data.description),

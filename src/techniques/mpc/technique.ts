@@ -65,7 +65,6 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 			othersCompute: true,
 			promise: privacy.mechanism === "none" ? undefined : guaranteeOf(privacy, contributionBoundsOf(privacy)),
 			columns: () => (readsAllFeatures(spec) ? undefined : namedColumns(program)),
-			isExact: privacy.mechanism === "none",
 			...(spec.data.records === undefined
 				? {}
 				: {

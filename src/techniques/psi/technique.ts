@@ -105,7 +105,6 @@ function traits(spec: PsiJob): JobTraits {
 		},
 		promise: privacy.mechanism === "none" ? undefined : keyedGuarantee(privacy),
 		choices: choicesIn(data, "statistics"),
-		isExact: privacy.mechanism === "none",
 		comparesKeys: true,
 		keyForms: spec.keys,
 		waitsForUsableKeys: privacy.mechanism === "none",

@@ -4,6 +4,7 @@ import {
 	aggregated,
 	assuming,
 	DECLARED_SIZE,
+	MAX_FLAGGED_JOBS,
 	PUBLIC_SIZE,
 	statementOf,
 } from "../../jobs/commonDisclosures.ts";
@@ -18,7 +19,6 @@ import { kindOf, settingOf } from "./job/analyses.ts";
 import { analysisText } from "./job/analysisText.ts";
 import type { ResolvedStudyJob } from "./job/studyJob.ts";
 import { isSurvivalModel } from "./siteFits/siteModel.ts";
-import { MAX_FLAGGED_STUDIES } from "./trial/question.ts";
 
 const INDIRECT = [
 	"the pooled counts that the disclosure guards test, however small, even if a guard then refuses the analysis",
@@ -43,7 +43,7 @@ const FLAGGED: DisclosedItem = {
 	what: "whether an organization's records flag the study, because it then waits for a person",
 	details: [
 		TRIAL_TIME,
-		`a submitter can use this to test one person's values, until ${MAX_FLAGGED_STUDIES} studies of the dataset were flagged since a person's last decision or the node's restart; the findings stay with the organization's approvers`,
+		`a submitter can use this to test one person's values, until ${MAX_FLAGGED_JOBS} studies of the dataset were flagged since a person's last decision or the node's restart; the findings stay with the organization's approvers`,
 	],
 	to: { kind: "members" },
 	protection: { kind: "exact" },
@@ -55,7 +55,7 @@ const FLAGGED_ANALYSES: DisclosedItem = {
 	what: "which analyses an organization's records flag, because those then wait for a person while the others run",
 	details: [
 		TRIAL_TIME,
-		`a submitter can use this to test one person's values, until ${MAX_FLAGGED_STUDIES} analyses of the dataset were flagged since a person's last decision or the node's restart; the findings stay with the organization's approvers`,
+		`a submitter can use this to test one person's values, until ${MAX_FLAGGED_JOBS} analyses of the dataset were flagged since a person's last decision or the node's restart; the findings stay with the organization's approvers`,
 		"if some analyses wait, members also learn whether any row of a database changes before they have run",
 	],
 };

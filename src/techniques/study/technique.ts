@@ -139,7 +139,7 @@ function deriveTraits(spec: ResolvedStudyJob): JobTraits {
 		validates: predictions,
 		analyses: analyses.length,
 		...(privacy.mechanism === "none"
-			? { isExact: true, promise: undefined, smallestCell: study.setting.smallestCell }
+			? { promise: undefined, smallestCell: study.setting.smallestCell }
 			: { isQuery: true, promise: guaranteeOf(privacy, boundsOf(spec)) }),
 		// The names of positional columns match no file's header.
 		columns: () => ("count" in data.description.features ? undefined : names),

@@ -37,7 +37,8 @@ function nodeWith(changed: { options?: object; parts?: object; policy?: object }
 		work: { plan: async (planned: never, who: never) => planJob(planned, who) },
 		starting: { fetch: async () => undefined },
 		code: { refusal() {}, verdictOn: async (_: unknown, verdict: unknown) => verdict },
-		keyChecks: { holds: async () => false },
+		keyChecks: { holds: async () => false, resetHolds() {} },
+		trials: { holds: async () => false, waitingBeside: () => [], begin() {}, resetHolds() {}, reviewOf() {} },
 		progress: { setState: async () => {} },
 		entries: {
 			async logDecision(_job: unknown, _accepts: boolean, { standingApproval }: Decision) {

@@ -27,7 +27,7 @@ function requestFor(
 ) {
 	const proposal = { submitter: "b", createdAt: "2026-01-01T00:00:00Z" };
 	const request = jobRequest(
-		{ jobId: "1234", spec, proposal, awaitsAgreement },
+		{ jobId: "1234", self: "a", spec, proposal, awaitsAgreement },
 		{
 			detail: { participants: [], spec: {} },
 			self: "a",

@@ -149,7 +149,9 @@ describe("a training's statement", () => {
 		["digits-clear", ["own_contribution", "aggregate", "held_out_metrics", "divergence"]],
 		["digits-clustered", ["aggregate", "held_out_metrics", "record_count", "divergence", "personal_model"]],
 		["digits-gossip", ["own_contribution", "divergence"]],
-	])("of %s has the exact items %j", (name, ids) => expect(exactIds(job(name))).toEqual(ids));
+	])("of %s has the exact items %j, and then the outcome of its trial", (name, ids) =>
+		expect(exactIds(job(name))).toEqual(ids.length > 0 ? [...ids, "flagged_job"] : []),
+	);
 
 	it("names the number of records only where updates are weighted by it", () => {
 		const robustness = { mode: "norm_bound", largestWeight: 500 };

@@ -124,7 +124,7 @@ describe("the testnet on the user's records", () => {
 				env: environment(),
 			},
 		);
-		expect(stderr).toMatch(/flags study .* The testnet approves it.* differ by 1 of your records/);
+		expect(stderr).toMatch(/flags job .* The testnet approves it.* differ by 1 of your records/);
 		expect(await readdir(scratch)).toEqual([]);
 	});
 

@@ -51,7 +51,6 @@ export const encryptedRegressions: Technique<EncryptedJob, EncryptedJob, Encrypt
 			choices: choicesIn(data, "model"),
 			alignment: alignmentOf(spec),
 			needsSubmitter: true,
-			isExact: true,
 			comparesKeys: true,
 			recorded: { privacy, mechanism: privacy.mechanism, model: { ...model, ...training } },
 		};

@@ -39,6 +39,8 @@ export const selectionKeys = {
 		.describe("Keeps one row per person at each organization, among those that meet `where`."),
 };
 
+type Selecting = Pick<AnalysisSpec, "where" | "onePerPerson">;
+
 export interface Selection {
 	/** In canonical form. */
 	readonly conditions: readonly string[];
@@ -58,11 +60,7 @@ export interface Selection {
  * @param analyzed the columns that the analysis reads
  * @throws AlthingError `job.invalid`
  */
-export function selectionOf(
-	spec: AnalysisSpec,
-	setting: StudySetting,
-	analyzed: readonly string[],
-): Selection {
+export function selectionOf(spec: Selecting, setting: StudySetting, analyzed: readonly string[]): Selection {
 	const conditions = conditionsOf(spec, setting);
 	const order = orderOf(spec, setting);
 	const stepCount = conditions.length + Number(order !== undefined);
@@ -100,7 +98,7 @@ function typeOf(column: StudyColumn): ColumnType {
 }
 
 /** @throws AlthingError `job.invalid` */
-export function conditionsOf({ where = [] }: AnalysisSpec, { columns }: StudySetting): Expression[] {
+export function conditionsOf({ where = [] }: Selecting, { columns }: StudySetting): Expression[] {
 	const types = new Map(
 		columns.filter((column) => !("isCluster" in column)).map((column) => [column.name, typeOf(column)]),
 	);
@@ -127,7 +125,7 @@ interface Order {
 	readonly sign: number;
 }
 
-function orderOf({ onePerPerson }: AnalysisSpec, setting: StudySetting): Order | undefined {
+function orderOf({ onePerPerson }: Selecting, setting: StudySetting): Order | undefined {
 	if (onePerPerson === undefined) return undefined;
 	if (!setting.hasPersons)
 		throw new AlthingError(

@@ -2,6 +2,7 @@
 import type { Census } from "./census.ts";
 import type { Difference } from "./differences.ts";
 import type { FindingFacts } from "./facts.ts";
+import type { Value } from "./parts.ts";
 import { describeFinding } from "./sentences.ts";
 
 /** The units that a finding singles out. */
@@ -14,6 +15,8 @@ export interface Exposure extends Pick<Difference, "units" | "chosen"> {
 
 export interface Finding extends Exposure, Pick<Difference, "sides"> {
 	readonly facts: FindingFacts;
+	/** The values that single out the units. Absent if sets of rows do. */
+	readonly values?: readonly Value[];
 	/** Findings on one topic read as one, even if their units differ. */
 	readonly topic: string;
 }

@@ -56,7 +56,7 @@ export class TrialMemory {
 			const stated =
 				"study" in other
 					? digestOf(other.study)
-					: digestOf(other.description) + JSON.stringify(other.columns);
+					: digestOf(other.description) + JSON.stringify([other.columns, other.conditions]);
 			const review = other.isReviewed && digestOf([other.findingKeys]);
 			const key = [digestOf(schema), stated, other.isAccepted, review, other.title].join();
 			if (!known.has(key)) known.set(key, { key, other, tried: triedIfFitting(other, schema) });

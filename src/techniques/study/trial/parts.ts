@@ -9,7 +9,7 @@ import {
 import type { Expression } from "#src/data/expressions/expression.ts";
 import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
 import { type DatasetSchema, isEffective, type RegisteredSchema } from "#src/data/schema.ts";
-import { conditionsOf, type Selection } from "../cohort/selection.ts";
+import { conditionsOf, type Selection, selectionOf } from "../cohort/selection.ts";
 import type { Quantity, Summed, SummedScenarios } from "../contract/summed.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
@@ -19,11 +19,11 @@ import { recallSetting } from "../job/storedSetting.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { type Coding, hasUnion, isUnionOfLevels } from "../recoding/codings.ts";
 import { placeInRecord, studyTable } from "../rounds/studyTable.ts";
-import { summedColumn } from "../summedSets.ts";
 import { digestOf } from "./digest.ts";
 import type { AnalysisName, PartName } from "./facts.ts";
 import { type Origins, traceOrigins } from "./origins.ts";
-import type { OtherJob } from "./question.ts";
+import type { OtherJob, Summary } from "./question.ts";
+import { listSummarySets, writeCondition } from "./summaries.ts";
 import { summedBy } from "./summed.ts";
 
 /** Some units of the registered dataset, with the codes of the columns that any job needs. */
@@ -144,13 +144,25 @@ export function triedOther(other: OtherJob, registered: RegisteredSchema): Tried
 	if ("study" in other) return triedStudy(underSchema(other.study, registered), other);
 
 	const description = rederived(other.description, registered);
-	const setting = settingFor(description);
-	const read =
-		other.columns?.flatMap((name) => findColumn(setting, name) ?? []) ??
-		setting.columns.filter((column) => !("isCluster" in column));
-	const sets = read.map((column) => summedColumn(column));
-	const name = { job: other.title, entry: undefined, conditions: listConditions(description) };
-	return triedJob(description, setting, [{ definition: read.map(({ name }) => name), name, sets }], other);
+	return triedSummary({ ...other, description }, settingFor(description), other);
+}
+
+/** @param other undefined for the job on trial */
+export function triedSummary(job: Summary, setting: StudySetting, other?: OtherJob): TriedJob {
+	const { columns, sets } = listSummarySets(job, setting);
+	const where = (job.conditions ?? []).map((condition) => writeCondition(condition, setting));
+	const analysis = {
+		definition: [columns, where],
+		name: {
+			job: other?.title ?? "this job",
+			entry: undefined,
+			conditions: listConditions(job.description, where),
+		},
+		sets,
+		selection: selectionOf({ where }, setting, columns),
+		conditions: conditionsOf({ where }, setting),
+	};
+	return triedJob(job.description, setting, [analysis], other);
 }
 
 /** @param other undefined for the study on trial */

@@ -1,15 +1,27 @@
-/** What a node asks of the local trial of an exact study, and what it finds. Both are plain data. */
+/** What a node asks of the local trial of an exact job, and what it finds. Both are plain data. */
 import type { DatasetSchema } from "#src/data/schema.ts";
 import type { Specification } from "#src/jobs/specification.ts";
+import type { Condition } from "../../queries/spec.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import type { AppliedModel } from "../passes/question.ts";
 
-/** After so many flagged studies of a dataset, a node holds all until a person decides on one. */
-export const MAX_FLAGGED_STUDIES = 3;
-
-/** Only these are tried. Whether a node accepts a private job must not depend on its records. */
 export function isExactStudy(spec: Specification): spec is ResolvedStudyJob {
 	return spec.technique === "study" && (spec as ResolvedStudyJob).privacy.mechanism === "none";
+}
+
+/** A job of another technique, which counts as a summary of each column that it reads. */
+export interface Summary {
+	/** The schema with which this organization reads its dataset in the job. */
+	readonly description: DatasetSchema;
+	/** Undefined if it reads all columns. */
+	readonly columns: readonly string[] | undefined;
+	/** The conditions that its program adds to the cohort. */
+	readonly conditions?: readonly Condition[] | undefined;
+}
+
+/** Whether a job selects rows or derives columns. Otherwise its submitter has chosen only registered columns. */
+export function hasExpressions({ description: { derivation }, conditions = [] }: Summary): boolean {
+	return derivation?.where !== undefined || Boolean(derivation?.columns.length) || conditions.length > 0;
 }
 
 /** Another exact job on the same records. */
@@ -22,14 +34,11 @@ export type OtherJob<Study = ResolvedStudyJob> = {
 	readonly isReviewed?: boolean;
 	/** Limits that review to the findings of the {@link TrialOutcome} that the person was shown. */
 	readonly findingKeys?: readonly string[] | undefined;
-} & (
-	| { readonly study: Study }
-	/** Any other technique counts as a summary of each column that it reads; by default, of all. */
-	| { readonly description: DatasetSchema; readonly columns: readonly string[] | undefined }
-);
+} & ({ readonly study: Study } | Summary);
 
 export interface TrialQuestion<OtherStudy = ResolvedStudyJob> {
-	readonly study: ResolvedStudyJob;
+	/** The job on trial. */
+	readonly study: ResolvedStudyJob | (Summary & { readonly dataset: string; readonly smallestCell: number });
 	/** The accepted ones are in the order of their acceptance. */
 	readonly others: readonly OtherJob<OtherStudy>[];
 	readonly timeoutMs: number;

@@ -1,16 +1,17 @@
-/** Tries an exact study on this organization's records. README.md says what it finds, and what it cannot. */
+/** Tries an exact job on this organization's records. README.md says what it finds, and what it cannot. */
 import { hasCode } from "#crypto/error.ts";
 import type { RecordSource } from "#src/data/columns.ts";
 import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
+import type { RegisteredSchema } from "#src/data/schema.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { blocksOf, type Reading } from "../passes/blocks.ts";
 import { findWaiting } from "./attribution.ts";
 import { checkStudy } from "./checks.ts";
-import { acceptanceNote, describeFindings, type Exposure } from "./findings.ts";
+import { acceptanceNote, describeFindings, type Exposure, type Finding } from "./findings.ts";
 import { TooManyValues, unfinished } from "./limits.ts";
 import { TrialMemory } from "./memory.ts";
-import { settingFor, triedStudy } from "./parts.ts";
-import type { TrialOutcome, TrialQuestion } from "./question.ts";
+import { settingFor, triedStudy, triedSummary } from "./parts.ts";
+import { hasExpressions, type TrialOutcome, type TrialQuestion } from "./question.ts";
 import type { Reader } from "./records.ts";
 import { findingKeys, replayReviews } from "./reviews.ts";
 
@@ -30,7 +31,7 @@ export async function tryStudy(
 	open: Open,
 	{ memory = new TrialMemory(), edition, ...reading }: TrialOptions,
 ): Promise<TrialOutcome> {
-	const schema = registeredSchemaOf(question.study.data.description);
+	const schema = findRegisteredSchema(question);
 	const timed = timedReader(open, settingFor(schema), reading, question.timeoutMs);
 	const { hasMeasured } = memory;
 	try {
@@ -49,8 +50,12 @@ async function tryWith(
 	memory: TrialMemory,
 	edition: string | undefined,
 ): Promise<TrialOutcome> {
-	const schema = registeredSchemaOf(question.study.data.description);
-	const study = triedStudy(question.study);
+	const schema = findRegisteredSchema(question);
+	const asked = question.study;
+	const isStudy = "analyses" in asked;
+	const study = isStudy
+		? triedStudy(asked)
+		: triedSummary(asked, { ...settingFor(asked.description), smallestCell: asked.smallestCell });
 	const compared = memory.compile(question.others, schema);
 	const others = compared.flatMap(({ tried }) => tried ?? []);
 	const jobs = [study, ...others];
@@ -63,15 +68,13 @@ async function tryWith(
 		replayed ??= replayReviews(compared, dataset);
 		return replayed;
 	};
-	const { census, identifying, findings, hasOrdinaryDifferences } = await checkStudy(
-		study,
-		others,
-		dataset,
-		accepted,
-	);
+	const checked = await checkStudy(study, others, dataset, accepted);
+	const { census, identifying, hasOrdinaryDifferences } = checked;
+	const findings =
+		isStudy || hasExpressions(asked) ? checked.findings : checked.findings.filter(isAboutOtherJob);
 
 	// An approval covers what a replay finds, so a job that still waits must not hide any of that.
-	const isLasting = findings.length > 0;
+	const isLasting = isStudy && findings.length > 0;
 	const settled = compared.flatMap(({ other, tried }) => (other.isAccepted && tried) || []);
 	const hidden =
 		isLasting && settled.length < others.length
@@ -83,8 +86,8 @@ async function tryWith(
 		const parts = study.parts.filter(({ place }) => analyses.includes(place));
 		try {
 			reader.requireTime();
-			const checked = await checkStudy({ ...study, parts }, others, dataset, accepted);
-			return checked.identifying.length + checked.findings.length === 0;
+			const some = await checkStudy({ ...study, parts }, others, dataset, accepted);
+			return some.identifying.length + some.findings.length === 0;
 		} catch (error) {
 			// These analyses then wait too, and the approver still gets the findings.
 			if (hasCode(error, "study.trial_unfinished")) return false;
@@ -93,7 +96,7 @@ async function tryWith(
 	};
 	return {
 		findings: texts,
-		flaggedAnalyses: texts.length > 0 ? await findWaiting(question.study, isClear) : [],
+		flaggedAnalyses: isStudy && texts.length > 0 ? await findWaiting(asked, isClear) : [],
 		...(isLasting && {
 			acceptanceNote: acceptanceNote(study.setting.hasPersons),
 			findingKeys: findingKeys([...hidden, ...findings]),
@@ -101,6 +104,19 @@ async function tryWith(
 		hasOrdinaryDifferences,
 		uncompared: compared.flatMap(({ other, tried }) => (tried ? [] : other.title)),
 	};
+}
+
+function findRegisteredSchema({ study }: TrialQuestion): RegisteredSchema {
+	return registeredSchemaOf("analyses" in study ? study.data.description : study.description);
+}
+
+/**
+ * Whether a finding of a job without expressions comes from a comparison with another job. Its submitter has not
+ * chosen a registered column's outlier or missing values, and nearly every wide table has some.
+ */
+function isAboutOtherJob(finding: Finding): boolean {
+	if (finding.facts.code === "small_set") return false;
+	return !finding.values?.every((value) => value.part.isNew);
 }
 
 function timedReader(

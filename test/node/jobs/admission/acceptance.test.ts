@@ -68,6 +68,10 @@ describe("an organization's answer to a proposed job", () => {
 			reason: expect.stringMatching(/2 jobs with exact results within a year, and our policy allows 2/),
 		});
 		expect(await judge({ ...asked, spec: spec(), exactResults: 2 })).toEqual({ decision: "accept" });
+
+		const training = { ...asked, spec: { ...spec(), privacy: { mechanism: "none" as const } } };
+		expect(await judge({ ...training, exactResults: 1 })).toEqual({ decision: "accept" });
+		expect(await judge({ ...training, exactResults: 2 })).toMatchObject({ code: "policy.exact_results" });
 	});
 
 	it("follows the stricter of the charter's and the policy's rule for exact disclosures", async () => {

@@ -130,7 +130,7 @@ it("holds every study after three flagged ones, until a person decides", async (
 	const jobs = outcomes.map((_, at) => jobWith(String(at)));
 	const held = await Promise.all(jobs.slice(0, 5).map((job) => trials.holds(job)));
 	expect(held).toEqual([true, true, false, true, true]);
-	expect((await trials.report(jobs[4]!)).findings).toEqual([expect.stringContaining("3 earlier studies")]);
+	expect((await trials.report(jobs[4]!)).findings).toEqual([expect.stringContaining("3 earlier jobs")]);
 
 	trials.resetHolds(jobs[0]!);
 	expect(await trials.holds(jobs[5]!)).toBe(false);
@@ -255,5 +255,5 @@ it("releases no held study after three that stay flagged", async () => {
 	const jobs = outcomes.map((_, at) => jobWith(String(at)));
 	const released = await Promise.all(jobs.map((job) => trials.releases(job)));
 	expect(released).toEqual([false, false, true, false, false]);
-	expect((await trials.report(jobs[4]!)).findings).toEqual([expect.stringContaining("3 earlier studies")]);
+	expect((await trials.report(jobs[4]!)).findings).toEqual([expect.stringContaining("3 earlier jobs")]);
 });

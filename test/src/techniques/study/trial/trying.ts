@@ -9,7 +9,7 @@ import { columnsOf, dayOf } from "#src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { TrialMemory } from "#src/techniques/study/trial/memory.ts";
-import type { OtherJob } from "#src/techniques/study/trial/question.ts";
+import type { OtherJob, TrialQuestion } from "#src/techniques/study/trial/question.ts";
 import { tryStudy } from "#src/techniques/study/trial/trial.ts";
 
 type Cell = number | string | null;
@@ -102,11 +102,11 @@ const inTurn = oneAtATime();
 
 export function tryOn(
 	table: Table,
-	study: ResolvedStudyJob,
+	study: TrialQuestion["study"],
 	others: readonly OtherJob[] = [],
 	timeoutMs = 600_000,
 ) {
-	const { description } = study.data;
+	const { description } = "data" in study ? study.data : study;
 	const open = async () => sourceOf(table, description.derivation?.from ?? description);
 	return inTurn(() => tryStudy({ study, others, timeoutMs }, open, { memoryMiB: 64, memory }));
 }

@@ -1,0 +1,42 @@
+/** Describes an exact job that is not a study, such as a training or an MPC program, in the trial's terms. */
+import { quotedName, quotedText } from "#src/data/expressions/syntax.ts";
+import { caseless } from "#src/data/features/text.ts";
+import type { Condition } from "../../queries/spec.ts";
+import type { Summed } from "../contract/summed.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { columnOf, findColumn, formsGroups, groupsBy } from "../formula/columns.ts";
+import { summedColumn } from "../summedSets.ts";
+import type { Summary } from "./question.ts";
+
+/**
+ * Returns the columns that a job reads, and a set for each. A model or a grouped statistic also reveals a derived
+ * number's sum in each level of the other columns, so those are sets too.
+ */
+export function listSummarySets(job: Summary, setting: StudySetting): { columns: string[]; sets: Summed[] } {
+	const read =
+		job.columns?.flatMap((name) => findColumn(setting, name) ?? []) ??
+		setting.columns.filter((column) => !("isCluster" in column));
+	// A job that reads no column, such as a PSI, still counts the rows of its cohort.
+	if (read.length === 0) return { columns: [], sets: [{ columns: [], quantities: [] }] };
+
+	const derived = new Set(job.description.derivation?.columns.map(({ name }) => name));
+	const factors = read.filter((column) => column.kind !== "number" && formsGroups(column));
+	const grouped = read
+		.filter(({ name, kind }) => derived.has(name) && kind === "number")
+		.flatMap((column) => factors.map(({ name }) => summedColumn(column, groupsBy(setting, name))));
+	return {
+		columns: read.map(({ name }) => name),
+		sets: [...read.map((column) => summedColumn(column)), ...grouped],
+	};
+}
+
+/** Writes a condition of an MPC program in SQL. */
+export function writeCondition(condition: Condition, setting: StudySetting): string {
+	const { name, kind } = columnOf(setting, condition.column);
+	const column = quotedName(name);
+	if ("between" in condition) return `${column} between ${condition.between.join(" and ")}`;
+
+	const value = String(condition.equals);
+	if (kind === "yes-no") return caseless(value) === "yes" ? column : `not ${column}`;
+	return `${column} = ${kind === "category" ? quotedText(value) : value}`;
+}
