@@ -23,7 +23,7 @@ const TOPICS: readonly Topic[] = [
 		atWorst: `chosen_cohort few_records submitter_gradients other_gradients table_one_sums model_sums indirect
 			aggregate result activations common_sum own_contribution training_sums`,
 	},
-	{ text: "every record's time, event and group", items: "kaplan_meier_sums" },
+	{ text: "survival counts by time and group", items: "kaplan_meier_sums" },
 	{ text: "each record's outcome at the requester", items: "labels errors randomized_labels" },
 	{ text: "pooled counts and outcomes in groups as small as one record", items: "training_sums" },
 	{ text: "numbers for each shared record", items: "activations" },
