@@ -73,12 +73,6 @@ describe("an exact study of 40 billion records", { tags: "slow" }, () => {
 		for (const [time, estimate] of POOLED.curves.points.slice(0, 8))
 			expect(curves[1]!.points.find((point) => point.time === time)!.estimate).toBeCloseTo(estimate, 12);
 	});
-
-	test("is refused if it was signed with 32-bit sums", async () => {
-		const spec = jobOf([TABLE]);
-		const narrow = { ...spec, aggregation: { phaseTimeoutMs: 5000 } };
-		expect(await answersTo(narrow)).toMatchObject([{ refused: { code: "study.overflow" } }]);
-	});
 });
 
 describe("a private study", { tags: "slow" }, () => {

@@ -283,9 +283,9 @@ const KEYS: readonly Case[] = [
 	},
 	{
 		name: "an earlier revision",
-		mistake: { revision: 4 },
+		mistake: { revision: 3 },
 		says: "Remove `revision`",
-		remedies: [{ revision: undefined }, { revision: 5 }],
+		remedies: [{ revision: undefined }, { revision: 4 }, { revision: 5 }],
 	},
 	{
 		name: "too many values in one round",
