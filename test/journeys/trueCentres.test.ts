@@ -60,7 +60,8 @@ it("runs three papers on their true centres", { tags: "analyses", timeout: JOURN
 		await Promise.all(members.map((one, place) => offer(one, place, table)));
 
 	await submit("opt", "periodontal");
-	expect(await outcomes("opt", "periodontal")).toEqual(expectedOutcomes("opt"));
+	// The answer rounds Table 1's means where a few values are missing.
+	expect(await outcomes("opt", "periodontal")).toEqual(expectedOutcomes("opt").with(0, "close"));
 
 	// The sensitivity analysis leaves out two patients at two hospitals. The others do not wait for it.
 	await submit("bmt", "marrow");

@@ -25,7 +25,7 @@ run_glm <- function(spec, rows) {
 }
 
 run_cox <- function(spec, rows) {
-  terms <- c(spec$formula, if (is.null(spec$baseline)) "strata(centre)", if ("id" %in% names(rows)) "cluster(id)")
+  terms <- c(spec$formula, if (is.null(spec$baseline)) "strata(centre)", if (anyDuplicated(rows[["id"]])) "cluster(id)")
   fit <- coxph(as.formula(paste(terms, collapse = " + ")), rows)
   coefficients_of(coef(fit), vcov(fit))
 }

@@ -24,6 +24,7 @@ import { refusal, scratch } from "../files/tables.ts";
 const { folder, saved } = scratch();
 const SCHEMA = {
 	name: "doses",
+	person: false,
 	label: { kind: "class", column: "ill", classes: ["no", "yes"] },
 	features: { scale: "none", columns: { dose: { kind: "number", bounds: [1000, 1e7] } } },
 };
@@ -72,6 +73,7 @@ it("keeps the budget and every record's side when the mapping changes", {
 	await datasets.add({ name: "b", path, description: SCHEMA, mapping: doubled });
 	const own = {
 		name: "own",
+		person: false,
 		features: { scale: "none", columns: { Dosis: { kind: "number", bounds: [0, 1e4] } } },
 		ignore: ["PatNr", "FallNr", "Befund"],
 	};
@@ -185,7 +187,9 @@ it("stores the mapping, and shows it only to the operator", { tags: "slow" }, as
 
 it("ends the split of release 0.1, which hashes converted values", () => {
 	// That release stored no split.
-	const earlier = { description: datasetSchemaShape.parse(SCHEMA) } as RegisteredDataset;
+	const earlier = {
+		description: datasetSchemaShape.parse({ ...SCHEMA, person: undefined }),
+	} as RegisteredDataset;
 	expect([false, true].map((isMapped) => nextSplit(earlier, { ...earlier, isMapped }))).toEqual([
 		"scaled",
 		"occurrences",
