@@ -167,7 +167,7 @@ error of the class that is named here.
     \code{sources}: several: named list.
     \code{records}: whole number.
     Roles: admin.
-    Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.bad_folder}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}, \code{data.rehearsal_schema}.}
+    Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.choose_unit}, \code{data.bad_folder}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}, \code{data.rehearsal_schema}.}
   \item{\code{node$data$draft(path, sheet = NULL, headerLine = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, name = NULL, label = NULL, person = NULL, bounds = NULL, defaultBounds = NULL, categories = NULL, copyCategories = NULL, ignore = NULL, units = NULL, unreadableAsMissing = NULL)}}{Draft a schema for data.add from a file's columns and your declarations, as `althing data describe` does; nothing is registered or spent.
     \code{path}: text.
     \code{sheet}: text.
@@ -180,7 +180,7 @@ error of the class that is named here.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     \code{name}: text.
     \code{label}: text.
-    \code{person}: text.
+    \code{person}: text or false.
     \code{bounds}: several: text.
     \code{defaultBounds}: text.
     \code{categories}: several: text.
@@ -345,7 +345,7 @@ error of the class that is named here.
     \code{first}: whole number.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{job.not_found}.}
-  \item{\code{node$job$file(job, path, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, mapping = NULL, review = NULL, acceptMapping = NULL, answers = NULL, strict = NULL)}}{Select this organization's data file for a job that asks for one; job.approve then accepts the job.
+  \item{\code{node$job$file(job, path, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, mapping = NULL, review = NULL, acceptMapping = NULL, answers = NULL, strict = NULL, person = NULL)}}{Select this organization's data file for a job that asks for one; job.approve then accepts the job.
     \code{job}: text.
     \code{path}: text.
     \code{sheet}: text.
@@ -362,6 +362,7 @@ error of the class that is named here.
     \code{acceptMapping}: TRUE or FALSE.
     \code{answers}: named list.
     \code{strict}: TRUE or FALSE.
+    \code{person}: false.
     Roles: admin.
     Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{data.exists}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.mapping_needed}, \code{data.known_records}, \code{data.bad_mapping}, \code{budget.unit}.}
 }}
@@ -756,7 +757,7 @@ error of the class that is named here.
     \code{formats}: named list.
     \code{encoding}: text.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
-    \code{person}: text.
+    \code{person}: text or false.
     \code{model}: "additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees".
     \code{headerLine}: whole number.
     \code{bounds}: several: text.

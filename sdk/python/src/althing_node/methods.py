@@ -2335,6 +2335,7 @@ class ModelProposeValidationFile(TypedDict):
     acceptMapping: NotRequired[bool]
     answers: NotRequired[dict[str, str]]
     strict: NotRequired[bool]
+    person: NotRequired[Literal[False]]
 
 
 class ModelProposeValidationResult(TypedDict):
@@ -2790,7 +2791,7 @@ class TrainStartFile(TypedDict):
     mapping: NotRequired[str]
     schemaName: NotRequired[str]
     mappingName: NotRequired[str]
-    person: NotRequired[str]
+    person: NotRequired[str | Literal[False]]
     bounds: NotRequired[List[str]]
     categories: NotRequired[List[str]]
     ignore: NotRequired[List[str]]
@@ -2934,7 +2935,7 @@ class TrainOpenFile(TypedDict):
     path: str
     header: List[str]
     label: NotRequired[str]
-    person: NotRequired[str]
+    person: NotRequired[str | Literal[False]]
     stream: NotRequired[bool]
     decimal: NotRequired[Literal["point", "comma"]]
     encoding: NotRequired[str]
@@ -4205,11 +4206,11 @@ class DataMethods(Group):
         """Register a dataset, with a schema from the catalog or an inline schema.
 
         Roles: admin.
-        Errors: data.exists, data.unreadable, data.bad_description, data.unknown_description, data.cannot_stream, data.bad_address, data.wrong_format, data.choose_sheet, data.bad_folder, data.past_limit, data.no_header, data.wrong_columns, data.not_numeric, data.unlikely_values, data.ambiguous_numbers, data.ambiguous_dates, data.bad_format, data.bad_mapping, data.over_capacity, data.several_budgets, data.bad_budget_choice, data.rehearsal_schema.
+        Errors: data.exists, data.unreadable, data.bad_description, data.unknown_description, data.cannot_stream, data.bad_address, data.wrong_format, data.choose_sheet, data.choose_unit, data.bad_folder, data.past_limit, data.no_header, data.wrong_columns, data.not_numeric, data.unlikely_values, data.ambiguous_numbers, data.ambiguous_dates, data.bad_format, data.bad_mapping, data.over_capacity, data.several_budgets, data.bad_budget_choice, data.rehearsal_schema.
         """
         return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "statement": statement, "sources": sources, "records": records})
 
-    def draft(self, *, path: str, sheet: str | None = None, headerLine: int | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, name: str | None = None, label: str | None = None, person: str | None = None, bounds: List[str] | None = None, defaultBounds: str | None = None, categories: List[str] | None = None, copyCategories: List[str] | None = None, ignore: List[str] | None = None, units: dict[str, str] | None = None, unreadableAsMissing: bool | None = None) -> DataDraftResult:
+    def draft(self, *, path: str, sheet: str | None = None, headerLine: int | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, name: str | None = None, label: str | None = None, person: str | Literal[False] | None = None, bounds: List[str] | None = None, defaultBounds: str | None = None, categories: List[str] | None = None, copyCategories: List[str] | None = None, ignore: List[str] | None = None, units: dict[str, str] | None = None, unreadableAsMissing: bool | None = None) -> DataDraftResult:
         """Draft a schema for data.add from a file's columns and your declarations, as `althing data describe` does; nothing is registered or spent.
 
         Roles: admin.
@@ -4440,13 +4441,13 @@ class JobMethods(Group):
         """
         return self._call("job.curve", {"job": job, "first": first})
 
-    def file(self, *, job: str, path: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, mapping: dict[str, Any] | None = None, review: bool | None = None, acceptMapping: bool | None = None, answers: dict[str, str] | None = None, strict: bool | None = None) -> JobFileResult:
+    def file(self, *, job: str, path: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, mapping: dict[str, Any] | None = None, review: bool | None = None, acceptMapping: bool | None = None, answers: dict[str, str] | None = None, strict: bool | None = None, person: Literal[False] | None = None) -> JobFileResult:
         """Select this organization's data file for a job that asks for one; job.approve then accepts the job.
 
         Roles: admin.
         Errors: job.not_found, job.decided, job.takes_no_file, data.exists, data.unreadable, data.wrong_columns, data.unknown_label, data.mapping_needed, data.known_records, data.bad_mapping, budget.unit.
         """
-        return self._call("job.file", {"job": job, "path": path, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "stream": stream, "statement": statement, "mapping": mapping, "review": review, "acceptMapping": acceptMapping, "answers": answers, "strict": strict})
+        return self._call("job.file", {"job": job, "path": path, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "stream": stream, "statement": statement, "mapping": mapping, "review": review, "acceptMapping": acceptMapping, "answers": answers, "strict": strict, "person": person})
 
 
 class ScheduleMethods(Group):
@@ -4859,7 +4860,7 @@ class TrainMethods(Group):
         """
         return self._call("train.charge", {"dataset": dataset, "measurement": measurement})
 
-    def outline(self, *, path: str, label: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, person: str | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, headerLine: int | None = None, bounds: List[str] | None = None, categories: List[str] | None = None, ignore: List[str] | None = None, features: List[str] | None = None) -> TrainOutlineResult:
+    def outline(self, *, path: str, label: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, person: str | Literal[False] | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, headerLine: int | None = None, bounds: List[str] | None = None, categories: List[str] | None = None, ignore: List[str] | None = None, features: List[str] | None = None) -> TrainOutlineResult:
         """List the columns of a file for train.propose, from its header and the declarations; nothing is measured or spent.
 
         Roles: admin.
