@@ -160,7 +160,7 @@ const listPaidRounds = ({ ledger }: Budgets, job: string) =>
 
 it.for([
 	["independent", { samplingRate: 0.5 }, [0, 1, 2, 3]],
-	["correlated", CORRELATED, [0, 2]],
+	["correlated", CORRELATED, [0]],
 ] as const)(
 	"charges no round whose dataset is replaced while its charge is being priced: %s noise",
 	SLOW,
@@ -211,19 +211,29 @@ it("resumes correlated noise on a dataset that was replaced while the budget was
 		const { state, reason } = await jobs.show({ job });
 		expect(state, reason).toBe("completed");
 	}, WAIT);
-	expect(listPaidRounds(budgets, job)).toEqual([0, 2]);
+	expect(listPaidRounds(budgets, job)).toEqual([0]);
+	expect(JSON.stringify(await jobs.show({ job }))).toContain("job.records_omitted");
 });
 
-it("charges a cycle of correlated noise again, because its records may be used twice", SLOW, async () => {
-	const files = [0, 1, 2].map(() => writeExport("monday"));
-	const { all, replace, beforeRound, start } = await openNodes("federated_learning", files);
-	beforeRound(2, () => replace("again.csv", writeExport("tuesday").csv));
+it.for([
+	[4, [0]],
+	[8, [0, 2]],
+] as const)(
+	"pays for a cycle of correlated noise again, or omits records that may be used twice: %i rounds",
+	SLOW,
+	async ([rounds, paidRounds]) => {
+		const files = [0, 1, 2].map(() => writeExport("monday"));
+		const { all, replace, beforeRound, start } = await openNodes("federated_learning", files);
+		beforeRound(2, () => replace("again.csv", writeExport("tuesday").csv));
 
-	const job = await start(describePrivateJob(files[0]!.schema, CORRELATED));
-	await all.answersOf(job);
-	expect(listPaidRounds(all.nodes[2]!.budgets, job)).toEqual([0]);
-	expect(listPaidRounds(all.nodes[1]!.budgets, job)).toEqual([0, 2]);
-});
+		const spec = describePrivateJob(files[0]!.schema, CORRELATED);
+		const job = await start({ ...spec, training: { ...spec.training, rounds } });
+		await all.answersOf(job);
+		expect(listPaidRounds(all.nodes[2]!.budgets, job)).toEqual([0, 4].slice(0, rounds / 4));
+		expect(listPaidRounds(all.nodes[1]!.budgets, job)).toEqual(paidRounds);
+		expect(JSON.stringify(await all.nodes[1]!.jobs.show({ job }))).toContain("job.records_omitted");
+	},
+);
 
 it(
 	"stops a study whose rows changed only in an ignored column, which can move them to the test set",

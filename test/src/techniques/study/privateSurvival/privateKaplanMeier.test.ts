@@ -43,7 +43,10 @@ function exponential(units: number, upper: number, copies = 1) {
 describe("private Kaplan-Meier", () => {
 	it("stays near the exact curves and test on the Rotterdam table", () => {
 		const study = rotterdam();
-		const exact = runExact(kaplanMeierKind.exact({ ...keys, by: "size" }, study.setting), study.tables);
+		const exact = runExact(
+			kaplanMeierKind.exact({ ...keys, by: "size", revealTimes: true }, study.setting),
+			study.tables,
+		);
 		const noisy = run(study, { by: "size" }, { epsilon: 8 });
 		for (const [g, { points }] of noisy.curves.entries()) {
 			const early = points.filter(({ time }) => time > 0 && time <= 3000);

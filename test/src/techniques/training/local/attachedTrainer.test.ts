@@ -3,7 +3,6 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { AlthingError } from "#crypto/error.ts";
 import { createTrainer, type Trainer } from "#src/learning/trainer.ts";
 import { decode, fromRing } from "#src/privacy/fixedPoint.ts";
-import { trainingDisclosure } from "#src/techniques/training/disclosure.ts";
 import { AttachedTrainer, type Questioning } from "#src/techniques/training/local/attachedTrainer.ts";
 import { LocalTrainer } from "#src/techniques/training/local/contribution.ts";
 import {
@@ -360,11 +359,4 @@ it("contributes no zeros if the trainer fails while it trains in a job without n
 	const plan = { epochs: 1, batchSize: 2, learningRate: 1 };
 	await expect(trainer.gradientSum(START, SIX)).rejects.toMatchObject({ code: "trainer.no_answer" });
 	await expect(trainer.trainEpochs(START, SIX, plan)).rejects.toMatchObject({ code: "trainer.no_answer" });
-});
-
-it("states that a trainer's failure costs extra budget with correlated noise only", () => {
-	const states = ({ spec }: typeof small) =>
-		JSON.stringify(trainingDisclosure(spec)).includes("no failure of your trainer");
-	const banded = { ...RECORDS, samplingRate: undefined, correlation: "banded", minimumSeparation: 4 };
-	expect([withSmallModel(banded), small].map(states)).toEqual([true, false]);
 });
