@@ -11,7 +11,6 @@ import { techniqueOf, traitsOf } from "#src/catalog/techniques.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { MAX_FLAGGED_JOBS } from "#src/jobs/commonDisclosures.ts";
 import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
-import { listProgramConditions } from "#src/techniques/mpc/conditions.ts";
 import { nameJob } from "#src/techniques/study/contract/trialNames.ts";
 import {
 	analysesText,
@@ -22,6 +21,7 @@ import {
 } from "#src/techniques/study/held/studyPart.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { applyModelAt } from "#src/techniques/study/passes/question.ts";
+import { listProgramConditions } from "#src/techniques/study/trial/programConditions.ts";
 import {
 	hasExpressions,
 	isExactStudy,

@@ -5,7 +5,7 @@ import type { Curve } from "../contract/answer.ts";
 import type { GroupComparison, GroupContrast } from "../contract/contrasts.ts";
 import { compareGroups, type Measured } from "../regression/contrasts.ts";
 import { isSmall } from "../regression/smallCounts.ts";
-import type { GroupExits } from "./exits.ts";
+import type { GroupExits } from "./exitCounts.ts";
 import { findKnownCells } from "./groupedCurves.ts";
 import { totalsAtRisk } from "./jackknife.ts";
 import { isBeyond, type TimeGrid } from "./timeGrid.ts";

@@ -10,8 +10,9 @@ import { outsideWarnings } from "../regression/guards.ts";
 import { momentsOf } from "../regression/moments.ts";
 import { canMergeLevels, isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { checkTimes } from "./chosenTimes.ts";
+import type { ByExit, GroupExits } from "./exitCounts.ts";
 import { curveFindings } from "./findings.ts";
-import { type Grouped, sumGroupedExits } from "./groupedExits.ts";
+import { sumGroupedExits } from "./groupedExits.ts";
 import { computeScores } from "./groupedScores.ts";
 import { totalsAtRisk } from "./jackknife.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
@@ -31,19 +32,6 @@ const MAX_MOMENT_SUMS = 8;
 const ROW_COUNTS = 3;
 /** The share of its span to which a sum is rounded. */
 const RESOLUTION = 2 ** -50;
-
-/** One array for each cause and a last one for the censorings, each with a value for each cell of the grid. */
-export type ByExit = readonly Float64Array[];
-
-/** The records of one group. Without weights, all three are the counts. */
-export interface GroupExits {
-	readonly group: string;
-	readonly counts: ByExit;
-	readonly weights: ByExit;
-	readonly squaredWeights: ByExit;
-	/** Absent with `revealTimes`. */
-	readonly grouped?: Grouped;
-}
 
 interface Exits {
 	/** Without the empty ones. */

@@ -3,7 +3,7 @@ import { addOuterProduct, packedLength, unpackUpper } from "#src/statistics/matr
 import type { HypothesisTest } from "../contract/answer.ts";
 import { TEST_NAMES } from "../contract/testNames.ts";
 import { scoreTest } from "./curves.ts";
-import type { GroupExits } from "./exits.ts";
+import type { GroupExits } from "./exitCounts.ts";
 import { totalsAtRisk } from "./jackknife.ts";
 
 /** One group at a time of an event. */

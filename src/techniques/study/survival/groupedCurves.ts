@@ -4,7 +4,7 @@ import { log10, pow } from "#src/statistics/elementary.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Curve, SurvivalPoint } from "../contract/answer.ts";
 import { estimateAt } from "./chosenTimes.ts";
-import type { GroupExits } from "./exits.ts";
+import type { GroupExits } from "./exitCounts.ts";
 import { totalsAtRisk } from "./jackknife.ts";
 import { isBeyond, type TimeGrid } from "./timeGrid.ts";
 

@@ -1,6 +1,6 @@
 /** Sums a curve's exits in intervals, and spreads them over the grid again, so that the usual estimators apply. */
 import type { ExactSum, Steps } from "../contract/analysis.ts";
-import type { GroupExits } from "./exits.ts";
+import type { GroupExits } from "./exitCounts.ts";
 import {
 	type Counted,
 	joinIntervals,
@@ -18,17 +18,6 @@ export interface Grouping extends Search {
 	readonly locate: Locate;
 	/** Present with weights. By part, the totals of the weights and of their squares. */
 	readonly scales: readonly (readonly number[])[] | undefined;
-}
-
-export interface Grouped {
-	/** The intervals of the search that hold a row. */
-	readonly found: readonly Counted[];
-	/** The cells that end at the times of the tables. */
-	readonly chosen: readonly number[];
-	/** The cells up to which each exit was counted and weighed. Elsewhere, the counts are interpolated. */
-	readonly counted: readonly number[];
-	/** By exit. Each has the smallest cell of units with that exit, unless it is the only one. */
-	readonly steps: readonly (readonly Counted[])[];
 }
 
 /** Returns the exits of each part. Their counts are fractions. */

@@ -4,7 +4,7 @@
  * shares of the risk set are right, so only the product of two small errors remains.
  */
 import { sumOf } from "#src/statistics/sumOf.ts";
-import type { GroupExits } from "./exits.ts";
+import type { GroupExits } from "./exitCounts.ts";
 import { totalsAtRisk } from "./jackknife.ts";
 
 type Stratum = readonly Pick<GroupExits, "weights">[];

@@ -6,7 +6,7 @@ import { addOuterProduct, packedLength, unpackUpper } from "#src/statistics/matr
 import type { Curve, Estimate, HypothesisTest, SurvivalCurve } from "../contract/answer.ts";
 import { TEST_NAMES } from "../contract/testNames.ts";
 import { computeInterval, type IntervalScale, medianOf, scoreTest } from "./curves.ts";
-import type { ByExit, GroupExits } from "./exits.ts";
+import type { ByExit, GroupExits } from "./exitCounts.ts";
 
 type TimeOf = (cell: number) => number;
 type Estimator = (survival: number, incidence: number, variance: number) => Estimate;

@@ -1,6 +1,6 @@
 /** The conditions that an MPC program adds to its job's cohort, which the local trial covers too. */
-import type { Specification } from "../../jobs/specification.ts";
-import type { Condition } from "../queries/spec.ts";
+import type { Specification } from "#src/jobs/specification.ts";
+import type { Condition } from "../../queries/spec.ts";
 
 /** Returns none for a job of another technique. */
 export function listProgramConditions(spec: Specification): readonly Condition[] {
