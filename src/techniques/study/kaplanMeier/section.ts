@@ -31,9 +31,11 @@ import { partText } from "../presentation/sizes.ts";
 import { cellText, hiddenNotes, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
 import { estimateAt } from "../survival/chosenTimes.ts";
 import type { KaplanMeierSpec } from "../survival/survivalKeys.ts";
-import { gridTicks, MAX_TICKS } from "../survival/timeGrid.ts";
+import { gridTicks, isBeyond, MAX_TICKS } from "../survival/timeGrid.ts";
 
 const NOT_REACHED = "NR";
+/** Within a grouped interval, its number at risk is shown only if this share of it remains at the end. */
+const MIN_REMAINING = 0.75;
 
 export type Curves = CurveAnalysis & { readonly curves: readonly Curve[] };
 
@@ -85,9 +87,12 @@ export function atRiskTexts(
 	const { isPrivate, setting } = context;
 	const hasIntervals = isPrivate || isGrouped;
 	return times.map((time) => {
-		const next = points.find((point) =>
+		const at = points.findIndex((point) =>
 			hasIntervals && time > 0 ? point.time > time : point.time >= time * (1 - 1e-12),
 		);
+		const next = points[at];
+		const isWithin = isGrouped && isBeyond(time, points[at - 1]?.time ?? 0);
+		if (isWithin && (points[at + 1]?.atRisk ?? 0) < MIN_REMAINING * (next?.atRisk ?? 0)) return NO_VALUE;
 		if (next !== undefined)
 			return next.atRisk === null ? `<${setting.smallestCell}` : partText(next.atRisk, context);
 		return hasIntervals ? NO_VALUE : "0";
@@ -138,7 +143,7 @@ export function describeIntervals(
 	if (isPrivate) return "The curves' intervals include the noise.";
 	const scale = `The curves' intervals are computed on the ${intervalScale} scale.`;
 	if (!isGrouped) return scale;
-	return `${scale} Times are grouped into steps of at least ${setting.smallestCell} events or censored records. Estimates within a step are rounded, numbers at risk can be too high, and an estimate is omitted where grouping makes it inaccurate.`;
+	return `${scale} Times are grouped into steps of at least ${setting.smallestCell} events or censored records. Estimates within a step are rounded, numbers at risk can be too high, and a value is omitted where grouping makes it inaccurate.`;
 }
 
 function describeStrata({ strata }: KaplanMeier): string {

@@ -6,7 +6,7 @@ import type { GroupComparison, GroupContrast } from "../contract/contrasts.ts";
 import { compareGroups, type Measured } from "../regression/contrasts.ts";
 import { isSmall } from "../regression/smallCounts.ts";
 import type { GroupExits } from "./exitCounts.ts";
-import { findKnownCells } from "./groupedCurves.ts";
+import { computeRoundingVariance, findKnownCells } from "./groupedCurves.ts";
 import { totalsAtRisk } from "./jackknife.ts";
 import { isBeyond, type TimeGrid } from "./timeGrid.ts";
 
@@ -50,6 +50,7 @@ export function compareRisks(
 	grid: TimeGrid,
 	times: readonly number[],
 	curves: readonly Curve[],
+	smallestCell: number,
 ): GroupContrast[] {
 	return times.flatMap((time, at) => {
 		const measured = groups.map((exits, g) =>
@@ -62,7 +63,11 @@ export function compareRisks(
 				return { value: 1 - shown, affected: survival.map(() => left * scale) };
 			}),
 		);
-		return compareGroups(measured, { time, hasRatios: true }).contrasts;
+		const rounded = measured.map((one, g) => {
+			const added = groups[g]!.grouped ? computeRoundingVariance(curves[g]!, time, smallestCell) : 0;
+			return { ...one, variance: one.variance + added };
+		});
+		return compareGroups(rounded, { time, hasRatios: true }).contrasts;
 	});
 }
 

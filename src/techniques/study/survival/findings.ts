@@ -7,11 +7,14 @@ const smallestCell = z.number();
 export const curveFindings = defineFindings(
 	{
 		"study.short_follow_up/restricted_mean": { time: z.number() },
+		"study.short_follow_up/grouped_mean": { time: z.number() },
 		"study.disclosive/curve_strata": { smallestCell },
 	},
 	{
 		"study.short_follow_up/restricted_mean": ({ time }) =>
 			`The follow-up of a group ends before ${time}, so that group has no restricted mean. Set \`restrictedMean\` to a time that every curve reaches.`,
+		"study.short_follow_up/grouped_mean": ({ time }) =>
+			`A group has no restricted mean, because its curve ends before ${time}, or because it has so few events by then that the mean would reveal their times. Set \`restrictedMean\` to another time, or merge groups.`,
 		"study.disclosive/curve_strata": ({ smallestCell }) =>
 			`In one of the strata, a group has fewer than ${smallestCell} records or persons. Merge strata, or use the score test of a Cox model with strata().`,
 	},

@@ -81,7 +81,7 @@ export function reduceCurve<Own extends Curve>(
 		sumOf(own.map(({ time, rows }) => (time > after && time <= until ? rows : 0)));
 
 	const [records, whole] = [Math.round(curve.records), dropFractions(curve)];
-	const grain = findGrain(smallestCell / 2 / records);
+	const grain = findGrain(records, smallestCell);
 	const read = (time: number, unit: number) => {
 		const point = whole.findLast((one) => !isBeyond(one.time, time));
 		const round = (value: number | null) =>
@@ -124,8 +124,22 @@ export function reduceCurve<Own extends Curve>(
 	return { ...curve, records, events: Math.round(curve.events), points, atTimes };
 }
 
-/** Returns the largest of 1, 2 or 5 times a power of ten that is at most `limit`. */
-function findGrain(limit: number): number {
+/**
+ * Returns the variance that grouping adds to a reduced curve's estimate, from the reported numbers alone. Within a step,
+ * it takes the largest rounding error as the standard deviation, because the count is also interpolated.
+ */
+export function computeRoundingVariance(
+	{ points, records }: Curve,
+	time: number,
+	smallestCell: number,
+): number {
+	const endsStep = points.findLast((point) => !isBeyond(point.time, time))?.events;
+	return endsStep ? 0 : (findGrain(records, smallestCell) / 2) ** 2;
+}
+
+/** Returns the largest of 1, 2 or 5 times a power of ten that is at most the share of half the smallest cell. */
+function findGrain(records: number, smallestCell: number): number {
+	const limit = smallestCell / 2 / records;
 	const power = Math.floor(log10(limit) + 1e-9);
 	return [5, 2, 1].map((digit) => Number(`${digit}e${power}`)).find((grain) => grain <= limit * (1 + 1e-8))!;
 }

@@ -46,8 +46,9 @@ export function exactKaplanMeier(spec: KaplanMeierSpec, setting: StudySetting): 
 			restrictedMean === undefined
 				? undefined
 				: compareRestrictedMeans(groups, grid, restrictedMean, smallestCell);
+		const cause = spec.revealTimes ? "restricted_mean" : "grouped_mean";
 		const short = means?.estimates.some(({ estimate }) => estimate === null)
-			? [curveFindings.create("study.short_follow_up/restricted_mean", { time: restrictedMean! })]
+			? [curveFindings.create(`study.short_follow_up/${cause}`, { time: restrictedMean! })]
 			: [];
 		return {
 			kind: "kaplan_meier",
@@ -58,7 +59,7 @@ export function exactKaplanMeier(spec: KaplanMeierSpec, setting: StudySetting): 
 			curves,
 			...(logRank && { logRank }),
 			...(spec.strata !== undefined && { strata: [spec.strata].flat() }),
-			...(comparesRisks && { riskContrasts: compareRisks(groups, grid, times, curves) }),
+			...(comparesRisks && { riskContrasts: compareRisks(groups, grid, times, curves, smallestCell) }),
 			...(means && { restrictedMeans: means }),
 			warnings: [...warnings, ...short],
 		};

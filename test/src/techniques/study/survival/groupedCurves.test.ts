@@ -1,5 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { KaplanMeier } from "#src/techniques/study/contract/answer.ts";
+import { atRiskTexts } from "#src/techniques/study/kaplanMeier/section.ts";
+import type { Context } from "#src/techniques/study/presentation/context.ts";
 import { sampleSize } from "#test/sampleSize.ts";
 import { splitStudy } from "../harness.ts";
 import { INCIDENCE, measureDistance, runCurves, SCENARIOS, type Study, simulate } from "./simulatedCurves.ts";
@@ -82,6 +84,34 @@ describe("curves of grouped times", () => {
 		expect(curves.flatMap(({ points }) => points.filter(({ estimate }) => estimate !== 1))).toEqual([]);
 		expect([test, riskContrasts![0]!.estimate]).toEqual([undefined, 0]);
 		expect(restrictedMeans!.estimates.map(({ estimate }) => estimate)).toEqual([null, 1000]);
+		expect(result.warnings).toMatchObject([
+			{ code: "study.short_follow_up", facts: { variant: "grouped_mean" } },
+		]);
+	});
+
+	test("do not make a difference between risks significant by rounding them", () => {
+		// Of 110 records each, 3 and 8 have an early event, and their risks are rounded to 0.02 and 0.08.
+		const isEarly = (row: number) => row < 6 || (row < 16 && row % 2 === 1);
+		const times = sequence(220, (row) => (row < 40 ? 50 : 1000 + row));
+		const events = sequence(220, (row) => Number(isEarly(row)));
+		const groups = sequence(220, (row) => row % 2);
+		const study = splitStudy([numeric("t", 4000, times), numeric("e", 1, events), numeric("g", 1, groups)]);
+		const [difference] = (runCurves(study, { times: [200] }).result as KaplanMeier).riskContrasts!;
+		expect(difference!.estimate).toBeCloseTo(0.06, 9);
+		expect(difference!.standardError).toBeCloseTo(Math.sqrt((0.02 * 0.98 + 0.08 * 0.92) / 110 + 2e-4), 2);
+		expect(difference!.pValue).toBeGreaterThan(0.05);
+	});
+
+	test("show no number at risk from the start of a long interval", () => {
+		const study = tabulate(
+			sequence(300, (row) => 10 * row + 5),
+			Array(300).fill(0),
+		);
+		const { result, curves } = runCurves(study, { by: undefined, times: [500] });
+		const texts = atRiskTexts(result as KaplanMeier, curves[0]!, [0, 500, 2500], {
+			setting: study.setting,
+		} as Context);
+		expect(texts).toEqual(["300", "250", "–"]);
 	});
 
 	test("do not depend on how the records are streamed", () => {
