@@ -2,7 +2,7 @@
 import { clamp } from "#src/statistics/clamp.ts";
 import { log10, pow } from "#src/statistics/elementary.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
-import type { Curve, SurvivalPoint } from "../contract/answer.ts";
+import type { Curve, Estimate, SurvivalPoint } from "../contract/answer.ts";
 import { estimateAt } from "./chosenTimes.ts";
 import type { GroupExits } from "./exitCounts.ts";
 import { totalsAtRisk } from "./jackknife.ts";
@@ -86,9 +86,9 @@ export function reduceCurve<Own extends Curve>(
 		const point = whole.findLast((one) => !isBeyond(one.time, time));
 		const round = (value: number | null) =>
 			value && Number((unit * Math.round(value / unit)).toPrecision(12));
-		// Otherwise the interval would tell a single event from none.
+		// An interval would tell a single event from none, and one of no width would deny a few.
 		if (!point || round(point.estimate) === initial)
-			return { time, estimate: initial, lower: initial, upper: initial };
+			return { time, estimate: initial, lower: null, upper: null };
 		return { time, estimate: round(point.estimate)!, lower: round(point.lower), upper: round(point.upper) };
 	};
 	// More digits would count the few censorings within a step.
@@ -135,6 +135,20 @@ export function computeRoundingVariance(
 ): number {
 	const endsStep = points.findLast((point) => !isBeyond(point.time, time))?.events;
 	return endsStep ? 0 : (findGrain(records, smallestCell) / 2) ** 2;
+}
+
+/** Extends a median's interval over a crowded range in which it ends, because all of the range's records may share any time in it. */
+export function widenMedian(
+	{ estimate, lower, upper }: Estimate,
+	{ grouped }: GroupExits,
+	{ timeOf }: TimeGrid,
+	smallestCell: number,
+): Estimate {
+	const crowded = grouped!.found.filter(({ rows }) => rows >= 2 * smallestCell);
+	const findRange = (time: number | null) =>
+		crowded.find(({ from, to }) => time !== null && time >= timeOf(from + 1) && time <= timeOf(to));
+	const [first, last] = [findRange(lower), findRange(upper)];
+	return { estimate, lower: first ? timeOf(first.from + 1) : lower, upper: last ? timeOf(last.to) : upper };
 }
 
 /** Returns the largest of 1, 2 or 5 times a power of ten that is at most the share of half the smallest cell. */

@@ -8,7 +8,7 @@ import { curveOf, type GroupCounts, logRankTest, medianOf } from "./curves.ts";
 import type { GroupExits } from "./exitCounts.ts";
 import { exitsAnalysis } from "./exits.ts";
 import { curveFindings } from "./findings.ts";
-import { dropFractions, reduceCurve } from "./groupedCurves.ts";
+import { dropFractions, reduceCurve, widenMedian } from "./groupedCurves.ts";
 import { weightedCurve, weightedLogRank } from "./jackknife.ts";
 import type { KaplanMeierSpec } from "./survivalKeys.ts";
 import { survivalRecordsOf } from "./survivalRecords.ts";
@@ -31,7 +31,8 @@ export function exactKaplanMeier(spec: KaplanMeierSpec, setting: StudySetting): 
 			const curve = reduceCurve(whole, one, grid, { cause: 0, initial: 1, times, smallestCell });
 			// Spreading the last records makes any curve fall, so a median among them counts only if the curve is reported there.
 			const end = Math.max(curve.points.at(-1)?.time ?? 0, grid.timeOf(one.grouped.found.at(-1)!.from));
-			return { ...curve, median: medianOf(dropFractions(whole).filter(({ time }) => time <= end)) };
+			const median = medianOf(dropFractions(whole).filter(({ time }) => time <= end));
+			return { ...curve, median: widenMedian(median, one, grid, smallestCell) };
 		});
 		const test = () =>
 			isWeighted

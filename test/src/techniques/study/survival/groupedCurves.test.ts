@@ -33,6 +33,24 @@ describe("curves of grouped times", () => {
 			}
 	});
 
+	test("give a median that many records share an interval that includes it", () => {
+		const study = tabulate(
+			sequence(3000, (row) => 365 * (1 + (row % 5))),
+			Array(3000).fill(1),
+		);
+		const { lower, upper } = runCurves(study, { by: undefined }).curves[0]!.median;
+		expect([lower! <= 1095, upper! >= 1095, upper! - lower! < 100]).toEqual([true, true, true]);
+	});
+
+	test.each([0, 2])("claim no certain survival after %i events", (events) => {
+		const study = tabulate(
+			sequence(100, (row) => 30 * row + 10),
+			sequence(100, (row) => Number(row < events || row > 50)),
+		);
+		const [early] = runCurves(study, { by: undefined, times: [365] }).curves[0]!.atTimes!;
+		expect(early).toMatchObject({ estimate: 1, lower: null, upper: null });
+	});
+
 	test("count persons, and not their rows", () => {
 		const times = sequence(400, (row) => 10 * row + 5);
 		const study = tabulate(
