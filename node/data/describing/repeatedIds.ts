@@ -64,7 +64,8 @@ export function suggestsPerson(name: string): boolean {
 
 /** Whether a column's name is clear enough to make it the person without a question. */
 export function namesPerson(name: string): boolean {
-	return CERTAIN_NAME.test(wordsOf(name));
+	const words = wordsOf(name);
+	return CERTAIN_NAME.test(words) && !/^(?:has|is|no|missing|valid) /.test(words);
 }
 
 /** Whether a column such as `case_id` or `household_id` only groups the records that a column `id` identifies. */

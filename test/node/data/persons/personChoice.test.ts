@@ -20,9 +20,18 @@ describe("the person of a header", () => {
 		(name) => expect(recognizePerson(["age", "visit_id", name, "patient_name"])).toBe(name),
 	);
 
-	it.each(["id", "visit_id", "hospital_id", "donor", "student", "pid", "email", "total_patient_number"])(
-		"is not %s, which may be something else",
-		(name) => expect(recognizePerson(["age", name])).toBeUndefined(),
+	it.each([
+		"id",
+		"visit_id",
+		"hospital_id",
+		"donor",
+		"student",
+		"pid",
+		"email",
+		"total_patient_number",
+		"has_mrn",
+	])("is not %s, which may be something else", (name) =>
+		expect(recognizePerson(["age", name])).toBeUndefined(),
 	);
 
 	it("is left to the user if two columns qualify", () => {
