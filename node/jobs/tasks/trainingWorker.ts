@@ -15,7 +15,7 @@ import { createTrainer } from "#src/learning/trainer.ts";
 import { tightAnswer } from "#src/privacy/budget/statement.ts";
 import { isSplineJob } from "#src/techniques/boostedSplines/job/opaque.ts";
 import { centralTraining } from "#src/techniques/training/central/technique.ts";
-import { chooseBackend } from "#src/techniques/training/job/backendChoice.ts";
+import { choosePredictionBackend } from "#src/techniques/training/job/backendChoice.ts";
 import type { JobSpec } from "#src/techniques/training/job/jobSchema.ts";
 import { modelOf } from "#src/techniques/training/plan/plan.ts";
 import { runsOnSums, training } from "#src/techniques/training/technique.ts";
@@ -97,7 +97,7 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 		}
 		case "predict": {
 			const model = modelOf(task.spec);
-			const trainer = await createTrainer({ model, backend: chooseBackend(task.spec) });
+			const trainer = await createTrainer({ model, backend: choosePredictionBackend(task.spec) });
 			try {
 				const outputs = await trainer[task.form](task.parameters, task.features);
 				return { result: { kind: "predictions", outputs } };

@@ -6,7 +6,7 @@ import type { ResolvedSplineJob } from "../boostedSplines/job/splineJob.ts";
 import { decodeModel } from "../boostedSplines/model/encoding.ts";
 import { predict as predictWithSplines } from "../boostedSplines/model/model.ts";
 import { readModels } from "../boostedSplines/rounds/jobState.ts";
-import { chooseBackend } from "../training/job/backendChoice.ts";
+import { choosePredictionBackend } from "../training/job/backendChoice.ts";
 import type { ResolvedJobSpec } from "../training/job/jobSpec.ts";
 import { modelOf } from "../training/plan/plan.ts";
 import { networkOutputs } from "../training/quality/networkOutputs.ts";
@@ -77,9 +77,7 @@ export async function predictorOf(portable: PortableModel, fit: Fit = "tested"):
 		return { form, outputs: async ({ codes }) => run(codes), dispose: async () => {} };
 	}
 	const { spec, parameters, form } = portable;
-	// The backends round differently, and stored models must keep their predictions.
-	const backend = spec.data.description.derivation === undefined ? chooseBackend(spec) : "onnx";
-	const trainer = await createTrainer({ model: modelOf(spec), backend });
+	const trainer = await createTrainer({ model: modelOf(spec), backend: choosePredictionBackend(spec) });
 	const outputs = networkOutputs(spec, trainer, parameters);
 	return { form, outputs: ({ features }) => outputs(features), dispose: () => trainer.dispose() };
 }

@@ -11,3 +11,8 @@ import type { ResolvedJobSpec } from "./jobSpec.ts";
 export function chooseBackend(spec: Pick<ResolvedJobSpec, "model" | "data">): BackendName {
 	return isAdditive(spec) && !choosesRows(spec.data.description) ? "sparse" : "onnx";
 }
+
+/** The backends round differently, and stored models with a derived schema must keep their predictions. */
+export function choosePredictionBackend(spec: Pick<ResolvedJobSpec, "model" | "data">): BackendName {
+	return spec.data.description.derivation === undefined ? chooseBackend(spec) : "onnx";
+}
