@@ -46,7 +46,11 @@ describe.each(STORES)("the stores of %s", { timeout: TEST_MS }, (store) => {
 	afterAll(() => organizations?.end());
 
 	it("show the recorded data", () => {
-		expect(listLosses(hideRecordedValues(recorded), current)).toEqual([]);
+		// The statements of exact jobs have gained this item, which moves the later ones.
+		const comparable = JSON.parse(JSON.stringify(current), (key, value) =>
+			key === "items" ? value.filter(({ id }: { id?: string }) => id !== "flagged_job") : value,
+		);
+		expect(listLosses(hideRecordedValues(recorded), comparable)).toEqual([]);
 	});
 
 	const signed = Object.keys(recorded).filter((name) => (recorded[name] as ModelDetail).signature);
