@@ -96,6 +96,8 @@ export const MAX_FLAGGED_JOBS = 3;
 /** Completes the statement of a job that each participant tries on its records. A study has its own item. */
 export function withLocalTrial(statement: Disclosure): Disclosure {
 	if (statement.items.some(({ id }) => id === "flagged_study")) return statement;
+	// A job without noise that names no exact result must still be stopped, so this item cannot stand in for one.
+	if (exactItems(statement).length === 0) return statement;
 	const flagged: DisclosedItem = {
 		id: "flagged_job",
 		what: "whether an organization's records flag the job, because it then waits for a person",
