@@ -192,7 +192,7 @@ class TestKinds(unittest.TestCase):
         self.assertTrue(table.frame()["count"].isna().all())
         self.assertEqual(study.frame()["count"].sum(), whole.frame()["count"].sum())
         self.assertEqual((whole.frame()["count"][0], fit.nobs), (686, 681))
-        self.assertIn("677–685 records", fit.summary().as_text())
+        self.assertIn("677\N{EN DASH}685 records", fit.summary().as_text())
         self.assertEqual(len(fit.predict({"age": [50]})), 1)
 
     def test_refuses_durations_by_name(self) -> None:

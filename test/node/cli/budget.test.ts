@@ -142,7 +142,9 @@ describe("althing budget", () => {
 		const { budgetAudit } = harness.fakes;
 		expect((await here("audit")).stdout).not.toContain("counts as spent");
 		harness.fakes.budgetAudit = { ...budgetAudit, charges: { ...budgetAudit.charges, open: 2 } };
-		expect((await here("audit")).stdout).toMatch(/without an outcome:? +2[\s\S]*has stopped.*counts as spent/);
+		expect((await here("audit")).stdout).toMatch(
+			/without an outcome:? +2[\s\S]*has stopped.*counts as spent/,
+		);
 		harness.fakes.budgetAudit = budgetAudit;
 	});
 

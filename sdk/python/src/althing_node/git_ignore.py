@@ -71,12 +71,15 @@ class IgnoreRules:
 
 
 def _parse_rule(line: str, folder: Path) -> list[Rule]:
-    """Parses one line of an ignore file. Returns an empty list for a comment or an invalid pattern, which Git also skips."""
+    """Parses one line of an ignore file. Returns no rule for a comment or an invalid pattern, which Git also skips."""
     if not line.strip() or line.startswith("#"):
         return []
     # pathspec would misread the class, and so send files that Git ignores.
     if re.search(r"\[:\w+:\]", line):
-        raise ValueError(f"The Git ignore rule {line} uses a character class such as [:digit:], which is not supported. Write a range such as [0-9] instead.")
+        raise ValueError(
+            f"The Git ignore rule {line} uses a character class such as [:digit:], "
+            "which is not supported. Write a range such as [0-9] instead."
+        )
     require("numpy", "pathspec")
     from pathspec import GitIgnoreSpec
 

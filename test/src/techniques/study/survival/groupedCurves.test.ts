@@ -38,7 +38,8 @@ describe("curves of grouped times", () => {
 			sequence(3000, (row) => 365 * (1 + (row % 5))),
 			Array(3000).fill(1),
 		);
-		const { lower, upper } = runCurves(study, { by: undefined }).curves[0]!.median;
+		const { lower, upper } = (runCurves(study, { by: undefined }) as unknown as KaplanMeier).curves[0]!
+			.median;
 		expect([lower! <= 1095, upper! >= 1095, upper! - lower! < 100]).toEqual([true, true, true]);
 	});
 
