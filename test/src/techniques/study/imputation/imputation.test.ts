@@ -138,7 +138,7 @@ describe("an imputed fit of pbc", () => {
 
 	it("takes persons in memory only", () => {
 		const spec = { ...LINEAR, impute: { copies: 2 } };
-		const persons = sequence(418, Number);
+		const persons = sequence(418, (row) => Math.floor(row / 2));
 		expect(fitted(spec, PBC, { persons }).errors).toBe("clustered");
 		expect(() => fitted(spec, PBC, { persons, blockUnits: 50 })).toThrow(/streams this dataset/);
 	});

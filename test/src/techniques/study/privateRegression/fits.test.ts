@@ -84,7 +84,7 @@ describe("with a large epsilon, agrees with exact mode on", { tags: "slow" }, ()
 		const fit = expectAgreement(study) as CoxFit;
 		expect(Math.abs(fit.events - (study.exact() as CoxFit).events)).toBeLessThan(6);
 		expect(fit.warnings[0]!.message).toMatch(
-			/not use Cox's partial likelihood.*one common baseline.*not stratified/,
+			/not Cox's partial likelihood.*one common baseline.*not stratified/,
 		);
 	});
 

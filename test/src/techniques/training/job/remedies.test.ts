@@ -268,7 +268,7 @@ const ROBUSTNESS: readonly Case[] = [
 			...useMode("bucketed", { rule: "trimmed_mean", attackers: 1, bucketSize: 2 }),
 		},
 		says: "Use robustness:",
-		remedies: [(message) => ({ isSigned: undefined, ...parse(/Use (.*?\}), or/.exec(message)![1]!) })],
+		remedies: [(message) => ({ isSigned: undefined, ...parse(/Use (.*?\})\./.exec(message)![1]!) })],
 	},
 	{
 		name: "reputation for a small model",
