@@ -86,7 +86,7 @@ describe("the guards", () => {
 			code: "study.disclosive",
 			facts: { variant: "gee" },
 		});
-		expect(refuse(withRepeats(0), analysis)).toMatchObject({
+		expect(refuse(withRepeats(0), gee("I(x > 0) ~ 1", { family }))).toMatchObject({
 			code: "study.too_few_records",
 			facts: { variant: "gee" },
 		});
