@@ -66,21 +66,10 @@ describe("a benchmark", { tags: "slow" }, () => {
 	});
 
 	test("psi finds the half of the keys that is common", { tags: "slow" }, async () => {
-		const { tables } = await report(
-			"psi",
-			"--keys",
-			"40",
-			"--transfer",
-			"30",
-			"--many",
-			"20",
-			"--enough",
-			"20",
-		);
+		const { tables } = await report("psi", "--keys", "40", "--many", "20", "--enough", "20");
 		expect(tables.map(({ rows }: { rows: unknown[] }) => rows)).toMatchObject([
 			[{ keys: 40, common: 20 }],
 			[{ keys: 40, common: 20 }],
-			[{ keys: 30, common: 15 }],
 			[{ keys: 20, common: 10 }],
 			Array.from({ length: 3 }, () => expect.objectContaining({ keys: 20, found: 10 })),
 		]);
