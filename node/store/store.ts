@@ -11,7 +11,7 @@
  * summary covers are therefore compared with the journal and repaired from it.
  */
 import { readdir, rename, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
@@ -32,7 +32,7 @@ import {
 } from "./collection.ts";
 import { corruptStore } from "./corruption.ts";
 import { DiskSpace } from "./diskSpace.ts";
-import { createFolder } from "./durableFiles.ts";
+import { createFolder, removeDurably } from "./durableFiles.ts";
 import { SealedIndex } from "./encryptedIndex.ts";
 import { type Journal, type JournalLocation, openJournal } from "./journal.ts";
 import type { ArchivePosition } from "./journalArchive.ts";
@@ -84,8 +84,8 @@ export interface StoreRecovery {
 	readonly truncatedBytes: number;
 	/** Index entries restored from the journal. */
 	readonly repairedRecords: number;
-	/** Where a damaged index was moved, when it had to be rebuilt. */
-	readonly damagedIndex?: string | undefined;
+	/** Set if the index was damaged and had to be rebuilt. */
+	readonly damagedIndex?: true | undefined;
 	/** Set if the journal's summary was damaged and its archive had to be read. */
 	readonly damagedSummary?: true;
 	/** The previous version, if the store was migrated to the current one. */
@@ -213,12 +213,13 @@ async function requireJournal(directory: string, mustExist: boolean): Promise<bo
 
 interface OpenParts extends StoreParts {
 	readonly repairedRecords: number;
-	readonly damagedIndex: string | undefined;
+	readonly damagedIndex: true | undefined;
 }
 
 async function openParts(directory: string, key: Uint8Array, space?: DiskSpace): Promise<OpenParts> {
 	const journal = await openJournal({ ...journalIn(directory, key), space });
 	try {
+		await deleteDamagedIndexes(directory);
 		return { journal, ...(await openIndex(journal, join(directory, "index"), subkey(key, "index"), space)) };
 	} catch (error) {
 		await journal.close();
@@ -234,13 +235,13 @@ export function journalIn(directory: string, key: Uint8Array): JournalLocation {
 	};
 }
 
-/** An index that cannot be read is moved aside, never deleted, and the journal fills a new one. */
+/** An index that cannot be read is deleted, and the journal fills a new one. */
 async function openIndex(
 	journal: Journal,
 	directory: string,
 	key: Uint8Array,
 	space: DiskSpace | undefined,
-	damagedIndex?: string,
+	damagedIndex?: true,
 ): Promise<Omit<OpenParts, "journal">> {
 	let index: SealedIndex | undefined;
 	try {
@@ -249,10 +250,17 @@ async function openIndex(
 	} catch (error) {
 		await index?.close();
 		if (damagedIndex !== undefined || !hasCode(error, "store.damaged_index")) throw error;
-		const movedTo = `${directory}.damaged-${Date.now()}`;
-		await rename(directory, movedTo);
-		return await openIndex(journal, directory, key, space, movedTo);
+		// A crash during the deletion must not leave a part of it in use.
+		await rename(directory, `${directory}.damaged-${Date.now()}`);
+		await deleteDamagedIndexes(dirname(directory));
+		return await openIndex(journal, directory, key, space, true);
 	}
+}
+
+/** They hold samples of records, which no removal or erasure would reach. Earlier releases kept them. */
+async function deleteDamagedIndexes(directory: string): Promise<void> {
+	for (const name of await readdir(directory))
+		if (name.startsWith("index.damaged-")) await removeDurably(join(directory, name));
 }
 
 async function closeParts({ journal, index }: StoreParts): Promise<void> {

@@ -229,14 +229,14 @@ describe("damage", () => {
 	test.each([
 		["a missing file", "MANIFEST-999999\n"],
 		["garbage", "garbage"],
-	])("an index too damaged to open (%s) is moved aside and rebuilt", async (_what, current) => {
+	])("an index too damaged to open (%s) is deleted and rebuilt", async (_what, current) => {
 		const store = await openStore({ directory, key });
 		await store.jobs.put("job-1", job);
 		await store.close();
 		await writeFile(join(directory, "index", "CURRENT"), current);
 		const again = await openStore({ directory, key });
 		expect(again.recovery.repairedRecords).toBe(1);
-		expect((await stat(again.recovery.damagedIndex!)).isDirectory()).toBe(true);
+		expect((await readdir(directory)).filter((name) => name.startsWith("index"))).toEqual(["index"]);
 		expect(await again.jobs.get("job-1")).toEqual(job);
 		await again.close();
 	});
@@ -255,7 +255,7 @@ describe("damage", () => {
 			const table = (await readdir(join(directory, "index"))).find((name) => name.endsWith(".ldb"));
 			await damage(join(directory, "index", table!));
 			const again = await openStore({ directory, key });
-			expect(again.recovery).toMatchObject({ repairedRecords: 1, damagedIndex: expect.any(String) });
+			expect(again.recovery).toMatchObject({ repairedRecords: 1, damagedIndex: true });
 			expect(await again.jobs.get("job-1")).toEqual(job);
 			await again.close();
 			await rm(directory, { recursive: true });

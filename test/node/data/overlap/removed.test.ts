@@ -1,6 +1,6 @@
 /** Removed records leave no cell in the store, and still keep their budget. */
 import { readdirSync, readFileSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import { cp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { SealingKey } from "#crypto/primitives/aead.ts";
@@ -132,6 +132,18 @@ describe("a store", { tags: "slow" }, () => {
 		expect(await findPlanted()).toEqual([]);
 		const narrow = await add("narrow", withoutIds(visits(numbers(0, 200))), { description: PLAIN });
 		expect(accountOf(narrow)).toBe("first");
+	});
+
+	it.each([
+		["finds", (index: string) => writeFile(join(index, "CURRENT"), "garbage")],
+		["inherits", (index: string) => cp(index, `${index}.damaged-1`, { recursive: true })],
+	])("keeps no cell in a damaged index that it %s", async (_, damage) => {
+		await add("first", planted());
+		await site.stop();
+		await damage(site.path("store/index"));
+		await site.start();
+		await site.datasets.remove({ name: "first" });
+		expect(await findPlanted()).toEqual([]);
 	});
 
 	it("keeps the budget and the split of removed records, and their budget without a column", async () => {
