@@ -1,5 +1,5 @@
 /** Chooses the encoding of a delimited text file, and checks its bytes against that choice. */
-import { isAscii } from "node:buffer";
+import { isAscii, isUtf8 } from "node:buffer";
 import { AlthingError } from "#crypto/error.ts";
 import { type Encoding, encodingTitle, hidesAscii, isCodePage } from "#src/data/encodingNames.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
@@ -29,7 +29,12 @@ export async function chooseEncoding(
 	const declared = readByteOrderMark(await startOf(text, 3)) ?? stated;
 	if (declared !== undefined) return { encoding: declared, isAssumed: false };
 
-	const detected = detectEncoding(await sampleLetters(text));
+	const lines = await sampleLetters(text);
+	// One record with a stray byte must not change how the others are read. The check of the bytes refuses such a file.
+	if (2 * lines.filter((line) => isUtf8(line)).length >= lines.length)
+		return { encoding: "utf-8", isAssumed: false };
+
+	const detected = detectEncoding(Buffer.concat(lines).subarray(0, MAX_SAMPLE_BYTES));
 	if (!isCodePage(detected)) return { encoding: detected, isAssumed: false };
 	return { encoding: isCodePage(earlier) ? earlier : detected, isAssumed: detected !== earlier };
 }
@@ -53,7 +58,7 @@ export function requireLetters(path: string, encoding: Encoding, schema: Dataset
 }
 
 /** Returns the first lines that are not ASCII. They may come late in the file, and the others tell nothing. */
-async function sampleLetters(text: PackedText): Promise<Buffer> {
+async function sampleLetters(text: PackedText): Promise<Buffer[]> {
 	let window = "";
 	for await (const chunk of unpacked(text, true)) {
 		if (window !== "" || !isAscii(chunk)) window += chunk.toString("latin1");
@@ -63,7 +68,7 @@ async function sampleLetters(text: PackedText): Promise<Buffer> {
 	// A line break shows that the last letter is complete. A window that was cut may end within one.
 	if (window.length <= CHUNK_BYTES) window += "\n";
 	const lines = window.split(/(?<=[\r\n])/).filter((line) => /[\x80-\xff]/.test(line));
-	return Buffer.from(lines.join(""), "latin1").subarray(0, MAX_SAMPLE_BYTES);
+	return lines.map((line) => Buffer.from(line, "latin1"));
 }
 
 /**
@@ -71,9 +76,9 @@ async function sampleLetters(text: PackedText): Promise<Buffer> {
  * @throws AlthingError `data.unreadable`, and `data.malformed` for bytes that the encoding lacks
  */
 export async function* scannedBytes(text: PackedText, encoding: Encoding): AsyncGenerator<Buffer> {
-	const isUtf8 = encoding === "utf-8";
-	const options = { fatal: !encoding.startsWith("utf-16"), ignoreBOM: isUtf8 };
-	const decoder = isUtf8 || hidesAscii(encoding) ? new TextDecoder(encoding, options) : undefined;
+	const options = { fatal: !encoding.startsWith("utf-16"), ignoreBOM: encoding === "utf-8" };
+	const decoder =
+		encoding === "utf-8" || hidesAscii(encoding) ? new TextDecoder(encoding, options) : undefined;
 	try {
 		yield* convertChunks(text, unpacked(text, true), decoder);
 	} catch (error) {

@@ -145,6 +145,13 @@ describe("Unicode", () => {
 		await expect(read(Buffer.concat([Buffer.from(TEXT), late]))).rejects.toThrow(/not UTF-8.*--encoding/);
 	});
 
+	it("is refused in UTF-8 unless most lines outside ASCII are in a code page", async () => {
+		const mixWith = (lines: number) =>
+			Buffer.concat([Buffer.from(TEXT), Buffer.from("21,café\n".repeat(lines), "latin1")]);
+		await expect(read(mixWith(1))).rejects.toThrow(/not UTF-8.*--encoding/);
+		expect(await read(mixWith(2))).toMatchObject({ isEncodingAssumed: true });
+	});
+
 	it("follows a byte order mark, whatever is stated", async () => {
 		expect(await read(Buffer.from(`\ufeff${TEXT}`), "windows-1252")).toMatchObject({ encoding: "utf-8" });
 		const bigEndian = Buffer.from(`\ufeff${TEXT}`, "utf16le").swap16();
