@@ -70,7 +70,7 @@ const MIN_ESTIMATED_ROWS = 2 ** 14;
 
 /**
  * Returns the rows to estimate memory for. A job loads all rows of each person, so counting persons would let a wide
- * job exhaust the node's memory. Other members see the estimate, so rows are rounded up to a power of two.
+ * job exhaust the node's memory. Other members see whether a job fits, so rows are rounded up to a power of two.
  */
 function rowsToLoad({
 	trainingRows,
@@ -108,9 +108,17 @@ export function refusalByMemory(
 	const bytes = plan.footprintBytes({ rows, columns, participants, ...list }) + (stream?.bytes ?? 0);
 	const allowed = policy.maximumMemoryMiB * 2 ** 20;
 	if (bytes <= allowed) return undefined;
+
+	const limit = `our policy allows ${policy.maximumMemoryMiB}`;
+	// The estimate follows from the number of rows, which is not public for a dataset of persons.
+	if (dataset?.publicRows !== undefined)
+		return refuse(
+			"policy.memory",
+			`the job needs too much memory on this node: ${limit} MiB (policy.maximumMemoryMiB)`,
+		);
 	return refuse(
 		"policy.memory",
-		`the job needs ${Math.ceil(bytes / 2 ** 20)} MiB of memory on this node, but our policy allows ${policy.maximumMemoryMiB} (policy.maximumMemoryMiB)`,
+		`the job needs ${Math.ceil(bytes / 2 ** 20)} MiB of memory on this node, but ${limit} (policy.maximumMemoryMiB)`,
 	);
 }
 

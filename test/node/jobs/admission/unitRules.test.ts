@@ -119,7 +119,7 @@ it("an account for persons refuses a job per record or organization before appro
 	expect(outlookOf(ledger, person)?.unit).toBe("person");
 });
 
-it("the memory estimate covers all rows of the persons, and shows only their power of two", () => {
+it("the memory estimate covers all rows of the persons, and no refusal shows it", () => {
 	const job: Job = withPersonColumn(withoutNoise);
 	const who = submitting(job)();
 	const plan = planJob(job, who);
@@ -137,9 +137,11 @@ it("the memory estimate covers all rows of the persons, and shows only their pow
 	// 64 float32 inputs in each of two million rows take 488 MiB.
 	expect(refusal(2_000_000, 400)?.code).toBe("policy.memory");
 	expect(refusal(2000, 400)).toBeUndefined();
-	expect(refusal(100, 1)).toEqual(refusal(2 ** 14, 1));
-	expect(refusal(2 ** 14 + 1, 1)).not.toEqual(refusal(2 ** 14, 1));
-	expect(refusal(2 ** 14 + 1, 1)).toEqual(refusal(2 ** 15, 1));
+	expect(refusal(2_000_000, 1)).toEqual(refusal(100, 1));
+	const findMinLimit = (rows: number) => [...Array(400).keys()].find((limit) => !refusal(rows, limit));
+	expect(findMinLimit(100)).toBe(findMinLimit(2 ** 14));
+	expect(findMinLimit(2 ** 14 + 1)).toBeGreaterThan(findMinLimit(2 ** 14)!);
+	expect(findMinLimit(2 ** 14 + 1)).toBe(findMinLimit(2 ** 15));
 });
 
 it("a job whose tails would use up the account's reserve of delta is refused before approval", () => {
