@@ -197,8 +197,12 @@ function budgetWarning(dataset: RegisteredDataset): string[] {
 			`Because of --budget-of, jobs on this dataset are charged to privacy budget ${account ?? name}. A budget is named after the first dataset that used it. If the same records are also in a dataset with another budget, the two budgets do not count each other's spending.`,
 		];
 	const shared = description.person === undefined ? "records" : "persons";
+	const doubt = {
+		records: "it lacks their ids, and many rows are otherwise equal",
+		persons: "one of the two has too many to compare all ids",
+	}[shared];
 	const why = isAlike
-		? `Dataset ${name} may have records of dataset ${overlaps}: it lacks their ids, and many rows are otherwise equal. So`
+		? `Dataset ${name} may have ${shared} of dataset ${overlaps}: ${doubt}. So`
 		: `Its ${shared} overlap those of dataset ${overlaps}, and`;
 	if (overlaps !== undefined)
 		return [

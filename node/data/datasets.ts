@@ -391,7 +391,8 @@ export class Datasets implements DataService {
 			copiable: () =>
 				this.#grown().flatMap((one) => exportsOf(one).map((digests) => ({ ...one, ...digests }))),
 			sketchKey: await this.#index.key(),
-			withSamePersons: (sketch) => this.#index.withSamePersons(sketch),
+			// New pseudonyms can equal a few old ones by chance, and must not continue the split.
+			withSamePersons: (sketch) => this.#index.withPersons(sketch, ["many"]),
 		});
 	}
 

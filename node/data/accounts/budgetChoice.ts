@@ -2,11 +2,11 @@
 import { AlthingError } from "#crypto/error.ts";
 import { accountOf, type RegisteredDataset } from "../registered.ts";
 
-/** A dataset, current or removed, that has many of the same records. */
+/** A dataset, current or removed, that has some of the same records or persons. */
 export interface Match {
 	readonly dataset: string;
 	readonly account: string;
-	/** Set if it only may have them, because the new records lack its ids. */
+	/** Set if it only may have them, because the new records lack its ids, or not all ids could be compared. */
 	readonly isAlike?: true;
 }
 

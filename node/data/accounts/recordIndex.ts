@@ -7,7 +7,7 @@ import { statedAs } from "../files/textFormat.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import { equalImagesIn, sharesImages } from "../overlap/imageSketch.ts";
 import { MIN_OVERLAP } from "../overlap/overlap.ts";
-import { sharesPersons } from "../overlap/personSketch.ts";
+import { type CommonPersons, comparePersons } from "../overlap/personSketch.ts";
 import { sketchedFiles } from "../overlap/sharedFiles.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import { unionOf } from "../overlap/union.ts";
@@ -53,9 +53,9 @@ export interface Found {
 export interface Related extends SketchedRecords {
 	/** `same` is certain: all records are equal, or many have the same image file. */
 	readonly rows: Relation | "same";
-	/** `many` is enough for two datasets to share an account. */
-	readonly persons: "none" | "some" | "many";
-	/** For the same dataset: the estimated number of equal rows or images, or 0 if chance explains them. */
+	/** Whether an id is known to be in both. */
+	readonly hasCommonPerson: boolean;
+	/** The estimated number of equal rows, or 0 if chance explains them. In the same dataset, equal images count too. */
 	readonly equalRows: number;
 	/** For the same dataset: a column whose ids occur in both. */
 	readonly sharedId: string | undefined;
@@ -143,7 +143,8 @@ export class RecordIndex {
 			if (!isSettled(account)) matches.set(account, { dataset, account });
 		};
 		for (const other of opaque) if (hasSameSource(other, added)) note(other.name, accountOf(other));
-		for (const { dataset, account } of await this.withSamePersons(sketch)) note(dataset, account);
+		for (const { dataset, account } of await this.withPersons(sketch, ["some", "many"]))
+			note(dataset, account);
 		const atSource = registered().filter((other) => hasSameSource(other, added));
 		const doubts = [...opaque, ...atSource].map((other) => ({
 			dataset: other.name,
@@ -155,9 +156,10 @@ export class RecordIndex {
 			if (isKnown) note(dataset, account);
 			return !isKnown;
 		};
-		for await (const { earlier, relation } of this.#compared(added, sketch, isOpen)) {
-			if (relation === "distinct") continue;
+		for await (const { earlier, relation, readings } of this.#compared(added, sketch, isOpen)) {
 			const { dataset, account } = earlier;
+			if (countEqualRows(added, readings, earlier.sketch) > 0) note(dataset, account);
+			if (relation === "distinct") continue;
 			// A source that still has all its earlier rows has grown, however common they are.
 			if (relation === "overlaps" || atSource.some(({ name }) => name === dataset)) note(dataset, account);
 			else if (relation === "lostIds") alike.push({ dataset, account, isAlike: true });
@@ -168,9 +170,13 @@ export class RecordIndex {
 				note(other.name, accountOf(other));
 		// Lost ids only keep a table from a new budget. They overrule no match, no earlier name and no declared id.
 		const { key, person } = added.description;
-		const isNew = matches.size === 0 && !registered().some(({ name }) => name === added.name);
-		if (isNew && (key ?? person) === undefined) for (const match of alike) matches.set(match.account, match);
+		const isNewName = !registered().some(({ name }) => name === added.name);
+		if (isNewName && matches.size === 0 && (key ?? person) === undefined)
+			for (const match of alike) matches.set(match.account, match);
 		else doubts.push(...alike);
+		// A known name keeps its budget, which was chosen with the same doubt.
+		for (const { dataset, account } of isNewName ? await this.withPersons(sketch, ["unknown"]) : [])
+			matches.getOrInsert(account, { dataset, account, isAlike: true });
 		const uncompared = doubts.filter(({ account }) => !matches.has(account));
 		return { matches: [...matches.values()], uncompared };
 	}
@@ -182,12 +188,7 @@ export class RecordIndex {
 	async related(added: RegisteredDataset, sketch: Sketch): Promise<Related[]> {
 		await this.complete();
 		const ids = new Set(sketch.persons?.digests);
-		const personsIn = ({ persons }: Sketch) => {
-			if (!persons?.digests.some((id) => ids.has(id))) return "none";
-			return sharesPersons(persons, sketch.persons!) ? "many" : "some";
-		};
 		const related: Related[] = [];
-		const isIdentified = hasIds(added.description, added.description.ignore);
 		for await (const { earlier, relation, readings } of this.#compared(added, sketch)) {
 			const { sketch: other, ...records } = earlier;
 			const equalImages = equalImagesIn(other, sketch);
@@ -196,11 +197,10 @@ export class RecordIndex {
 			const isSame = hasSameRecords(records, added) || equalImages >= MIN_OVERLAP * smaller;
 			const rows = isSame ? "same" : sharesImages(other, sketch) ? "overlaps" : relation;
 			const isOwn = records.dataset === added.name;
-			const equalRows = isOwn
-				? Math.max(equalImages, ...readings.map((reading) => equalRowsIn(other, reading, isIdentified)))
-				: 0;
+			const equalRows = Math.max(isOwn ? equalImages : 0, countEqualRows(added, readings, other));
+			const hasCommonPerson = other.persons?.digests.some((id) => ids.has(id)) ?? false;
 			const sharedId = isOwn ? sharedIdColumn(await this.key(), added, [other, sketch]) : undefined;
-			related.push({ ...records, rows, persons: personsIn(other), equalRows, sharedId });
+			related.push({ ...records, rows, hasCommonPerson, equalRows, sharedId });
 		}
 		return related;
 	}
@@ -244,12 +244,12 @@ export class RecordIndex {
 		return this.#write(() => this.#sketches.move(...move));
 	}
 
-	/** Finds the versions of datasets, current or replaced, that share person ids with a sketch. */
-	async withSamePersons({ persons }: Sketch): Promise<SketchedRecords[]> {
+	/** Finds the versions of datasets, current or replaced, that have so many person ids in common with a sketch. */
+	async withPersons({ persons }: Sketch, wanted: readonly CommonPersons[]): Promise<SketchedRecords[]> {
 		const matches: SketchedRecords[] = [];
 		if (persons === undefined) return matches;
 		for await (const { ids, ...match } of this.#sketches.persons())
-			if (sharesPersons(ids, persons)) matches.push(match);
+			if (wanted.includes(comparePersons(ids, persons))) matches.push(match);
 		return matches;
 	}
 
@@ -365,6 +365,16 @@ export class RecordIndex {
 		}
 		return false;
 	}
+}
+
+/** @param readings the sketches of the added dataset */
+function countEqualRows(
+	{ description }: RegisteredDataset,
+	readings: readonly Sketch[],
+	other: Sketch,
+): number {
+	const isIdentified = hasIds(description, description.ignore);
+	return Math.max(...readings.map((reading) => equalRowsIn(other, reading, isIdentified)));
 }
 
 /** A content digest is `COLUMNS/ROWS/SUM`. */

@@ -46,7 +46,7 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	const foreign = listForeignRecords(compared);
 	if (foreign.length > 0) {
 		const isExact = foreign.some(({ rows }) => rows === "same");
-		const has = foreign.every((one) => isAlike(one) && one.persons !== "many") ? "may have" : "has";
+		const has = foreign.every((one) => isAlike(one) && !one.hasCommonPerson) ? "may have" : "has";
 		throw new AlthingError(
 			"data.several_budgets",
 			`The delivery ${has} records or persons of dataset ${namesOf(foreign)}, which has another privacy budget. Nothing was added. If that dataset was used only for validations, remove it with \`althing data rm\`, abort its jobs that have failed or not ended, and deliver the records again. The budget spent on them is then transferred with them. Otherwise, use the records under that dataset's name.${isExact ? "" : ` ${VOUCH}`}`,
@@ -59,7 +59,7 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	const own = matches.some(isSingle) ? matches.filter(isSingle) : matches;
 	const paidBy = ({ deliveryAccounts: accounts = FIRST_DELIVERY }: Related) => ({ accounts });
 	const accounts = accountsOfAll([added, ...own.map(paidBy)]);
-	const withSamePersons = related.filter((one) => isOwn(one) && isSingle(one) && one.persons !== "none");
+	const withSamePersons = related.filter((one) => isOwn(one) && isSingle(one) && one.hasCommonPerson);
 	if (!withSamePersons.every((one) => areNested(accounts, paidBy(one).accounts))) throw notDisjoint(dataset);
 	const doubts = related.filter((one) => one.rows === "contains");
 	const doubt = `Every row of an earlier delivery to ${namesOf(doubts)} also appears in this delivery. This may be a coincidence, because the earlier delivery is small or its values are common. If the rows are duplicates, those records are now counted twice and are charged to two separate privacy budgets.`;
@@ -72,7 +72,7 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 
 /** Returns the records of other budget accounts that a delivery has, or probably has. */
 export function listForeignRecords({ dataset, related, isVouched }: Omit<Compared, "kept">): Related[] {
-	const isSuspected = ({ rows, persons }: Related) => persons === "many" || rows === "lostIds";
+	const isSuspected = (one: Related) => one.hasCommonPerson || one.equalRows > 0 || one.rows === "lostIds";
 	return related.filter(
 		(one) =>
 			one.account !== accountOf(dataset) && (hasRows(one, isVouched) || (isSuspected(one) && !isVouched)),

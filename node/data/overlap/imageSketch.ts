@@ -7,7 +7,7 @@ import { addDigests } from "#src/data/split/splitSurvey.ts";
 import { ImageError } from "../../encoders/imageFaults.ts";
 import { readImage } from "../../encoders/images.ts";
 import { MIN_MATCHES } from "./evidence.ts";
-import { MAX_PERSONS, sharesPersons } from "./personSketch.ts";
+import { comparePersons, MAX_PERSONS } from "./personSketch.ts";
 import { DIGEST_RANGE, type Sketch } from "./sketch.ts";
 
 const DIGEST_BYTES = 6;
@@ -74,9 +74,9 @@ function numberOf(digest: Uint8Array): number {
 	return Buffer.from(digest).readUIntLE(0, DIGEST_BYTES);
 }
 
-/** Whether two tables share enough of their distinct images to share an account, by the rule for persons. */
+/** Whether two tables share enough of their distinct images to share an account. A few may be placeholders. */
 export function sharesImages({ images }: Sketch, { images: others }: Sketch): boolean {
-	return images !== undefined && others !== undefined && sharesPersons(images, others);
+	return images !== undefined && others !== undefined && comparePersons(images, others) === "many";
 }
 
 /** Estimates the number of distinct images in both tables. It is 0 if the samples share too few for an estimate. */

@@ -10,6 +10,8 @@ import { DIGEST_RANGE, DIGEST_WORDS, type PersonSketch } from "./sketch.ts";
 /** 256 KiB of digests. */
 export const MAX_PERSONS = 32_768;
 
+export type CommonPersons = "none" | "unknown" | "some" | "many";
+
 export class PersonSketchBuilder {
 	readonly #hash: PersonHash;
 	readonly #sample: SmallestHashes;
@@ -46,13 +48,15 @@ export async function personSketchOfDigests(key: Uint8Array, digests: Uint32Arra
 }
 
 /**
- * Whether two tables share at least {@link MIN_OVERLAP} of the smaller one's persons. Below the lower threshold both
- * samples are complete, so the answer is exact for tables of up to 32,768 persons, and an estimate for larger ones.
+ * Returns how many persons two tables have in common: `many` from {@link MIN_OVERLAP} of the smaller one's. Below the
+ * lower threshold both samples are complete, so the answer is exact for tables of up to 32,768 persons. In a larger one, a
+ * few may be outside the sample, which is `unknown`.
  */
-export function sharesPersons(one: PersonSketch, other: PersonSketch): boolean {
+export function comparePersons(one: PersonSketch, other: PersonSketch): CommonPersons {
 	const threshold = Math.min(one.threshold, other.threshold);
 	const sampled = ({ digests }: PersonSketch) => new Set(digests.filter((digest) => digest < threshold));
 	const [first, second] = [sampled(one), sampled(other)];
 	const shared = first.intersection(second).size;
-	return shared > 0 && shared / Math.min(first.size, second.size) >= MIN_OVERLAP;
+	if (shared === 0) return threshold < DIGEST_RANGE ? "unknown" : "none";
+	return shared / Math.min(first.size, second.size) >= MIN_OVERLAP ? "many" : "some";
 }

@@ -48,6 +48,21 @@ it("recognizes persons who are spread over many deliveries", slow, async () => {
 	expect(await accountFor("labs", labs, { description })).toBe("p");
 });
 
+it.each([
+	["person", 50_000, { description: { ...PLAIN, person: "id" } }],
+	["record", 60_000, {}],
+])("asks about a delivery with one %s of another budget", slow, async (unit, first, more) => {
+	await grow(`ward-${unit}`, [visits(numbers(first))], more);
+	await grow(`clinic-${unit}`, [visits(numbers(first + 500))], more);
+	const shift = unit === "person" ? 1000 : 0;
+	const text = visits(numbers(first + 99 + shift), (row) => row - shift);
+	const path = await site.write(`returning-${unit}.csv`, text);
+	await expect(site.extend(`clinic-${unit}`, { path })).rejects.toMatchObject({
+		code: "data.several_budgets",
+	});
+	await site.extend(`clinic-${unit}`, { path, reason: "The clinic has its own numbers" });
+});
+
 it("gives an exact copy the same budget and split, whatever the operator says", slow, async () => {
 	await grow("c", months(6000));
 	const copy = visits(numbers(6000, 600));

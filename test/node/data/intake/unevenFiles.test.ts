@@ -222,7 +222,10 @@ describe("distinctive records", () => {
 		["without ids", bare],
 	])("get a warning if a folder has them again %s", async (_, columns) => {
 		const { patients, schema } = measured(600);
-		const name = await add(await folder(csv(patients, full), csv(patients, columns)), schema);
+		const name = await add(await folder(csv(patients, full), csv(patients, columns)), {
+			...schema,
+			person: false,
+		});
 		expect(await warningsOf(name)).toMatch(/1\.csv has .*600/);
 	});
 });

@@ -186,6 +186,19 @@ it("shares the account of an edited copy, warns, and logs names only", { tags: "
 	expect(accountOf("other")).toBe("other");
 });
 
+it("shares the account of a few equal rows, and of one if it has an id", { tags: "slow" }, async () => {
+	await add("first", A);
+	await add("twelve", [...B, ...A.slice(0, 12)]);
+	await add("eleven", [...C, ...A.slice(12, 23)]);
+	expect(["twelve", "eleven"].map(accountOf)).toEqual(["first", "eleven"]);
+
+	const charts = Array.from({ length: 100 }, (_, id) => ({ id, dose: (id * 37) % 400, ill: id % 3 === 0 }));
+	const description = { ...schemaOf(charts.map(({ id: _, ...row }) => row)), ignore: ["id"] };
+	await add("charts", charts.slice(0, 50), { description });
+	await add("one", charts.slice(49, 100), { description });
+	expect(accountOf("one")).toBe("charts");
+});
+
 it("recognizes records as Parquet, in Postgres and with other number spelling", {
 	tags: "slow",
 }, async () => {

@@ -8,7 +8,7 @@ import { createOutput } from "#node/cli/common/output.ts";
 import { namedSchema } from "#node/cli/data/addDataset.ts";
 import { describeFile } from "#node/cli/data/describeFile.ts";
 import { isRepeatedId } from "#node/data/describing/repeatedIds.ts";
-import { PersonSketchBuilder, sharesPersons } from "#node/data/overlap/personSketch.ts";
+import { comparePersons, PersonSketchBuilder } from "#node/data/overlap/personSketch.ts";
 import { openLocation } from "#node/data/sources/openLocation.ts";
 import { unlabelled } from "#src/data/columnOrder.ts";
 import { personHashes } from "#src/data/persons/personIds.ts";
@@ -96,7 +96,11 @@ describe("sketches of ids", () => {
 		const all = sketch(0, 2000);
 		expect(all.digests).toHaveLength(256);
 		const others = [sketch(500, 200), sketch(1200, 2000), sketch(1900, 2000), sketch(2000, 10)];
-		expect(others.map((other) => sharesPersons(all, other))).toEqual([true, true, false, false]);
+		expect(others.map((other) => comparePersons(all, other))).toEqual(["many", "many", "some", "unknown"]);
+		expect([255, 256].map((first) => comparePersons(sketch(0, 256), sketch(first, 256)))).toEqual([
+			"some",
+			"none",
+		]);
 	});
 });
 
@@ -149,7 +153,7 @@ describe("repeated identifiers", () => {
 });
 
 describe("--person", () => {
-	it("makes `data describe` declare the column that it otherwise warns about", async () => {
+	it("makes `data describe` declare the column, which a clear name does too", async () => {
 		const rows = Array.from({ length: 40 }, (_, i) => `${i % 10},${20 + i},${i % 2}`);
 		const path = file("described.csv", "patient_id,age,ill", ...rows);
 		const notes: string[] = [];
@@ -163,8 +167,7 @@ describe("--person", () => {
 			["age", "ill"],
 			[expect.stringContaining("The draft has no label")],
 		]);
-		expect((await drafted({})).ignore).toEqual(["patient_id"]);
-		expect(notes.join()).toContain("`person: patient_id`");
+		expect(await drafted({})).toEqual(declared);
 		await expect(drafted({ person: "pid" })).rejects.toMatchObject({ code: "usage.no_such_column" });
 	});
 
@@ -173,7 +176,7 @@ describe("--person", () => {
 		const path = file("schema.json", JSON.stringify({ ...unnamed, ignore: [person] }));
 		expect(datasetSchemaShape.parse(await namedSchema(path, person))).toEqual(schemaWith());
 		await expect(namedSchema(file("named.json", JSON.stringify(WRITTEN)), "pid")).rejects.toThrow(
-			/already names/,
+			/already has `person: id`/,
 		);
 		await expect(namedSchema("spambase", person)).rejects.toThrow(/needs a schema file/);
 	});

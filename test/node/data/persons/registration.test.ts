@@ -8,6 +8,7 @@ import { type DatasetDetail, datasetDetail } from "#node/api/data/datasets.ts";
 import { Budgets } from "#node/budget/budgets.ts";
 import { dataUsed } from "#node/data/auditEntries.ts";
 import { Datasets } from "#node/data/datasets.ts";
+import { MAX_PERSONS } from "#node/data/overlap/personSketch.ts";
 import { accountOf, splitIdOf } from "#node/data/registered.ts";
 import { withPublicCounts } from "#node/rpc/visibility/publicValues.ts";
 import { visibleResult } from "#node/rpc/visibility/visibility.ts";
@@ -118,7 +119,10 @@ it("gives new rows of the same persons the same budget and split", { tags: ["slo
 	expect(identityOf("february")).toEqual(identityOf("january"));
 	const inBoth = async (name: string) => [...(await heldOutOf(name))].filter((id) => id >= 1080 && id < 1100);
 	expect(await inBoth("february")).toEqual(await inBoth("january"));
-	await add("strangers", visits(range(1161, 100)));
+	await add("march", visits(range(1179, 100)));
+	expect(identityOf("march")[0]).toBe("january");
+	expect(identityOf("march")[1]).not.toBe(identityOf("january")[1]);
+	await add("strangers", visits(range(1279, 100)));
 	expect(identityOf("strangers")[0]).toBe("strangers");
 	await add("unrelated", visits(range(1000, 50)), { budgetOf: "unrelated", reason: "Other persons" });
 	expect(identityOf("unrelated")[0]).toBe("unrelated");
@@ -169,4 +173,12 @@ it("leaves streaming to the operator, and counts persons against the capacity", 
 	expect(await add("streamed", lines, { stream: true })).toMatchObject({ streamed: true, persons: 50 });
 	const { trainingRows, heldOutRows } = datasets.forAdmission("streamed")!;
 	expect([50, 60]).toContain(trainingRows + heldOutRows);
+});
+
+it("shares the budget if there are too many persons to compare all ids", { tags: "slow" }, async () => {
+	const registry = { stream: true, budgetOf: "registry", reason: "Other persons" };
+	await add("registry", visits(range(100_000, MAX_PERSONS + 1)), registry);
+	const trial = await add("trial", visits(range(9000, 50)));
+	expect(trial.warnings?.join()).toMatch(/may have persons of dataset registry.*--budget-of trial/);
+	expect(identityOf("trial")[0]).toBe("registry");
 });
