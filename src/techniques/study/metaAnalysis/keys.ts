@@ -18,7 +18,7 @@ export const metaAnalysisKeys = z.strictObject({
 	weights,
 	offset,
 	errors: errors.describe(
-		"Each site's standard errors, as in `glm`. The default is `robust` with persons, propensity weights or a weighted Cox model, and otherwise `model`.",
+		"Each site's standard errors, as in `glm`. The default is `robust` with propensity weights, for a weighted Cox model, and at a site where a person has several records. Otherwise it is `model`.",
 	),
 	reference,
 	horizon: coxKeys.shape.horizon,

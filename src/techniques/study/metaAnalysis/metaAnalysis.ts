@@ -11,6 +11,7 @@ import { findColumn } from "../formula/columns.ts";
 import { NO_FAULTS } from "../formula/followUp.ts";
 import type { Design } from "../formula/types.ts";
 import { countDispersionSums, poolDispersions } from "../regression/dispersion.ts";
+import { nameErrors } from "../regression/fitEnding.ts";
 import { outsideWarnings } from "../regression/guards.ts";
 import { factorPartitions, unitsByPart } from "../regression/smallCounts.ts";
 import { pooledFitText } from "../siteFits/alternatives.ts";
@@ -43,8 +44,11 @@ export function exactMetaAnalysis(
 	stated: MetaAnalysisSpec,
 	setting: StudySetting,
 ): ExactAnalysis<MetaAnalysis> {
-	const needsRobust = setting.hasPersons || hasRandomWeights(stated, setting);
-	const spec = { ...stated, errors: stated.errors ?? (needsRobust ? "robust" : "model") };
+	// Without `errors`, a site's fit has robust ones if its persons have several records.
+	const spec = {
+		...stated,
+		errors: stated.errors ?? (hasRandomWeights(stated, setting) ? "robust" : undefined),
+	};
 	const model = siteModelOf(spec, setting);
 	const { design } = model;
 	return {
@@ -54,7 +58,7 @@ export function exactMetaAnalysis(
 	};
 }
 
-/** A Cox model's default would depend on each site's weights, but all sites must use one kind of errors. */
+/** A Cox model's default would depend on each site's weights, which the result could not state. */
 function hasRandomWeights({ formula, weights }: MetaAnalysisSpec, setting: StudySetting): boolean {
 	return weights !== undefined && (isSurvival(formula) || findColumn(setting, weights) === undefined);
 }
@@ -108,15 +112,19 @@ function* stepsOf(
 		model,
 		pooled.map(({ term }) => term),
 	);
-	const isIndependent = !setting.hasPersons && weights === undefined;
+	const counts = countsOf(included.map(({ values }) => values));
+	const { records, persons: units = records } = counts;
+	const hasRepeats = units < records;
+	const isIndependent = !hasRepeats && weights === undefined;
+	const isRobust = spec.errors === undefined ? hasRepeats : spec.errors === "robust";
 	return {
 		kind: "meta_analysis",
 		formula: design.formula,
 		model: type,
 		...(design.response.levels && { eventLevel: design.response.levels[1] }),
-		...countsOf(included.map(({ values }) => values)),
+		...counts,
 		contributors: included.length,
-		errors: spec.errors === "model" ? "model" : setting.hasPersons ? "clustered" : "robust",
+		errors: nameErrors({ records, units }, isRobust),
 		...(ratio && { ratio }),
 		references,
 		sites,

@@ -39,12 +39,11 @@ export function describeSample(
 }
 
 export function nameErrors(
-	{ errorClusters }: Guarded,
-	{ hasPersons }: StudySetting,
+	{ errorClusters, units, records }: Pick<Guarded, "errorClusters" | "units" | "records">,
 	isRobust: boolean,
 ): Fit["errors"] {
 	if (!isRobust) return "model";
-	return hasPersons || errorClusters ? "clustered" : "robust";
+	return units < records || errorClusters ? "clustered" : "robust";
 }
 
 /** Warns of model-based errors where robust ones are needed, and of weights that the errors treat as known. */

@@ -114,7 +114,7 @@ export function* fitModel(
 			: { covariance: inverse.map((entry) => entry * scatter), error: 0 };
 
 	const { errorClusters } = data;
-	const errors = nameErrors(data, setting, isRobust);
+	const errors = nameErrors(data, isRobust);
 	const linearDegrees = errors === "clustered" ? data.units - 1 : residualDegrees;
 	const usualDegrees = !family || (pearson && !isRobust) ? linearDegrees : undefined;
 	const degreesOfFreedom = errorClusters ? errorClusters.clusters - 1 : usualDegrees;

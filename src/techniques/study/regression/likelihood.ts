@@ -83,7 +83,7 @@ export function* describeSolution(
 	return {
 		...describeSample(data, setting),
 		...waldTable(names, estimates, covariance, { degreesOfFreedom, hasRatio: true }),
-		errors: nameErrors(data, setting, isRobust),
+		errors: nameErrors(data, isRobust),
 		...(errorClusters && { errorClusters, degreesOfFreedom: degreesOfFreedom! }),
 		references: design.references,
 		...(weights === undefined && { logLikelihood, aic: 2 * (names.length - logLikelihood) }),

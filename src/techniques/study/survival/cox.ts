@@ -134,8 +134,8 @@ function* stepsOf(
 	const own = competing ? buildSubdistributionBaselines(pool, competing) : ownBaselines(pool);
 	const baselines = common ? yield* common.prepare(pool, events) : own;
 	const hasCaseWeights = weights === undefined && fractions === 0 && competing === undefined;
-	// Splitting the follow-up also gives a unit several records.
-	const hasRepeatedPersons = setting.hasPersons && pool.units < pool.records;
+	// A split frame has a row for each period of a record.
+	const hasRepeatedPersons = pool.units < (additions.records ?? pool.records);
 	const isRobust =
 		spec.errors === undefined
 			? hasRepeatedPersons || !hasCaseWeights || pool.errorClusters !== undefined

@@ -6,6 +6,7 @@ import type { CoxFit, HypothesisTest } from "../contract/answer.ts";
 import { TEST_NAMES } from "../contract/testNames.ts";
 import { createFinding } from "../findings/shared.ts";
 import { describeMeans } from "../regression/columnMeans.ts";
+import { nameErrors } from "../regression/fitEnding.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Solution } from "../regression/newton.ts";
 import { waldTable } from "../regression/wald.ts";
@@ -64,7 +65,7 @@ export function coxResult(fitted: Fitted): CoxFit {
 		events: fitted.events,
 		eventLevel: design.response.levels![1],
 		...table,
-		errors: scatter === undefined ? "model" : hasPersons || clustered ? "clustered" : "robust",
+		errors: nameErrors(pool, scatter !== undefined),
 		ratio: "hazard",
 		references: design.references,
 		// The means of a split frame are over periods, and not over records.
