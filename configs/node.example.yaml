@@ -60,7 +60,7 @@ policy:
   autoApproveJobs: false # exact results still wait for a person, unless exactDisclosures is allow
   autoApproveMembers: false
 
-# Default privacy budget for a newly registered dataset.
+# Default privacy budget for a newly registered dataset. Epsilon is at most 24.
 budgets:
   epsilon: 10
   delta: 1.0e-5

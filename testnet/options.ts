@@ -1,4 +1,5 @@
 /** Parses the options of `npm run testnet`. */
+
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -9,6 +10,7 @@ import type { FormatFlags } from "../node/cli/data/formatOptions.ts";
 import { MAX_ROWS_ABOVE } from "../node/data/files/header.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { normalText } from "../src/data/features/text.ts";
+import { requireAccountTotal } from "../src/privacy/slack.ts";
 import { APP_FLAGS, APP_USAGE, type AppOptions, readAppOptions } from "./appOptions.ts";
 import { isNodeAttack, type NodeAttack, nodeAttacks } from "./attacks/nodeAttacks.ts";
 
@@ -169,6 +171,7 @@ export function parseOptions(args: readonly string[]): TestnetOptions {
 		throw invalid("--attack works only with built-in models, so it cannot be combined with your own code");
 	const rounds = number("--rounds", values.rounds, { least: 1, most: 10_000, whole: true });
 	const epsilon = number("--epsilon", values.epsilon, { least: 0.01, most: 100, whole: false });
+	requireAccountTotal(epsilon ?? 0);
 	const attackers = number("--attackers", values.attackers, { least: 1, most: MAX_NODES, whole: true });
 	const { attack } = values;
 	if (attack !== undefined && !isNodeAttack(attack))

@@ -7,12 +7,13 @@ import { stringify } from "yaml";
 import { AlthingError } from "../crypto/error.ts";
 import { initialize } from "../node/cli/operations/initialize.ts";
 import { techniqueNames } from "../src/catalog/techniques.ts";
+import { MAX_ACCOUNT_EPSILON, requireAccountTotal } from "../src/privacy/slack.ts";
 import type { RecordFile } from "./dataSlices.ts";
 import type { TestnetJob } from "./job.ts";
 import { organizationName } from "./names.ts";
 
-/** The largest values that a node's policy and budgets can have. */
-export const OPEN_LIMITS = { epsilon: 100, delta: 1e-3 };
+/** The largest values that a node's default budget can have. */
+export const OPEN_LIMITS = { epsilon: MAX_ACCOUNT_EPSILON, delta: 1e-3 };
 
 /** The ratio of a dataset's budget to the job's epsilon. The margin pays for repeated rounds. */
 const SPARE_EPSILON = 1.25;
@@ -141,6 +142,8 @@ export async function writeConfiguration(
 function budgetFor({ traits }: TestnetJob): { epsilon: number; delta: number } {
 	const { correlation = "none" } = traits.recorded.privacy as { readonly correlation?: string };
 	const spare = correlation === "none" ? SPARE_EPSILON : SPARE_EPSILON_CORRELATED;
-	const needed = Math.max(MIN_EPSILON, (traits.promise?.epsilon ?? 0) * spare);
+	const epsilon = traits.promise?.epsilon ?? 0;
+	requireAccountTotal(epsilon);
+	const needed = Math.max(MIN_EPSILON, epsilon * spare);
 	return { epsilon: Math.min(OPEN_LIMITS.epsilon, needed), delta: DELTA };
 }

@@ -12,7 +12,7 @@ import { createReporter } from "../../testnet/reporter.ts";
 export const DATA = "digits-8x8";
 const DELTA = 1e-6;
 /** The maximum epsilon of an account. All jobs together must fit within it. */
-const ACCOUNT_EPSILON = 100;
+const ACCOUNT_EPSILON = 24;
 
 export interface FleetSetting {
 	/** The number of rounds of each job. */

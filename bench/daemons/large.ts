@@ -183,7 +183,7 @@ async function start(daemons: readonly Daemon[], job: JobSpec, signal: AbortSign
 					maximumDelta: 1e-5,
 					...largePolicy(parametersOf((job.model as { readonly hidden: readonly number[] }).hidden)),
 				},
-				budgets: { epsilon: 100, delta: 1e-3 },
+				budgets: { epsilon: 24, delta: 1e-3 },
 				health: { port: 0 },
 			};
 			await writeFile(configFile, stringify(configuration), { mode: 0o600 });

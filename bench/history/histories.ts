@@ -128,7 +128,7 @@ async function federate(daemons: Partners, signal: AbortSignal): Promise<void> {
 				autoApproveMembers: true,
 				exactResultsPerYear: 1000,
 			},
-			budgets: { epsilon: 100, delta: 1e-3 },
+			budgets: { epsilon: 24, delta: 1e-3 },
 			jobs: { running: JOBS_AT_ONCE },
 			health: { port: 0 },
 		};

@@ -54,6 +54,6 @@ function training(number: number, technique: string, rounds: number): JsonObject
 		data,
 		model: { kind: "logistic_regression" },
 		training: { algorithm: "fedsgd", rounds, expectedBatch: 200 },
-		privacy: { mechanism: "distributed_gaussian", epsilon: 0.5, delta: DELTA, samplingRate: 0.5 },
+		privacy: { mechanism: "distributed_gaussian", epsilon: 0.25, delta: DELTA, samplingRate: 0.5 },
 	};
 }

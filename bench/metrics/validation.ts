@@ -54,7 +54,7 @@ async function measure(daemon: Daemon, rows: number, signal: AbortSignal): Promi
 		organization: { name },
 		network: { listen: ["/ip4/127.0.0.1/tcp/0"] },
 		policy: { techniques: ["differential_privacy", "local_training", "query"] },
-		budgets: { epsilon: 100, delta: 1e-5 },
+		budgets: { epsilon: 24, delta: 1e-5 },
 		health: { port: 0 },
 	};
 	await writeFile(configFile, JSON.stringify(configuration), { mode: 0o600 });

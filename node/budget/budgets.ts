@@ -22,6 +22,7 @@ import {
 import { type Stated, type TightQuery, tightAnswer } from "../../src/privacy/budget/statement.ts";
 import { type Protected, withUnit } from "../../src/privacy/budget/units.ts";
 import { Receipt } from "../../src/privacy/kernel/release.ts";
+import { MAX_ACCOUNT_EPSILON } from "../../src/privacy/slack.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { RecordKind } from "../api/restoreRules.ts";
 import type { Journal } from "../store/index.ts";
@@ -50,7 +51,7 @@ export interface BudgetsOptions {
 	readonly condensed?: unknown;
 	/** The bodies of the budget records after the snapshot, in order. */
 	readonly records: readonly Uint8Array[];
-	/** The limits for a new dataset's account. */
+	/** The limits for a new dataset's account. Epsilon counts as at most {@link MAX_ACCOUNT_EPSILON}. */
 	readonly defaults: { readonly epsilon: number; readonly delta: number };
 	/** The policy's rule for the unit of local releases. Jobs are checked when they are accepted. */
 	readonly policy?: UnitRule;
@@ -215,7 +216,7 @@ export class Budgets {
 		await this.openOrganization();
 		const isAbove = this.ledger.account(ORGANIZATION)?.kind === "organization";
 		const place = isAbove ? { parent: ORGANIZATION } : {};
-		const limits = { epsilonLimit: epsilon, deltaLimit: delta };
+		const limits = { epsilonLimit: Math.min(epsilon, MAX_ACCOUNT_EPSILON), deltaLimit: delta };
 		await this.change(
 			{ type: "open", account: dataset, kind: "dataset", ...limits, ...place, ...AS_USUAL },
 			NODE,
@@ -282,6 +283,26 @@ export class Budgets {
 		const { parent } = this.ledger.account(change.account) ?? {};
 		if (parent !== ORGANIZATION || this.ledger.account(parent)?.provisional !== true) return;
 		await this.#write(this.ledger.prepareChange({ type: "renew", account: parent }, stamp));
+	}
+
+	/**
+	 * Lowers the totals above {@link MAX_ACCOUNT_EPSILON}, which releases up to 0.5.0 allowed, whatever they have spent.
+	 * @returns the accounts' names
+	 */
+	async lowerLargeTotals(): Promise<string[]> {
+		const large = this.ledger.accounts().filter(({ limits }) => limits.epsilon > MAX_ACCOUNT_EPSILON);
+		for (const { id: account, limits, provisional } of large) {
+			const lowered = { account, epsilonLimit: MAX_ACCOUNT_EPSILON, deltaLimit: limits.delta };
+			await this.#record({ type: "limits", ...lowered, ...(provisional && { provisional }) }, NODE);
+		}
+		return large.map(({ id }) => id);
+	}
+
+	/** Makes an entry durable and applies it, without validating it against the ledger. */
+	async #record(record: LedgerEntry["record"], by: string): Promise<void> {
+		const entry = entryOf(this.#stamp(by), record);
+		await this.#write(entry);
+		this.ledger.apply(entry);
 	}
 
 	/**
@@ -446,14 +467,8 @@ export class Budgets {
 		return read;
 	}
 
-	async #noteTime(
-		{ trustedMs }: BudgetTime,
-		by: string,
-		more: { readonly confirmed?: true } = {},
-	): Promise<void> {
-		const entry = entryOf(this.#stamp(by), { type: "time", seen: isoTime(trustedMs), ...more });
-		await this.#write(entry);
-		this.ledger.apply(entry);
+	#noteTime({ trustedMs }: BudgetTime, by: string, more: { readonly confirmed?: true } = {}): Promise<void> {
+		return this.#record({ type: "time", seen: isoTime(trustedMs), ...more }, by);
 	}
 
 	/**
@@ -506,10 +521,8 @@ export class Budgets {
 	}
 
 	/** Makes a job count against the limits of the token that submits it. Call it before the job is proposed. */
-	async recordSubmitter(jobId: string, token: string, by = NODE): Promise<void> {
-		const entry = entryOf(this.#stamp(by), { type: "submit", jobId, token });
-		await this.#write(entry);
-		this.ledger.apply(entry);
+	recordSubmitter(jobId: string, token: string, by = NODE): Promise<void> {
+		return this.#record({ type: "submit", jobId, token }, by);
 	}
 
 	/**
@@ -644,7 +657,7 @@ function isoTime(ms: number): string {
 
 function forPeopleInSeveral({ epsilon, delta }: { readonly epsilon: number; readonly delta: number }) {
 	return {
-		epsilonLimit: decimal(SETS_OF_A_PERSON * epsilon),
+		epsilonLimit: Math.min(MAX_ACCOUNT_EPSILON, decimal(SETS_OF_A_PERSON * epsilon)),
 		deltaLimit: Math.min(0.5, decimal(SETS_OF_A_PERSON * delta)),
 	};
 }

@@ -26,6 +26,7 @@ import { createLifecycle, type Part, type StartPart } from "../lifecycle/lifecyc
 import { requireSelfTests } from "../lifecycle/selfTests.ts";
 import { createLogger } from "../logging/logger.ts";
 import { keepRotating } from "../logging/rotation.ts";
+import { defaultBudgetChecks } from "../monitoring/policyCheck.ts";
 import { proxyChecks } from "../outbound/checks.ts";
 import { Connector } from "../outbound/connector.ts";
 import { openServerCertificate } from "../outbound/serverCertificate.ts";
@@ -86,7 +87,10 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	checkSocketPath(socketPathOf(directory, config));
 	const connector = await Connector.open(directory, config.outbound);
 	const log = createLogger({ level: config.log.level });
-	for (const { name, state, detail, remedy } of proxyChecks(connector))
+	for (const { name, state, detail, remedy } of [
+		...proxyChecks(connector),
+		...defaultBudgetChecks(config.budgets),
+	])
 		if (state === "warning") log.warn({ remedy }, `${name}: ${detail}`);
 	const certificate = await openServerCertificate(directory, config.network, log);
 	const explain = (error: unknown) => explainDiskFailure(error, directory);

@@ -4,6 +4,7 @@ import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { hasCode } from "../../crypto/error.ts";
 import { WARM_BYTES } from "../../src/jobs/jobCache.ts";
+import { MAX_ACCOUNT_EPSILON } from "../../src/privacy/slack.ts";
 import { findEndedValidations } from "../analysis/evaluation/endedValidations.ts";
 import { findValidations } from "../analysis/evaluation/federatedValidations.ts";
 import { createForecastThread, type ForecastThread } from "../analysis/evaluation/forecasts.ts";
@@ -119,6 +120,8 @@ export async function openData(
 		isRolledBack: () => auditProofs.checkpoints.isRolledBack,
 	});
 	node.later.budgets = budgets;
+	for (const account of await budgets.lowerLargeTotals())
+		node.log.warn({ account }, `lowered a privacy budget to epsilon ${MAX_ACCOUNT_EPSILON}, the largest`);
 	await budgets.freezeIfRolledBack();
 	const stopBudgetClock = budgets.keepTime(node.fail);
 	const stopRenewals = keepRenewing(budgets, node.report);

@@ -26,7 +26,7 @@ import { countUsuallyNeeded } from "../jobs/admission/sumProtection.ts";
 import { keyChecks } from "../threshold/keyCheck.ts";
 import { type CheckedDatasets, dataChecks } from "./dataChecks.ts";
 import { brokenLinkChecks, candidacyChecks, memberChecks, relayChecks } from "./linkChecks.ts";
-import { policyChecks } from "./policyCheck.ts";
+import { defaultBudgetChecks, policyChecks } from "./policyCheck.ts";
 import { clockChecks } from "./reach/clock.ts";
 import { CLOCK_DRIFT_MS, COMFORTABLE_DISK_BYTES, diskOf, MIN_DISK_BYTES } from "./resources.ts";
 import { scheduleChecks } from "./scheduleChecks.ts";
@@ -81,6 +81,7 @@ export async function examineNode(node: {
 		...(node.datasets === undefined ? [] : await dataChecks(node.datasets, node.isForOperator === true)),
 		...(node.cluster ?? []),
 		...(node.isolation ?? []),
+		...defaultBudgetChecks(node.config.budgets),
 		...budgets(node.accounts ?? []),
 		...scheduleChecks(node.schedules ?? []),
 		...policyChecks(node.config.policy),

@@ -1,4 +1,5 @@
-/** The check of `althing doctor` on the organization's policy. */
+/** The checks of `althing doctor` on the organization's policy and default budget. */
+import { MAX_ACCOUNT_EPSILON } from "../../src/privacy/slack.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import { UNWRITTEN_TECHNIQUES } from "../config/techniques.ts";
@@ -15,4 +16,11 @@ export function policyChecks({
 		fastRounds === false && "policy.fastRounds is false, so every job with this node runs full rounds",
 	];
 	return details.flatMap((detail) => (detail ? { name: "policy", state: "ok", detail } : []));
+}
+
+/** Reports a default budget that is too large. Releases up to 0.5.0 allowed it, so the node still starts. */
+export function defaultBudgetChecks({ epsilon }: NodeConfig["budgets"]): DoctorReport["checks"] {
+	if (epsilon <= MAX_ACCOUNT_EPSILON) return [];
+	const detail = `budgets.epsilon is ${epsilon}, but new datasets get ${MAX_ACCOUNT_EPSILON}, the largest budget`;
+	return [{ name: "default budget", state: "warning", detail, remedy: "lower budgets.epsilon in node.yaml" }];
 }

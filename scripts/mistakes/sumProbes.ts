@@ -81,7 +81,7 @@ export async function releaseSum(keys: object) {
 		streamed: cells && { kind: "cells", cells },
 	});
 
-	const { budgets, charges } = await openLedger(spec.data.set, { epsilon: 100, delta: 1e-5 });
+	const { budgets, charges } = await openLedger(spec.data.set, { epsilon: 24, delta: 1e-5 });
 	const charged = { jobId: "job", submitter: "us", spec, plan, participation: WHO, minimumRecords: 0 };
 	charges.hold(charged, 0, result);
 	await charges.release(charged, 0, 0, result.output);

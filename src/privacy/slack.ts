@@ -18,11 +18,18 @@ export const MAX_SAMPLER_DISTANCE = 2 ** -100;
 /** A closer bound, from samplers/bulkTable.ts. Charges keep the other, because all builds must agree on them. */
 export const TABLE_SAMPLER_DISTANCE = 2 ** -104;
 
-/**
- * Slack is computed for account totals up to this epsilon, or up to the release's own epsilon if that is
- * larger.
- */
-const MAX_ACCOUNT_EPSILON = 24;
+/** The largest total of a budget account. Slack is computed for it, so a larger total would understate delta. */
+export const MAX_ACCOUNT_EPSILON = 24;
+
+/** @throws AlthingError `budget.too_large` */
+export function requireAccountTotal(epsilon: number): void {
+	if (epsilon <= MAX_ACCOUNT_EPSILON) return;
+	throw new AlthingError(
+		"budget.too_large",
+		`A privacy budget cannot be epsilon ${epsilon}, because its delta is guaranteed only up to epsilon ${MAX_ACCOUNT_EPSILON}. Choose a lower epsilon.`,
+		{ asked: epsilon, limit: MAX_ACCOUNT_EPSILON },
+	);
+}
 
 /**
  * Returns the epsilon at which a total variation distance is converted to delta, by the factor 1 + e^epsilon.

@@ -14,7 +14,7 @@ const roundsByJob = new Map<string, number>();
 
 /** Three members of which one may be away. */
 beforeAll(async () => {
-	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 40, delta: 1e-5 } }));
+	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found({ minimumSurvivorFraction: 0.6 });
 	await fleet.addDigits();
 }, TEST_MS);
@@ -94,7 +94,7 @@ describe("the ledgers of nodes", () => {
 		await node.call("budget.open", {
 			account: "clinic",
 			kind: "organization",
-			epsilon: 40,
+			epsilon: 24,
 			delta: 1e-5,
 		});
 		await node.call("budget.place", { account: SET, parent: "clinic" });

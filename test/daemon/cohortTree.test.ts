@@ -11,7 +11,7 @@ let fleet: Fleet;
 
 beforeAll(async () => {
 	fleet = await Fleet.start(8, () => ({
-		budgets: { epsilon: 60, delta: 1e-5 },
+		budgets: { epsilon: 24, delta: 1e-5 },
 		policy: { autoApproveJobs: false },
 	}));
 	// One of eight may be corrupt: of cohorts of four, no more could be.

@@ -6,7 +6,7 @@ let fleet: Fleet;
 afterAll(() => fleet?.end());
 
 it("charges each round of a tree", { timeout: 280_000 }, async () => {
-	fleet = await Fleet.start(6, () => ({ budgets: { epsilon: 60, delta: 1e-5 } }));
+	fleet = await Fleet.start(6, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found({ assumedCorruptFraction: 0 });
 	await fleet.addDigits();
 	const spec = { ...digitsJob({ rounds: 8 }), aggregation: { cohortSize: 3, phaseTimeoutMs: 3000 } };

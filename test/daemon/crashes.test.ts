@@ -14,7 +14,7 @@ let fleet: Fleet;
 
 /** Four members of which one may be down: quorum 3, and sums of three are opened. */
 beforeAll(async () => {
-	fleet = await Fleet.start(4, () => ({ budgets: { epsilon: 60, delta: 1e-5 } }));
+	fleet = await Fleet.start(4, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found({ minimumSurvivorFraction: 0.6 });
 	await fleet.addDigits();
 }, TEST_MS);

@@ -17,7 +17,7 @@ async function althing(directory: string, ...args: string[]) {
 }
 
 it("trains on and queries a streamed folder beside two in memory", { timeout: 120_000 }, async () => {
-	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 30, delta: 1e-5 } }));
+	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found();
 	for (const [index, { directory }] of fleet.nodes.entries()) {
 		const folder = join(directory, "digits");

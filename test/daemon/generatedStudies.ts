@@ -18,7 +18,7 @@ export const STUDY_RULES = { privacyFloor: { ...EXACT_RESULTS.privacyFloor, maxi
 /** The settings of a node that takes part in many such studies. */
 export const STUDY_SETTINGS = {
 	policy: { maximumEpsilon: 100, exactResultsPerYear: 100 },
-	budgets: { epsilon: 100 },
+	budgets: { epsilon: 24 },
 };
 
 interface Column {

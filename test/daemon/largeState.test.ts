@@ -15,7 +15,7 @@ let fleet: Fleet;
 
 beforeAll(async () => {
 	fleet = await Fleet.start(4, () => ({
-		budgets: { epsilon: 60, delta: 1e-5 },
+		budgets: { epsilon: 24, delta: 1e-5 },
 		network: { limits: { maximumPayloadMiB: PAYLOAD_MIB } },
 	}));
 	await fleet.found({ minimumSurvivorFraction: 0.6 });

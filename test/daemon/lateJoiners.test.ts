@@ -9,7 +9,7 @@ const ROUNDS = 16;
 let fleet: Fleet;
 
 beforeAll(async () => {
-	fleet = await Fleet.start(4, () => ({ budgets: { epsilon: 60, delta: 1e-5 } }));
+	fleet = await Fleet.start(4, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found({ minimumSurvivorFraction: 0.6 });
 	await fleet.addDigits();
 }, TEST_MS);

@@ -208,7 +208,7 @@ it("replaces the old identity in the federation", async () => {
 it("runs a new job once the budget is reconciled, and grants no exact result twice", async () => {
 	expect(await althing(north, "job", "ls")).toContain("after-the-backup");
 	await althing(harbor, "budget", "set", SET, "--epsilon", "9", "--delta", "9e-6");
-	await althing(harbor, "budget", "set", "organization", "--epsilon", "29", "--delta", "2.9e-5");
+	await althing(harbor, "budget", "set", "organization", "--epsilon", "23", "--delta", "2.9e-5");
 	await althing(harbor, "budget", "unfreeze", "organization");
 
 	const job = await completed(north, { ...COUNT, name: "recovered" });

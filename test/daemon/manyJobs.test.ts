@@ -11,7 +11,7 @@ beforeAll(async () => {
 		// Members need not have the same limits.
 		jobs: { running: index === 0 ? 2 : 3, taskSeconds: 30 },
 		policy: { maximumMemoryMiB: 8 },
-		budgets: { epsilon: 60, delta: 1e-5 },
+		budgets: { epsilon: 24, delta: 1e-5 },
 	}));
 	await fleet.found();
 	await fleet.addDigits();

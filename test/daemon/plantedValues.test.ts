@@ -143,7 +143,7 @@ async function pastEvents(role: Role) {
 
 beforeAll(async () => {
 	fleet = await Fleet.start(3, (index) => ({
-		budgets: { epsilon: 40, delta: 1e-5 },
+		budgets: { epsilon: 24, delta: 1e-5 },
 		policy: { autoApproveJobs: index > 0 },
 	}));
 	node = fleet.node(0);

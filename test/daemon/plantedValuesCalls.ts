@@ -129,7 +129,7 @@ export function callsFor(jobs: { trained: string; gossip: string; waiting: strin
 		"privacy.forecast": [{ dataset }],
 		"privacy.optimize": [{ ...gaussian, records: 1000, parameters: 10 }],
 		"privacy.audit": [{ dataset, spec: TRAINING_JOB, canaries: 50, rounds: 1 }],
-		"budget.set": [{ dataset, epsilon: 50, delta: 1e-5 }],
+		"budget.set": [{ dataset, epsilon: 24, delta: 1e-5 }],
 		"budget.open": [{ account: "clinic", kind: "organization", ...gaussian }],
 		"budget.place": [{ account, parent: "absent" }],
 		"budget.delegate": [{ account: "absent", ...gaussian }],

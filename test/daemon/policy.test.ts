@@ -16,7 +16,7 @@ const BY_HAND = 3;
 
 beforeAll(async () => {
 	fleet = await Fleet.start(4, (index) => ({
-		budgets: { epsilon: 50, delta: 1e-5 },
+		budgets: { epsilon: 24, delta: 1e-5 },
 		policy: {
 			...(index === STRICT ? { maximumEpsilon: 5, maximumParameters: 1000 } : {}),
 			...(index === BY_HAND ? { autoApproveJobs: false } : {}),
@@ -121,7 +121,7 @@ describe("a job outside the rules", () => {
 
 	it("is refused for a technique that the organization does not allow", { timeout: TEST_MS }, async () => {
 		const node = fleet.node(STRICT);
-		await node.configure({ budgets: { epsilon: 50, delta: 1e-5 }, policy: { techniques: ["query"] } });
+		await node.configure({ budgets: { epsilon: 24, delta: 1e-5 }, policy: { techniques: ["query"] } });
 		await node.stop();
 		await node.start();
 		await fleet.connected();
@@ -129,7 +129,7 @@ describe("a job outside the rules", () => {
 		expect(await refusalOf(job, node)).toContain("our policy does not allow federated_learning");
 		await fleet.node(0).call("job.abort", { job });
 		await everywhere(job, "aborted");
-		await node.configure({ budgets: { epsilon: 50, delta: 1e-5 } });
+		await node.configure({ budgets: { epsilon: 24, delta: 1e-5 } });
 		await node.stop();
 		await node.start();
 		await fleet.connected();

@@ -73,7 +73,7 @@ describe.skipIf(!canRunRay("grpc")).each([
 		workers = [await ray.addWorker(), await ray.addWorker()];
 		const data = { ray: { ...ray.config, ...(isClient && { address: CLIENT_ADDRESS }) } };
 		fleet = await Fleet.start(3, (index) => ({
-			budgets: { epsilon: 50, delta: 1e-4 },
+			budgets: { epsilon: 24, delta: 1e-4 },
 			...(index === 0 && { data }),
 		}));
 		await fleet.found({

@@ -46,7 +46,7 @@ it("a query right after a restart does not take a running job's budget", { timeo
 });
 
 it("a token's limit counts its jobs over kills and stops", { timeout: 200_000 }, async () => {
-	fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 30, delta: 1e-5 } }));
+	fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.addDigits();
 	const node = fleet.node(0);
 	const carol = await scientist(node);

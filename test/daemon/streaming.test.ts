@@ -22,7 +22,7 @@ function digitsTable(index: number) {
 }
 
 beforeAll(async () => {
-	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 30, delta: 1e-5 } }));
+	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found();
 	database = await scriptedPostgres({ password: "of a reader", table: digitsTable(1) });
 	// One site streams a file, one a table, the third holds its records in memory: nobody else can tell.

@@ -23,7 +23,7 @@ const at = (name: string) => join(fleet.base, name);
 
 beforeAll(async () => {
 	fleet = await Fleet.start(3, () => ({
-		budgets: { epsilon: 50, delta: 1e-5 },
+		budgets: { epsilon: 24, delta: 1e-5 },
 		policy: {
 			maximumEpsilon: 10,
 			techniques: ["federated_learning", "query", "differential_privacy", "study"],

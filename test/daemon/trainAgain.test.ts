@@ -15,7 +15,7 @@ let fleet: Fleet;
 let [a, b, c] = [] as unknown as [FleetNode, FleetNode, FleetNode];
 
 beforeAll(async () => {
-	fleet = await Fleet.start(3, () => ({ policy: { autoApproveJobs: false }, budgets: { epsilon: 40 } }));
+	fleet = await Fleet.start(3, () => ({ policy: { autoApproveJobs: false }, budgets: { epsilon: 24 } }));
 	[a, b, c] = fleet.nodes as [FleetNode, FleetNode, FleetNode];
 	await fleet.found({ privacyFloor: { allowExactResults: true } });
 });

@@ -13,7 +13,7 @@ let fleet: Fleet;
 let node: FleetNode;
 
 beforeAll(async () => {
-	fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 30, delta: 1e-4 } }));
+	fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 24, delta: 1e-4 } }));
 	node = fleet.node(0);
 }, TEST.timeout);
 

@@ -20,7 +20,7 @@ const TEST = { timeout: 400_000 };
 let fleet: Fleet;
 
 beforeEach(async () => {
-	fleet = await Fleet.start(3, () => ({ policy: { autoApproveJobs: false }, budgets: { epsilon: 40 } }));
+	fleet = await Fleet.start(3, () => ({ policy: { autoApproveJobs: false }, budgets: { epsilon: 24 } }));
 	await fleet.found({ privacyFloor: { allowExactResults: true } });
 	for (const [index, { directory }] of fleet.nodes.entries())
 		await writeExport(join(directory, "source.csv"), index + 1, index === 2 ? "foreign" : undefined);

@@ -80,7 +80,7 @@ async function train(nodes: readonly FleetNode[], model: object, serverLearningR
 }
 
 beforeAll(async () => {
-	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 30, delta: 1e-5 } }));
+	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found();
 	await register(fleet.node(0), "stays", [csv(tables[0]!)]);
 	await register(fleet.node(1), "stays", [csv(tables[1]!)]);

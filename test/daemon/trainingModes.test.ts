@@ -11,7 +11,7 @@ const SET = "digits-8x8";
 let fleet: Fleet;
 
 beforeAll(async () => {
-	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 60, delta: 1e-5 } }));
+	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found();
 	await fleet.addDigits();
 }, TEST_MS);

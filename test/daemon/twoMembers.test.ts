@@ -13,7 +13,7 @@ const althing = (...args: string[]) => runCli(["--data-dir", fleet.node(0).direc
 
 beforeAll(async () => {
 	const policy = { techniques: ["federated_learning", "study", "query"] };
-	fleet = await Fleet.start(2, () => ({ policy, budgets: { epsilon: 40, delta: 1e-5 } }));
+	fleet = await Fleet.start(2, () => ({ policy, budgets: { epsilon: 24, delta: 1e-5 } }));
 	const rules = join(fleet.base, "rules.yaml");
 	await writeFile(rules, stringify({ privacyFloor: { allowExactResults: true } }));
 	await althing("federation", "create", "partners", "--two-members", "--rules", rules);

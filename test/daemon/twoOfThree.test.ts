@@ -6,7 +6,7 @@ const TEST_MS = 120_000;
 let fleet: Fleet;
 
 beforeAll(async () => {
-	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 40, delta: 1e-5 } }));
+	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found({ minimumSurvivorFraction: 0.6, minimumCohort: 2 });
 	await fleet.addDigits();
 }, TEST_MS);

@@ -19,16 +19,14 @@ let fleet: Fleet;
 
 beforeAll(async () => {
 	fleet = await Fleet.start(3, (index) => ({
-		budgets: { epsilon: 60, delta: 1e-5 },
+		budgets: { epsilon: 24, delta: 1e-5 },
 		policy: {
-			maximumEpsilon: 40,
 			techniques: ["vertical_learning", "homomorphic_encryption", "psi"],
 			autoApproveJobs: index !== 2,
 		},
 	}));
 	await fleet.found({
 		privacyFloor: {
-			maximumEpsilon: 40,
 			requireDifferentialPrivacy: false,
 			techniques: ["distributed_gaussian", "site_gaussian", "none"],
 		},
@@ -84,7 +82,7 @@ function verticalJob(changes: Record<string, unknown> = {}) {
 		keys: {},
 		model: { kind: "split_logistic_regression" },
 		training: { epochs: 2, batch: 80, learningRate: 1 },
-		privacy: { mechanism: "distributed_gaussian", epsilon: 30, delta: 1e-5, activationNorm: 1 },
+		privacy: { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-5, activationNorm: 1 },
 		aggregation: { phaseTimeoutMs: 3000 },
 		...changes,
 	};

@@ -47,6 +47,15 @@ function endUnfinished(answer: unknown): unknown {
 	});
 }
 
+/** Returns a recorded answer as it is after the upgrade, which lowers larger budgets to 24 and keeps their spending. */
+function lowerBudgets(answer: unknown): unknown {
+	return JSON.parse(JSON.stringify(answer), (_, value) => {
+		if (value?.epsilonRemaining === undefined || !(value.epsilon > 24)) return value;
+		const epsilonRemaining = Math.max(0, 24 - (value.epsilonDelegated ?? 0) - value.epsilonSpent);
+		return { ...value, epsilon: 24, epsilonRemaining };
+	});
+}
+
 /** What is the same on every machine and at every moment: only the ends of absolute paths were kept. */
 function lasting(answer: unknown): object {
 	return JSON.parse(JSON.stringify(answer), (key, value) => {
@@ -73,7 +82,9 @@ export async function expectAnswers(
 		const printed = await organizations.answer(slug, command).catch((error: unknown) => ({ error }));
 		expect
 			.soft(makeComparable(command, printed), `althing ${command}`)
-			.toMatchObject(lasting(makeComparable(command, hideRecordedValues(endUnfinished(answer)))));
+			.toMatchObject(
+				lasting(makeComparable(command, hideRecordedValues(lowerBudgets(endUnfinished(answer))))),
+			);
 	}
 }
 

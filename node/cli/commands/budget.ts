@@ -302,7 +302,11 @@ function registerAccounts(budget: Command, bind: Bind): void {
 }
 
 function withEpsilon(command: Command): Command {
-	return command.requiredOption("--epsilon <epsilon>", "total epsilon that may be spent", parsePositive);
+	return command.requiredOption(
+		"--epsilon <epsilon>",
+		"total epsilon that may be spent, at most 24",
+		parsePositive,
+	);
 }
 
 function withLimits(command: Command): Command {

@@ -2,6 +2,7 @@
  * Estimates, before a job starts, what it would cost its dataset's privacy budget and which limit would block
  * it.
  */
+
 import { isPeerId } from "#crypto/primitives/identity.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
 import type { JobPlan } from "#src/jobs/jobPlan.ts";
@@ -12,6 +13,7 @@ import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import type { PlannedJob } from "#src/privacy/budget/plans.ts";
 import type { AccountUnit } from "#src/privacy/budget/records.ts";
 import { acceptsUnit, PERSONS_ONLY, type Protected, withUnit } from "#src/privacy/budget/units.ts";
+import { MAX_ACCOUNT_EPSILON } from "#src/privacy/slack.ts";
 import { accountsAbove } from "../../budget/accountPath.ts";
 import { chargedTo } from "../../data/deliveries/selection.ts";
 import type { Judgement } from "./judgement.ts";
@@ -47,10 +49,10 @@ export function plannedJob(
 }
 
 const ABOVE_STATED =
-	". The job's cost per record is higher than its stated epsilon, which is per organization or per recipient. Lower privacy.epsilon, or raise the limit";
+	". The job's cost per record is higher than its stated epsilon, which is per organization or per recipient. Lower privacy.epsilon";
 
-const HOW_TO_FIT =
-	". Use a smaller epsilon, or ask this organization's privacy officer to raise the limit with `althing budget set`";
+const HOW_TO_RAISE =
+	", or ask this organization's privacy officer to raise the limit with `althing budget set`";
 
 interface BudgetRefusal {
 	readonly code: string;
@@ -98,9 +100,11 @@ export function refusalByBudget(
 	const scarcest = left.reduce((least, one) => (one.epsilon < least.epsilon ? one : least));
 	const { limits } = scarcest.account;
 	const includes = ledger.unattributed.length === 0 ? "" : `. ${INCLUDES_UNATTRIBUTED}`;
+	const lower = costs[0]!.stated ? ABOVE_STATED : ". Use a smaller epsilon";
+	const raise = limits.epsilon < MAX_ACCOUNT_EPSILON ? HOW_TO_RAISE : "";
 	return {
 		code: "budget.exceeded",
-		reason: `this job would exceed ${nameOf(scarcest.account)}, which has epsilon ${figure(scarcest.epsilon)} left of ${limits.epsilon} at delta ${limits.delta}${costs[0]!.stated ? ABOVE_STATED : HOW_TO_FIT}${includes}`,
+		reason: `this job would exceed ${nameOf(scarcest.account)}, which has epsilon ${figure(scarcest.epsilon)} left of ${limits.epsilon} at delta ${limits.delta}${lower}${raise}${includes}`,
 	};
 }
 

@@ -3,6 +3,7 @@
  */
 import { isPeerId } from "#crypto/primitives/identity.ts";
 import type { FilterWeights } from "../accounting/filter.ts";
+import { MAX_ACCOUNT_EPSILON } from "../slack.ts";
 import type { Account, Limits } from "./account.ts";
 import { isMissed, UNKNOWN_TOKEN } from "./attribution.ts";
 import { type Charge, type ChargeRequest, counts } from "./charges.ts";
@@ -359,7 +360,14 @@ export function queriesOf(spending: Branches, delta: number): readonly TightQuer
 /** Returns the epsilon of losses by the filter that spans all of an account's periods. */
 function readOdometer(account: Account, losses: readonly Loss[]): number {
 	const { odometerEpsilon: epsilon, odometerWeights } = account;
-	return largestAdaptive(losses, { epsilon, delta: account.limits.delta }, odometerWeights);
+	const limits = { epsilon, delta: account.limits.delta };
+	const total = largestAdaptive(losses, limits, odometerWeights);
+	if (total <= MAX_ACCOUNT_EPSILON || total === Infinity) return total;
+
+	// Several periods can exceed the total that slack was computed for. Slack grows with e^epsilon.
+	const growth = Math.min(Math.exp(total - MAX_ACCOUNT_EPSILON), Number.MAX_VALUE);
+	const grown = losses.map(({ curve, slackDelta }) => ({ curve, slackDelta: slackDelta * growth }));
+	return largestAdaptive(grown, limits, odometerWeights);
 }
 
 /** Returns the dataset that a dataset's or job's account protects. */

@@ -4,6 +4,7 @@
  */
 import { AlthingError } from "#crypto/error.ts";
 import type { FilterWeights } from "../accounting/filter.ts";
+import { requireAccountTotal } from "../slack.ts";
 import { type Account, decimal, held, type Limits, leftOf } from "./account.ts";
 import { type ChildrenRule, type LedgerRecord, MAX_DELIVERIES } from "./records.ts";
 import type { AccountTree } from "./tree.ts";
@@ -36,6 +37,7 @@ export function requireAllowed(change: ChangeRecord, context: ChangeContext): vo
 	const { tree } = context;
 	switch (change.type) {
 		case "open":
+			requireAccountTotal(change.epsilonLimit);
 			tree.requireOpenable(change);
 			return;
 		case "register":
@@ -198,8 +200,9 @@ function requireLimits(
 	requireCovered(account, { epsilon: change.epsilonLimit, delta: change.deltaLimit }, context);
 }
 
-/** Checks that new limits cover what the account has spent and delegated. */
+/** Checks that an account may have these limits, and that they cover what it has spent and delegated. */
 function requireCovered(account: Account, limits: Limits, context: ChangeContext): void {
+	requireAccountTotal(limits.epsilon);
 	const changed = { ...account, limits };
 	const left = context.tree.undelegated(changed);
 	const spent = context.epsilonUnder(account, left);
@@ -251,6 +254,9 @@ function requireDelegation(
 		);
 	}
 	requireCovered(account, change, context);
+	// A parent that was lowered to the largest total may have reserved too much, and only this can repair it.
+	const { delegated, limits } = account;
+	if (delegated !== undefined && change.epsilon < limits.epsilon && change.delta <= limits.delta) return;
 	requireHoldable(account, parent, { epsilon: change.epsilon, delta: change.delta }, context);
 }
 

@@ -22,6 +22,7 @@
  * every budget that it may belong to (attribution.ts).
  */
 import { AlthingError } from "#crypto/error.ts";
+import { MAX_ACCOUNT_EPSILON } from "../slack.ts";
 import { type Account, isExpired, periodEndsAt } from "./account.ts";
 import { INCLUDES_UNATTRIBUTED, UNKNOWN_TOKEN, type Unattributed } from "./attribution.ts";
 import { Balances, type Cost, type SupposedCharge } from "./balances.ts";
@@ -132,7 +133,7 @@ export class BudgetLedger {
 	 * error, nothing has changed.
 	 * @throws AlthingError `budget.bad_record`, `budget.not_found`, `budget.account_exists`,
 	 *   `budget.bad_place`, `budget.below_spent`, `budget.exceeded`, `budget.in_use`, `budget.bad_transfer`,
-	 *   `budget.delegated`
+	 *   `budget.delegated`, `budget.too_large`
 	 */
 	prepareChange(change: ChangeRecord, stamp: Stamp): LedgerEntry {
 		const begins = change.type === "open" || change.type === "renew";
@@ -514,9 +515,11 @@ export class BudgetLedger {
 			const whose =
 				analyst === undefined ? "The privacy budget" : `The limit of ${analyst} on the privacy budget`;
 			const includes = this.#unattributed.isEmpty ? "" : ` ${INCLUDES_UNATTRIBUTED}.`;
+			const isAtMost = analyst === undefined && account.limits.epsilon >= MAX_ACCOUNT_EPSILON;
+			const remedy = isAtMost ? "No budget can be larger." : "A privacy officer can raise the limit.";
 			throw new AlthingError(
 				"budget.exceeded",
-				`${whose} of ${account.kind === "dataset" ? "dataset" : account.kind} "${account.id}" does not allow this release: spent epsilon ${spent.toFixed(4)}, ${reason}. Nothing was released. A privacy officer can raise the limit.${includes}`,
+				`${whose} of ${account.kind === "dataset" ? "dataset" : account.kind} "${account.id}" does not allow this release: spent epsilon ${spent.toFixed(4)}, ${reason}. Nothing was released. ${remedy}${includes}`,
 				{
 					account: account.id,
 					dataset: record.dataset,

@@ -38,7 +38,7 @@ export interface Centres {
 export async function foundCentres(folder: string): Promise<Centres> {
 	const fleet = await Fleet.start(ORGANIZATIONS.length, (index) => ({
 		organization: ORGANIZATIONS[index]!,
-		budgets: { epsilon: 30, delta: 1e-5 },
+		budgets: { epsilon: 24, delta: 1e-5 },
 		data: { folders: [folder] },
 	}));
 	try {

@@ -47,7 +47,7 @@ export const ROTTERDAM = {
 export async function foundClinics(): Promise<Fleet> {
 	const fleet = await Fleet.start(NAMES.length, (index) => ({
 		organization: NAMES[index]!,
-		budgets: { epsilon: 30, delta: 1e-5 },
+		budgets: { epsilon: 24, delta: 1e-5 },
 		policy: { autoApproveJobs: index !== 2 },
 	}));
 	try {

@@ -7,7 +7,7 @@ export const ORGANIZATIONS = ["Northfield Hospital", "Lakeside Clinic", "St. Bri
 export async function foundFederation(dashboard?: NodeSettings["dashboard"]): Promise<Fleet> {
 	const fleet = await Fleet.start(ORGANIZATIONS.length, (index) => ({
 		organization: ORGANIZATIONS[index]!,
-		budgets: { epsilon: 30, delta: 1e-5 },
+		budgets: { epsilon: 24, delta: 1e-5 },
 		policy: { autoApproveJobs: index !== 0 },
 		dashboard: index === 0 ? dashboard : undefined,
 	}));

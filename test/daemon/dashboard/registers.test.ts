@@ -94,7 +94,7 @@ describe.skipIf(CHROMIUM === undefined)("a privacy officer without a terminal", 
 		port = await freePort();
 		fleet = await Fleet.start(ORGANIZATIONS.length, (index) => ({
 			organization: ORGANIZATIONS[index]!,
-			budgets: { epsilon: 30, delta: 1e-5 },
+			budgets: { epsilon: 24, delta: 1e-5 },
 			policy: { autoApproveJobs: index !== 0, retrainNeedsSecondPerson: true },
 			dashboard: index === 0 ? { port } : undefined,
 		}));

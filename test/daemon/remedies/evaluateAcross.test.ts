@@ -191,7 +191,7 @@ beforeAll(async () => {
 	}
 	await completed(fleet, { ...TRAINING, name: "risk", privacy: { epsilon: 2 } });
 	for (const node of fleet.nodes.slice(1))
-		await node.call("budget.set", { dataset: "patients", epsilon: 50 });
+		await node.call("budget.set", { dataset: "patients", epsilon: 24 });
 	await althing(fleet.node(1), ..."fit died~age --data patients --name fitted".split(" "));
 }, 300_000);
 afterAll(() => fleet?.end());

@@ -37,7 +37,7 @@ export class Daemons {
 
 	/** @param formats of the reports that every completed job must have */
 	static async start(members: number, formats: readonly JobReportFormat[]): Promise<Daemons> {
-		const budgets = { epsilon: 100, delta: 1e-3 };
+		const budgets = { epsilon: 24, delta: 1e-3 };
 		const fleet = await Fleet.start(members, (site) => ({
 			policy: POLICY,
 			budgets,
@@ -60,6 +60,8 @@ export class Daemons {
 	async run(job: GeneratedJob): Promise<Outcome> {
 		const submitter = this.#fleet.node(0);
 		await this.#register(job.table);
+		// No budget is large enough for all jobs together.
+		for (const node of this.#fleet.nodes) await node.call("budget.renew", { account: nameOf(job.table) });
 		const file = await this.#fillIn(job);
 		const checked = await submitter.call("job.check", { file }).catch((error) => endWith("refused", error));
 		if ("end" in checked) return checked;

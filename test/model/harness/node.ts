@@ -104,7 +104,7 @@ export class ReplayedNode {
 		const budgets = new Budgets({
 			journal: { append: (_, body) => this.#append(body) },
 			records: this.#ledgerRecords,
-			defaults: { epsilon: 100, delta: 1e-5 },
+			defaults: { epsilon: 24, delta: 1e-5 },
 		});
 		const siteStates = { settle: async () => {} } as never;
 		const charges = new RoundCharges({ self: this.#options.self, budgets, siteStates });

@@ -208,17 +208,17 @@ describe("the account above all data sets", () => {
 	});
 
 	it("follows what an officer allows below it, until the officer decides on itself", async () => {
-		const budgets = new Budgets({ journal, records: [], defaults });
+		const budgets = new Budgets({ journal, records: [], defaults: { epsilon: 2, delta: 1e-5 } });
 		await budgets.openAccount("patients");
 		const limits = (account: string, epsilonLimit: number) =>
 			budgets.change({ type: "limits", account, epsilonLimit, deltaLimit: 1e-5 }, "ann");
-		await limits("patients", 100);
-		expect(organization(budgets)?.limits.epsilon).toBe(300);
-		await limits("organization", 120);
-		await limits("patients", 110);
-		expect(organization(budgets)?.limits.epsilon).toBe(120);
+		await limits("patients", 7);
+		expect(organization(budgets)?.limits.epsilon).toBe(21);
+		await limits("organization", 12);
+		await limits("patients", 11);
+		expect(organization(budgets)?.limits.epsilon).toBe(12);
 		const reopened = new Budgets({ journal, records: await recordsIn(journal), defaults });
-		expect(organization(reopened)).toMatchObject({ limits: { epsilon: 120 }, provisional: undefined });
+		expect(organization(reopened)).toMatchObject({ limits: { epsilon: 12 }, provisional: undefined });
 	});
 });
 

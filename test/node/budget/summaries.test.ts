@@ -12,7 +12,7 @@ import { gaussian, poissonSampled } from "#src/privacy/accounting/events.ts";
 import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 
 const key = new Uint8Array(32).fill(3);
-const defaults = { epsilon: 50, delta: 1e-5 };
+const defaults = { epsilon: 24, delta: 1e-5 };
 let directory: string;
 beforeEach(async () => {
 	directory = await mkdtemp(join(tmpdir(), "althing-summaries-"));

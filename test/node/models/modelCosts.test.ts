@@ -49,7 +49,7 @@ beforeEach(async () => {
 	budgets = new Budgets({
 		journal,
 		records: [],
-		defaults: { epsilon: 50, delta: 1e-5 },
+		defaults: { epsilon: 24, delta: 1e-5 },
 		nowMs: () => clockMs,
 	});
 	await budgets.openAccount("visits", { dealing: "a" });

@@ -51,7 +51,7 @@ function trainCase(name: string, tables: Tables, ...attempts: readonly string[][
 }
 
 /** Enough for a schema of a hundred records. */
-const GENEROUS = ["--epsilon", "40"];
+const GENEROUS = ["--epsilon", "22"];
 
 const TREES = ["--model", "boosted_trees"];
 const PER_PERSON = [...GENEROUS, "--person", "patient"];

@@ -31,7 +31,7 @@ const RISKS = measure({ score: "risk", outcome: "Surv(months, outcome)", horizon
 const WITH_RISKS = { data: { derive: [{ name: "risk", expression: "age / 110", bounds: [0, 1] }] } };
 
 /** The tables are small. With less budget, the noise would hide them and the later sums would not run. */
-const EPSILON = 30;
+const EPSILON = 20;
 const privacy = { mechanism: "distributed_gaussian", epsilon: EPSILON, delta: 1e-6 };
 const study = (...analyses: JobFile[]) => job("study", { privacy, analyses });
 const perPerson = (file: JobFile) => merged(file, { privacy: { unit: "person", rowsPerPerson: 3 } });

@@ -138,7 +138,7 @@ export class Nodes {
 				maximumParameters: 10_000_000,
 				maximumMemoryMiB: 8192,
 			},
-			budgets: { epsilon: 100, delta: 1e-4 },
+			budgets: { epsilon: 24, delta: 1e-4 },
 			log: { level: "error" },
 			...(index === 0 ? { mlflow: { url: this.#mlflowUrl, allowPrivate: true } } : {}),
 		};

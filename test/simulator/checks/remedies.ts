@@ -7,7 +7,7 @@ import type { Witness } from "./observe/witness.ts";
 import { ask, isUp } from "./observe/world.ts";
 import { isAutomatic, mayLackBudget } from "./outlook.ts";
 
-const AMPLE_EPSILON = 1000;
+const AMPLE_EPSILON = 24;
 const COMMAND_MS = 10_000;
 
 export class Operator {

@@ -26,7 +26,7 @@ beforeAll(async () => {
 	if (IS_SKIPPED) return;
 	fleet = await Fleet.empty();
 	mlflow = await startMlflow(fleet.base);
-	node = await fleet.add({ budgets: { epsilon: 30, delta: 1e-5 } });
+	node = await fleet.add({ budgets: { epsilon: 24, delta: 1e-5 } });
 	const config = { url: mlflow.gateway.url, allowPrivate: true, tokenFile: "secret" };
 	await appendFile(join(node.directory, "node.yaml"), `mlflow: ${JSON.stringify(config)}\n`);
 	await writeFile(join(node.directory, "secret"), SECRET, { mode: 0o600 });

@@ -35,7 +35,7 @@ export class Site {
 		const budgets = new Budgets({ journal, audit, ...history, defaults: { epsilon: 1.2, delta: 1e-6 } });
 		if (!budgets.has("organization")) {
 			const limits = {
-				epsilonLimit: 50,
+				epsilonLimit: 24,
 				deltaLimit: 1e-6,
 				composition: "adaptive",
 				children: "sequential",

@@ -33,7 +33,7 @@ export async function correlatedSite(own: ReturnType<typeof charter>) {
 	const budgets = new Budgets({
 		journal: { append: async () => 0 },
 		records: [],
-		defaults: { epsilon: 100, delta: 1e-5 },
+		defaults: { epsilon: 24, delta: 1e-5 },
 	});
 	await budgets.openAccount(spec.data.set);
 	const charges = new RoundCharges({

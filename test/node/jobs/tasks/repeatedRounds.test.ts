@@ -27,7 +27,7 @@ function study(aggregation = {}) {
 /** @param rounds how many contributions the plan pays for */
 async function node(spec: Specification, rounds = 5, standing = false) {
 	const journal = { append: async () => 0 };
-	const budgets = new Budgets({ journal, records: [], defaults: { epsilon: 100, delta: 1e-5 } });
+	const budgets = new Budgets({ journal, records: [], defaults: { epsilon: 24, delta: 1e-5 } });
 	await budgets.openAccount(spec.data.set);
 	const plan = {
 		charges: () => [{ partition: "train", event: gaussian(6), extraDelta: 0, standing }],

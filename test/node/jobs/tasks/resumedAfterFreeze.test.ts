@@ -12,7 +12,7 @@ test("a pair's round has one vector, although a freeze refused its second attemp
 	const ofTwo = spec({ aggregation: { assumedCorrupt: 1, minimumSurvivors: 2 } });
 	const account = ofTwo.data.set;
 	const journal = { append: async () => 0 };
-	const budgets = new Budgets({ journal, records: [], defaults: { epsilon: 100, delta: 1e-5 } });
+	const budgets = new Budgets({ journal, records: [], defaults: { epsilon: 24, delta: 1e-5 } });
 	await budgets.openAccount(account);
 	budgets.commitments.add(
 		{ jobId: "job", dataset: account, analyst: "us", rounds: 1, costs: [] },

@@ -29,7 +29,7 @@ function opened(
 		...open,
 		account: "top",
 		kind: "organization",
-		epsilonLimit: 50,
+		epsilonLimit: 24,
 		composition: "adaptive",
 		children,
 	});
@@ -58,7 +58,7 @@ function opened(
 }
 
 it("agrees with the worst of all possible persons, also after refunds, a replay and a snapshot", async () => {
-	const filter = new RdpFilter({ epsilonLimit: 50, deltaLimit, weights: "broad" });
+	const filter = new RdpFilter({ epsilonLimit: 24, deltaLimit, weights: "broad" });
 	const epsilonOf = (rho: number) => filter.epsilonOf(Float64Array.from(RDP_ORDERS, (order) => order * rho));
 	const rule = fc.constantFrom<ChildrenRule>("sequential", "disjoint");
 	const release = fc.record({
@@ -69,7 +69,7 @@ it("agrees with the worst of all possible persons, also after refunds, a replay 
 	});
 	await fc.assert(
 		fc.property(rule, fc.array(fc.oneof(rule, release), { maxLength: 12 }), (children, steps) => {
-			const { ledger, entries, deliver, charge } = opened(50, children);
+			const { ledger, entries, deliver, charge } = opened(24, children);
 			const rhos = [0];
 			/** The deliveries that a person can be in. */
 			let persons = [[0]];
@@ -154,7 +154,7 @@ it("charges the most delivery accounts that it opens", () => {
 });
 
 it("keeps one sum and one list for the accounts that a job's rounds read together", () => {
-	const { ledger, deliver, charge } = opened(50);
+	const { ledger, deliver, charge } = opened(24);
 	for (let count = 1; count < 3700; count++) deliver("disjoint");
 	const [one, other] = [charge(9), charge(9)].map((id) => ledger.charge(id).deliveries);
 	expect(one).toHaveLength(3700);

@@ -11,7 +11,7 @@ import { planJob } from "../../catalog/jobPlan.ts";
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 3 };
 const stamp = { at: "2026-01-02T03:04:05.000Z", by: "tester" };
 const privacy = { mechanism: "distributed_gaussian", unit: "client", epsilon: 8, delta: 1e-6 };
-const terms = { epsilonLimit: 30, deltaLimit: 1e-6, composition: "planned", children: "sequential" } as const;
+const terms = { epsilonLimit: 24, deltaLimit: 1e-6, composition: "planned", children: "sequential" } as const;
 
 describe.each([
 	["a network", { kind: "softmax_regression" }, { algorithm: "fedavg", rounds: 4 }],
