@@ -152,7 +152,7 @@ export class Queries implements QueryService {
 		);
 		const subject = { actor: actorOf(caller), job: id, dataset };
 		await store.audit.append(dataUsed(registered, "query", subject, description));
-		const noised = await padScan(registered, async () => {
+		const noised = await padScan(registered, question.spec, async () => {
 			const asked: Asked =
 				question.kind === "query"
 					? { cells: await datasets.streams.sums(datasets.source(registered, description), question.spec) }

@@ -341,7 +341,7 @@ export class LocalWork {
 		const { description } = spec.data;
 		if (isQueryPasses(passes)) {
 			const scan = () => streams.sums(datasets.source(dataset, description), passes.query, jobId);
-			return { kind: "cells", cells: await padScan(dataset, scan) };
+			return { kind: "cells", cells: await padScan(dataset, passes.query, scan) };
 		}
 		if (isTallyPasses(passes)) {
 			const source = datasets.source(dataset, description);
