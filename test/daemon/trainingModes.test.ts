@@ -1,7 +1,7 @@
 /** The privacy modes of training between whole nodes, and tuning at one of them. */
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { stringify } from "yaml";
 import { runCli } from "../node/cli/cli.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
@@ -15,6 +15,11 @@ beforeAll(async () => {
 	await fleet.found();
 	await fleet.addDigits();
 }, TEST_MS);
+
+// No budget is large enough for all jobs together.
+beforeEach(async () => {
+	for (const node of fleet.nodes) await node.call("budget.renew", { account: SET });
+});
 
 afterAll(() => fleet?.end());
 

@@ -810,7 +810,7 @@ error of the class that is named here.
     \code{epsilon}: number.
     \code{delta}: number.
     Roles: admin, privacy_officer.
-    Errors: \code{budget.not_found}, \code{budget.below_spent}, \code{budget.delegated}.}
+    Errors: \code{budget.not_found}, \code{budget.below_spent}, \code{budget.delegated}, \code{budget.too_large}.}
   \item{\code{node$budget$open(account, kind, epsilon, delta, parent = NULL, composition = NULL, children = NULL, expiresAt = NULL, renewEveryDays = NULL)}}{Open an account for a federation share, organization, unit, dataset or job.
     \code{account}: text.
     \code{kind}: "federation", "organization", "unit", "dataset", "job".
@@ -822,7 +822,7 @@ error of the class that is named here.
     \code{expiresAt}: text.
     \code{renewEveryDays}: whole number.
     Roles: admin, privacy_officer.
-    Errors: \code{budget.account_exists}, \code{budget.bad_place}, \code{budget.not_found}.}
+    Errors: \code{budget.account_exists}, \code{budget.bad_place}, \code{budget.not_found}, \code{budget.too_large}.}
   \item{\code{node$budget$place(account, parent)}}{Move an account and its spending under another account.
     \code{account}: text.
     \code{parent}: text.
@@ -833,14 +833,14 @@ error of the class that is named here.
     \code{epsilon}: number.
     \code{delta}: number.
     Roles: admin, privacy_officer.
-    Errors: \code{budget.exceeded}, \code{budget.in_use}, \code{budget.below_spent}, \code{budget.bad_place}, \code{budget.not_found}.}
+    Errors: \code{budget.exceeded}, \code{budget.in_use}, \code{budget.below_spent}, \code{budget.bad_place}, \code{budget.not_found}, \code{budget.too_large}.}
   \item{\code{node$budget$transfer(from, to, epsilon, delta = NULL)}}{Transfer part of an account's limits to a sibling.
     \code{from}: text.
     \code{to}: text.
     \code{epsilon}: number.
     \code{delta}: number.
     Roles: admin, privacy_officer.
-    Errors: \code{budget.bad_transfer}, \code{budget.below_spent}, \code{budget.not_found}.}
+    Errors: \code{budget.bad_transfer}, \code{budget.below_spent}, \code{budget.not_found}, \code{budget.too_large}.}
   \item{\code{node$budget$freeze(account, reason = NULL)}}{Block all charges to an account and its descendants.
     \code{account}: text.
     \code{reason}: text.

@@ -4905,7 +4905,7 @@ class BudgetMethods(Group):
         """Set an account's limits on epsilon and delta.
 
         Roles: admin, privacy_officer.
-        Errors: budget.not_found, budget.below_spent, budget.delegated.
+        Errors: budget.not_found, budget.below_spent, budget.delegated, budget.too_large.
         """
         return self._call("budget.set", {"dataset": dataset, "epsilon": epsilon, "delta": delta})
 
@@ -4913,7 +4913,7 @@ class BudgetMethods(Group):
         """Open an account for a federation share, organization, unit, dataset or job.
 
         Roles: admin, privacy_officer.
-        Errors: budget.account_exists, budget.bad_place, budget.not_found.
+        Errors: budget.account_exists, budget.bad_place, budget.not_found, budget.too_large.
         """
         return self._call("budget.open", {"account": account, "kind": kind, "epsilon": epsilon, "delta": delta, "parent": parent, "composition": composition, "children": children, "expiresAt": expiresAt, "renewEveryDays": renewEveryDays})
 
@@ -4929,7 +4929,7 @@ class BudgetMethods(Group):
         """Reserve part of the parent's limits for an account, and make that the account's limits.
 
         Roles: admin, privacy_officer.
-        Errors: budget.exceeded, budget.in_use, budget.below_spent, budget.bad_place, budget.not_found.
+        Errors: budget.exceeded, budget.in_use, budget.below_spent, budget.bad_place, budget.not_found, budget.too_large.
         """
         return self._call("budget.delegate", {"account": account, "epsilon": epsilon, "delta": delta})
 
@@ -4937,7 +4937,7 @@ class BudgetMethods(Group):
         """Transfer part of an account's limits to a sibling.
 
         Roles: admin, privacy_officer.
-        Errors: budget.bad_transfer, budget.below_spent, budget.not_found.
+        Errors: budget.bad_transfer, budget.below_spent, budget.not_found, budget.too_large.
         """
         return self._call("budget.transfer", {"from": from_, "to": to, "epsilon": epsilon, "delta": delta})
 
