@@ -4,6 +4,7 @@ import { deliveriesOf } from "../../src/privacy/budget/deliveries.ts";
 import type { BudgetLedger } from "../../src/privacy/budget/ledger.ts";
 import { mechanismOf } from "../../src/privacy/budget/report.ts";
 import type { Budget, BudgetAccount } from "../api/data/budget.ts";
+import { accountsAbove } from "./accountPath.ts";
 
 /** Returns an epsilon for JSON, which cannot represent infinity: undefined if no finite bound is proven. */
 export function finite(epsilon: number): number | undefined {
@@ -17,7 +18,7 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 	const { epsilon, method, delegated } = ledger.totals.spent(id);
 	const { byUnit, ...unit } = ledger.totals.units(id);
 	const endsAt = periodEndsAt(account);
-	const frozenBy = freezeAbove(ledger, account);
+	const frozenBy = accountsAbove(ledger, id).find((one) => one !== account && one.frozen !== undefined);
 	const unattributed = kind === "job" ? [] : [...new Set(ledger.unattributed.map(({ dataset }) => dataset))];
 	const sharedBy = [...ledger.registrations].flatMap(([name, registration]) =>
 		registration.account === id && name !== id ? name : [],
@@ -46,7 +47,7 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 		},
 		delegated: account.delegated !== undefined,
 		...(frozen === undefined ? {} : { frozen }),
-		...(frozenBy && { frozenBy }),
+		...(frozenBy && { frozenBy: { account: frozenBy.id, reason: frozenBy.frozen! } }),
 		...(unattributed.length > 0 && { unattributed }),
 		...(expiresAt === undefined ? {} : { expiresAt }),
 		analysts: [...account.analysts].map(([analyst, { epsilonLimit }]) => ({
@@ -62,14 +63,6 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 			})),
 		}),
 	};
-}
-
-function freezeAbove(ledger: BudgetLedger, { parent }: Account): BudgetAccount["frozenBy"] {
-	const above = parent === undefined ? undefined : ledger.account(parent);
-	if (above === undefined) return undefined;
-	return above.frozen === undefined
-		? freezeAbove(ledger, above)
-		: { account: above.id, reason: above.frozen };
 }
 
 /** Returns the balance of the most used among some of a dataset's delivery accounts. */

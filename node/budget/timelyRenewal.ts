@@ -3,6 +3,7 @@
  * every period would last until the first job after it.
  */
 import { oneAtATime } from "../api/oneAtATime.ts";
+import { accountsAbove } from "./accountPath.ts";
 import type { Budgets } from "./budgets.ts";
 
 const HOUR_MS = 3_600_000;
@@ -39,7 +40,5 @@ function isWorthRenewing({ ledger, time }: Renewable, dataset: string): boolean 
 	if (due.some((id) => ledger.account(id)?.delegated !== undefined)) return false;
 
 	// A freeze keeps the ledger as it is, as after a restore.
-	for (let id: string | undefined = dataset; id !== undefined; id = ledger.account(id)?.parent)
-		if (ledger.account(id)?.frozen !== undefined) return false;
-	return true;
+	return accountsAbove(ledger, dataset).every(({ frozen }) => frozen === undefined);
 }

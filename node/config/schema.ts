@@ -291,11 +291,7 @@ const policy = z
 
 const budgets = z
 	.strictObject({
-		epsilon: epsilon
-			.default(10)
-			.describe(
-				"The total epsilon budget of a new dataset. No budget exceeds 24, so a larger value gives 24 and a warning.",
-			),
+		epsilon: epsilon.default(10).describe("A new dataset's total epsilon. More than 24 counts as 24."),
 		delta: delta.default(1e-5).describe("The total delta budget of a new dataset."),
 	})
 	.describe("The default privacy budget of a dataset. Change an existing budget with `althing budget set`.");

@@ -87,10 +87,8 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	checkSocketPath(socketPathOf(directory, config));
 	const connector = await Connector.open(directory, config.outbound);
 	const log = createLogger({ level: config.log.level });
-	for (const { name, state, detail, remedy } of [
-		...proxyChecks(connector),
-		...defaultBudgetChecks(config.budgets),
-	])
+	const checks = [...proxyChecks(connector), ...defaultBudgetChecks(config.budgets)];
+	for (const { name, state, detail, remedy } of checks)
 		if (state === "warning") log.warn({ remedy }, `${name}: ${detail}`);
 	const certificate = await openServerCertificate(directory, config.network, log);
 	const explain = (error: unknown) => explainDiskFailure(error, directory);

@@ -12,6 +12,7 @@ import type {
 	BudgetReport,
 	BudgetReportQuery,
 } from "../api/data/budget.ts";
+import { accountsAbove } from "../budget/accountPath.ts";
 import { LocalBudgetService, type LocalBudgetServiceOptions } from "../budget/budgetService.ts";
 import { listMovedJobs } from "../budget/movedSpending.ts";
 
@@ -98,15 +99,11 @@ export class NamedBudgets extends LocalBudgetService {
 	protected override completed<View extends BudgetAccount>(views: View[]): View[] {
 		const { budgets, jobs } = this.#parts;
 		if (jobs === undefined) return views;
-		const accountOf = (name: string | undefined) =>
-			name === undefined ? undefined : budgets.ledger.account(name);
-		const counts = new Map<string | undefined, number>();
-		for (const dataset of jobs.datasetsWithExactResults()) {
-			for (let at = accountOf(dataset); at !== undefined; at = accountOf(at.parent))
-				counts.set(at.id, (counts.get(at.id) ?? 0) + 1);
-		}
+		const counts = new Map<string, number>();
+		for (const dataset of jobs.datasetsWithExactResults())
+			for (const { id } of accountsAbove(budgets.ledger, dataset)) counts.set(id, (counts.get(id) ?? 0) + 1);
 		return views.map((view) => {
-			const { id = "" } = accountOf(view.account) ?? {};
+			const { id = "" } = budgets.ledger.account(view.account) ?? {};
 			return { ...view, exactResults: (counts.get(id) ?? 0) + listMovedJobs(budgets.ledger, id).length };
 		});
 	}

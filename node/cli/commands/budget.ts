@@ -302,11 +302,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 }
 
 function withEpsilon(command: Command): Command {
-	return command.requiredOption(
-		"--epsilon <epsilon>",
-		"total epsilon that may be spent, at most 24",
-		parsePositive,
-	);
+	return command.requiredOption("--epsilon <epsilon>", "total epsilon to allow, at most 24", parsePositive);
 }
 
 function withLimits(command: Command): Command {

@@ -113,8 +113,8 @@ export function carryOut(change: ChangeRecord, at: string, context: ChangeContex
 		case "transfer": {
 			const from = tree.require(change.from);
 			const to = tree.require(change.to);
-			setLimits(from, less(from.limits, change), context);
-			setLimits(to, more(to.limits, change), context);
+			setLimits(from, addLimits(from.limits, change, -1), context);
+			setLimits(to, addLimits(to.limits, change, 1), context);
 			return;
 		}
 		case "deliver": {
@@ -297,8 +297,8 @@ function requireTransfer(
 			{ from: from.id, to: to.id },
 		);
 	}
-	requireCovered(from, less(from.limits, change), context);
-	const raised = more(to.limits, change);
+	requireCovered(from, addLimits(from.limits, change, -1), context);
+	const raised = addLimits(to.limits, change, 1);
 	requireCovered(to, raised, context);
 	const parent = context.tree.require(from.parent ?? "");
 	// Delegations to disjoint children do not add up, so each must fit the parent's limits individually.
@@ -311,9 +311,7 @@ function requireRenewal(account: Account, context: ChangeContext): void {
 		throw new AlthingError(
 			"budget.bad_place",
 			`The budget of job "${account.id}" has no periods and cannot be renewed.`,
-			{
-				account: account.id,
-			},
+			{ account: account.id },
 		);
 	}
 	if (account.delegated === undefined || account.parent === undefined) return;
@@ -358,16 +356,9 @@ function setLimits(account: Account, limits: Limits, context: ChangeContext): vo
 	if (!context.isCharged(account, "lifetime")) account.odometerEpsilon = limits.epsilon;
 }
 
-function less(limits: Limits, amount: Limits): Limits {
+function addLimits(limits: Limits, amount: Limits, sign: 1 | -1): Limits {
 	return {
-		epsilon: decimal(limits.epsilon - amount.epsilon),
-		delta: decimal(limits.delta - amount.delta),
-	};
-}
-
-function more(limits: Limits, amount: Limits): Limits {
-	return {
-		epsilon: decimal(limits.epsilon + amount.epsilon),
-		delta: decimal(limits.delta + amount.delta),
+		epsilon: decimal(limits.epsilon + sign * amount.epsilon),
+		delta: decimal(limits.delta + sign * amount.delta),
 	};
 }

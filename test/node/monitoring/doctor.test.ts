@@ -27,7 +27,7 @@ async function examined(
 	const status = () => ({ peers, relays: [], addresses: ["/ip4/127.0.0.1/tcp/4001"], notes: [] });
 	const { checks } = await examineNode({
 		directory: tmpdir(),
-		config: { policy: {} } as NodeConfig,
+		config: { policy: {}, budgets: { epsilon: 10 } } as NodeConfig,
 		federation: {
 			chain: founder?.machine.chain,
 			brokenLinks: () => [],
