@@ -3,11 +3,17 @@
  *
  * @module-tag core
  */
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { Performance, StudyAnswer } from "../../src/techniques/study/contract/answer.ts";
 import { findUnpinnedModes, readStudies } from "./studies/recording.ts";
 import { rewordCurrentTable } from "./studies/rewording.ts";
 import { listModes, type Outcome, runCase } from "./studies/run.ts";
+
+// A Cox model's baseline hazard is now rounded, and the recorded one is not. gate/joinedCurves.test.ts tests the rounding.
+vi.mock(import("../../src/techniques/study/survival/grain.ts"), async (importOriginal) => ({
+	...(await importOriginal()),
+	roundTo: (value: number) => value,
+}));
 
 const recording = readStudies("e17b3432");
 

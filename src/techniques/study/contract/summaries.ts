@@ -37,7 +37,8 @@ export interface CurveAnalysis extends Counted {
 	readonly step: number;
 	/**
 	 * Present in an exact study without `revealTimes`. A point then counts the steps that end since the previous point, and
-	 * `atRisk` is the number before them. A curve may end before its last records leave, and always has `atTimes`.
+	 * `atRisk` is the number before them. All are rounded. A curve may end before its last records leave, and always has
+	 * `atTimes`.
 	 */
 	readonly isGrouped?: true;
 	/** Present if the job chose it. Otherwise the intervals of an exact study are on the log-log scale. */

@@ -123,7 +123,7 @@ function listBaselineSums(spec: CoxSpec, setting: StudySetting): string[] {
 	if (planBaseline(coxModelOf(spec, setting), countCopies(spec)) === undefined) return [];
 	return [
 		`to find where the follow-up ends, the numbers of records or persons that are followed beyond up to 56 times, which close in on the last time that ${smallestCell} of them reach (these counts can be 1)`,
-		`to choose the intervals of the baseline hazard, the numbers of events in bins of time, which are quartered only while they hold at least ${2 * smallestCell} events, and by stratum the numbers of records or persons with their first event in each bin (these counts can be 1, and a time that ${2 * smallestCell} events share is revealed exactly)`,
+		`to choose the intervals of the baseline hazard, the numbers of events in bins of time, which are quartered only while they hold at least ${2 * smallestCell} events, and by stratum the numbers of records or persons with their first event in each bin (these counts can be 1, and a time that ${2 * smallestCell} events share is revealed exactly, as nearly is that of a single event close to it)`,
 		`for each stratum and each interval in which at least ${smallestCell} records or persons have an event, the number and weight of the events, and the summed risks of those followed in it and of tied events; the answer has the intervals and the baseline hazard that follows`,
 	];
 }
@@ -133,7 +133,7 @@ function adaptiveReveals({ formula, revealTimes }: CoxSpec, { smallestCell }: St
 	return [
 		revealTimes
 			? "for every single event, its stratum and its time, exactly or within one of up to 400 bins, and by stratum the numbers at risk at the ends of that bin (anyone who knows a person's time may learn that it ended in an event)"
-			: `to choose the intervals, the numbers of events in bins of time, which are quartered only while they hold at least ${2 * smallestCell} events, and by stratum each bin's events and the numbers at risk at its ends (these counts can be 1, and a time that ${2 * smallestCell} events share is revealed exactly)`,
+			: `to choose the intervals, the numbers of events in bins of time, which are quartered only while they hold at least ${2 * smallestCell} events, and by stratum each bin's events and the numbers at risk at its ends (these counts can be 1, and a time that ${2 * smallestCell} events share is revealed exactly, as nearly is that of a single event close to it)`,
 		"for each interval, the events' weight and the number of persons with one, even a small number that makes the intervals longer or stops the fit",
 		`at every step, the risk-weighted sum of every term over those at risk in each interval (at least ${smallestCell} records or persons have an event in it, or are at risk in a stratum's only interval, but the sums can single out one with a rare level and reveal its values)`,
 		...(usesSite(formula)

@@ -143,7 +143,7 @@ export function describeIntervals(
 	if (isPrivate) return "The curves' intervals include the noise.";
 	const scale = `The curves' intervals are computed on the ${intervalScale} scale.`;
 	if (!isGrouped) return scale;
-	return `${scale} Times are grouped into steps of at least ${setting.smallestCell} events or censored records. Estimates within a step are rounded, numbers at risk can be too high, and a value is omitted where grouping makes it inaccurate.`;
+	return `${scale} Times are grouped into steps of at least ${setting.smallestCell} events or censored records. Estimates and numbers at risk are rounded, the latter can be too high, and a value is omitted where grouping makes it inaccurate.`;
 }
 
 function describeStrata({ strata }: KaplanMeier): string {

@@ -21,6 +21,7 @@ import {
 } from "./baselineIntervals.ts";
 import type { CoxModel } from "./coxModel.ts";
 import { MAX_BINS } from "./eventBins.ts";
+import { findGrain, roundTo } from "./grain.ts";
 import { forTiedEvents } from "./tiedEvents.ts";
 import { censored } from "./timeGrid.ts";
 
@@ -96,6 +97,7 @@ export function describeBaseline(
 export interface SummedStratum extends StratumIntervals {
 	/** The {@link INTERVAL_VALUES} of each interval, with the risks relative to that of the mean record. */
 	readonly totals: Float64Array;
+	readonly smallestCell: number;
 }
 
 /** Returns undefined if there are no intervals or no precise sums. */
@@ -130,7 +132,11 @@ export function* sumHazards(
 	const isImprecise = (value: number, at: number) =>
 		at % INTERVAL_VALUES === 2 && !(rounding * span <= MAX_ROUNDING * value);
 	if (total.some(isImprecise)) return undefined;
-	return strata.map((stratum, at) => ({ ...stratum, totals: total.subarray(starts[at], starts[at + 1]) }));
+	return strata.map((stratum, at) => ({
+		...stratum,
+		totals: total.subarray(starts[at], starts[at + 1]),
+		smallestCell: pool.smallestCell,
+	}));
 }
 
 /** Adds a row to the {@link INTERVAL_VALUES} of each interval. */
@@ -159,10 +165,13 @@ export function addRow(
 	}
 }
 
-/** The hazard is constant within an interval. Tied events make it jump, by Efron's increment. */
-export function accumulateHazard({ intervals, end, totals }: SummedStratum): StratumHazard {
+/**
+ * The hazard is constant within an interval. Tied events make it jump, by Efron's increment. Other fits share the time of
+ * a tie, but not the ends of the other intervals, so there it is rounded as a curve is.
+ */
+export function accumulateHazard({ intervals, end, totals, smallestCell }: SummedStratum): StratumHazard {
 	const points: [time: number, cumulative: number][] = [];
-	let reached = 0;
+	let [reached, shown] = [0, 0];
 	for (const [at, { from, to, lastFrom, isTie }] of intervals.entries()) {
 		const [count = 0, weight = 0, risk = 0, tiedRisk = 0] = totals.subarray(INTERVAL_VALUES * at);
 		const events = Math.round(count);
@@ -170,14 +179,16 @@ export function accumulateHazard({ intervals, end, totals }: SummedStratum): Str
 		const width = to - lastFrom;
 		const [begins, ends] = isTie ? [lastFrom - 2 * width, lastFrom - width] : [from, to];
 		if (isTie && points.length > 0) points.at(-1)![0] = Math.min(points.at(-1)![0], begins);
-		if (begins > (points.at(-1)?.[0] ?? 0)) points.push([begins, reached]);
+		if (begins > (points.at(-1)?.[0] ?? 0)) points.push([begins, shown]);
 
 		forTiedEvents(events, (gone, times) => {
 			reached += (times * weight) / events / (risk - (gone / events) * tiedRisk);
 		});
-		points.push([Math.max(0, ends), reached]);
+		const grain = findGrain((smallestCell * weight) / events / risk);
+		shown = Math.max(shown, isTie ? reached : roundTo(reached, grain));
+		points.push([Math.max(0, ends), shown]);
 	}
-	if (points.length > 0 && end > points.at(-1)![0]) points.push([end, reached]);
+	if (points.length > 0 && end > points.at(-1)![0]) points.push([end, shown]);
 	return { times: points.map(([time]) => time), cumulative: points.map(([, cumulative]) => cumulative) };
 }
 

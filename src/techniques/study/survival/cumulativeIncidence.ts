@@ -53,7 +53,7 @@ export function exactIncidence(
 	const records = incidenceRecordsOf(spec, setting);
 	const censoredLevel = statusOf(spec, setting).levels[0]!;
 	const place = { initial: 0, times: spec.times, smallestCell: setting.smallestCell } as const;
-	return exitsAnalysis(spec, records, setting, ({ groups, grid, summary, scores }) => ({
+	return exitsAnalysis(spec, records, setting, ({ groups, strata, grid, summary, scores }) => ({
 		kind: "cumulative_incidence",
 		...summary,
 		censoredLevel,
@@ -65,7 +65,7 @@ export function exactIncidence(
 					: withTimes(whole, spec, 0);
 			});
 			const isTested = spec.weights === undefined && (!scores || scores[at]);
-			const test = isTested ? grayTest(groups, at, scores?.[at]) : undefined;
+			const test = isTested ? grayTest(strata[0]!, at, scores?.[at]) : undefined;
 			return { cause, curves, ...(test && { test }) };
 		}),
 	}));

@@ -1,5 +1,5 @@
 /** The events and censorings of a group on the time grid, from which its curves and tests are computed. */
-import type { Counted } from "./timeIntervals.ts";
+import type { Counted, Interval } from "./timeIntervals.ts";
 
 /** One array for each cause and a last one for the censorings, each with a value for each cell of the grid. */
 export type ByExit = readonly Float64Array[];
@@ -17,6 +17,8 @@ export interface GroupExits {
 export interface Grouped {
 	/** The intervals of the search that hold a row. */
 	readonly found: readonly Counted[];
+	/** Those among them that hold a time which many records share. */
+	readonly ties: readonly Interval[];
 	/** The cells that end at the times of the tables. */
 	readonly chosen: readonly number[];
 	/** The cells up to which each exit was counted and weighed. Elsewhere, the counts are interpolated. */

@@ -12,7 +12,7 @@ import { canMergeLevels, isSmall, unitsByPart } from "../regression/smallCounts.
 import { checkTimes } from "./chosenTimes.ts";
 import type { ByExit, GroupExits } from "./exitCounts.ts";
 import { curveFindings } from "./findings.ts";
-import { sumGroupedExits } from "./groupedExits.ts";
+import { moveToEnds, sumGroupedExits } from "./groupedExits.ts";
 import { computeScores } from "./groupedScores.ts";
 import { totalsAtRisk } from "./jackknife.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
@@ -36,7 +36,7 @@ const RESOLUTION = 2 ** -50;
 interface Exits {
 	/** Without the empty ones. */
 	readonly groups: readonly GroupExits[];
-	/** The same groups within each stratum, where they can be empty. Without the key `strata`, there is one. */
+	/** For the tests, the same groups within each stratum, where they can be empty. Without the key `strata`, there is one. */
 	readonly strata: readonly (readonly GroupExits[])[];
 	readonly grid: TimeGrid;
 	readonly summary: CurveAnalysis;
@@ -186,8 +186,14 @@ function* sumGrouped(
 	const byGroup = yield* sumParts(records.groups.length);
 	const byPart = spec.strata === undefined ? byGroup : yield* sumParts(records.parts);
 	const groups = occupied.map((g) => ({ group: records.groups[g]!, ...byGroup[g]! }));
-	const strata = arrangeStrata(records, occupied, (part) => byPart[part]!);
-	const scores = yield* sumScores(plan, occupied, { groups, strata });
+	// A test compares the groups with each other, so a tie in one of them must be a tie in all.
+	const ties = byPart.flatMap(({ grouped }) => grouped!.ties).sort((one, other) => one.to - other.to);
+	const joinTies = (byExit: ByExit) => byExit.map((cells) => moveToEnds(cells, ties));
+	const strata = arrangeStrata(records, occupied, (part) => {
+		const { counts, weights, squaredWeights } = byPart[part]!;
+		return { counts: joinTies(counts), weights: joinTies(weights), squaredWeights: joinTies(squaredWeights) };
+	});
+	const scores = yield* sumScores(plan, occupied, { groups, strata }, joinTies);
 	const summary = { ...summaryOf(plan, groups, Float64Array.from(tail)), isGrouped: true as const };
 	return { groups, strata, grid, summary, scores };
 }
@@ -197,6 +203,7 @@ function* sumScores(
 	plan: Plan,
 	occupied: readonly number[],
 	{ groups, strata }: Pick<Exits, "groups" | "strata">,
+	joinTies: (byExit: ByExit) => ByExit,
 ): Steps<ExactSum, Exits["scores"] & {}> {
 	const { records, setting } = plan;
 	const countUnits = (cause: number) =>
@@ -210,7 +217,9 @@ function* sumScores(
 		const [values, bySlot] = [plan.read(table), new Float64Array(plan.slots)];
 		for (const [row, slot] of slotsOf(plan, values).entries())
 			if (slot >= 0) bySlot[slot]! += values.weight[row]!;
-		const own = arrangeStrata(records, occupied, (part) => ({ weights: readPart(plan, bySlot, part) }));
+		const own = arrangeStrata(records, occupied, (part) => ({
+			weights: joinTies(readPart(plan, bySlot, part)),
+		}));
 		return Float64Array.from(tested.flatMap((cause) => [...computeScores(own, strata, cause)]));
 	};
 	const span = 4 * sumOf(groups.map(({ weights }) => totalsAtRisk(weights)[0]!));

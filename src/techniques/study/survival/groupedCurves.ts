@@ -1,10 +1,11 @@
 /** Reduces curves of grouped times to the points that a study may report. README.md has the method. */
 import { clamp } from "#src/statistics/clamp.ts";
-import { log10, pow } from "#src/statistics/elementary.ts";
+import { pow } from "#src/statistics/elementary.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Curve, Estimate, SurvivalPoint } from "../contract/answer.ts";
 import { estimateAt } from "./chosenTimes.ts";
 import type { GroupExits } from "./exitCounts.ts";
+import { findGrain, roundTo } from "./grain.ts";
 import { totalsAtRisk } from "./jackknife.ts";
 import { isBeyond, type TimeGrid } from "./timeGrid.ts";
 
@@ -60,8 +61,8 @@ export function dropFractions({ points }: Curve): SurvivalPoint[] {
 }
 
 /**
- * Keeps the ends of a cause's steps. It adds the times of the tables and the curve's end, where the estimate is rounded,
- * because it would otherwise count the few events since the last step.
+ * Keeps the ends of a cause's steps, the times of the tables and the curve's end. Another curve of the same records has
+ * other times, so every count and estimate is rounded. Their difference would otherwise count the few records in between.
  */
 export function reduceCurve<Own extends Curve>(
 	curve: Own,
@@ -77,41 +78,27 @@ export function reduceCurve<Own extends Curve>(
 		),
 	);
 	const [events, censorings] = [shown[place.cause]!, shown.at(-1)!];
-	const count = (own: typeof events, after: number, until: number) =>
-		sumOf(own.map(({ time, rows }) => (time > after && time <= until ? rows : 0)));
+	const countUntil = (own: typeof events, until: number) => {
+		const cells = (end: number) =>
+			sumOf(own.map(({ time, rows }) => (time <= end ? rows : 0))) / smallestCell;
+		return smallestCell * Math.min(Math.round(cells(until)), Math.floor(cells(Infinity)));
+	};
 
 	const [records, whole] = [Math.round(curve.records), dropFractions(curve)];
-	const grain = findGrain(records, smallestCell);
-	const read = (time: number, unit: number) => {
-		const point = whole.findLast((one) => !isBeyond(one.time, time));
-		const round = (value: number | null) =>
-			value && Number((unit * Math.round(value / unit)).toPrecision(12));
-		// An interval would tell a single event from none, and one of no width would deny a few.
-		if (!point || round(point.estimate) === initial)
-			return { time, estimate: initial, lower: null, upper: null };
-		return { time, estimate: round(point.estimate)!, lower: round(point.lower), upper: round(point.upper) };
-	};
-	// More digits would count the few censorings within a step.
-	const ofSteps = events.map(({ time }) => read(time, Math.min(grain / 10, 0.001)));
-
+	const grain = findGrain(smallestCell / records);
 	const { last, unknown } = findKnownCells(exits);
 	const end = timeOf(last);
 	const known = times.filter((_, at) => !unknown.includes(chosen[at]!));
 	const wanted = new Set([...events.map(({ time }) => time), ...known, end]);
 	const kept = [...wanted].filter((time) => time > 0 && !isBeyond(time, end)).sort((a, b) => a - b);
 	const points = kept.map((time, at): SurvivalPoint => {
-		const [earlier, next] = [kept[at - 1] ?? -1, ofSteps.filter((one) => one.time < time).length];
-		const { lower, upper, ...own } = ofSteps[next]?.time === time ? ofSteps[next] : read(time, grain);
-		const neighbors = [ofSteps[next - 1]?.estimate ?? initial, ofSteps[next]?.estimate ?? 1 - initial];
-		const estimate = clamp(own.estimate, Math.min(...neighbors), Math.max(...neighbors));
+		const earlier = kept[at - 1] ?? -1;
 		return {
 			time,
-			atRisk: records - count(shown.flat(), -1, earlier),
-			events: count(events, earlier, time),
-			censored: count(censorings, earlier, time),
-			estimate,
-			lower: lower && Math.min(lower, estimate),
-			upper: upper === null ? null : Math.max(upper, estimate),
+			atRisk: records - sumOf(shown.map((own) => countUntil(own, earlier))),
+			events: countUntil(events, time) - countUntil(events, earlier),
+			censored: countUntil(censorings, time) - countUntil(censorings, earlier),
+			...roundEstimate(whole, time, grain, initial),
 		};
 	});
 
@@ -125,6 +112,30 @@ export function reduceCurve<Own extends Curve>(
 }
 
 /**
+ * Returns a curve's value at a time as a multiple of the grain. The interval is that of the point nearest to this multiple,
+ * rounded outward, because the interval at the time itself would tell in which direction the value was rounded.
+ */
+function roundEstimate(
+	points: readonly SurvivalPoint[],
+	time: number,
+	grain: number,
+	initial: 0 | 1,
+): Estimate {
+	const exact = points.findLast((point) => !isBeyond(point.time, time))?.estimate ?? initial;
+	const estimate = roundTo(exact, grain);
+	// An interval would tell a single event from none, and one of no width would deny a few.
+	if (estimate === initial) return { estimate, lower: null, upper: null };
+
+	const distance = (point: SurvivalPoint) => Math.abs(point.estimate! - estimate);
+	const { lower, upper } = points.reduce((best, point) => (distance(point) < distance(best) ? point : best));
+	return {
+		estimate,
+		lower: lower && Math.min(estimate, roundTo(lower, grain, Math.floor)),
+		upper: upper && clamp(roundTo(upper, grain, Math.ceil), estimate, 1),
+	};
+}
+
+/**
  * Returns the variance that grouping adds to a reduced curve's estimate, from the reported numbers alone. Within a step,
  * it takes the largest rounding error as the standard deviation, because the count is also interpolated.
  */
@@ -134,7 +145,7 @@ export function computeRoundingVariance(
 	smallestCell: number,
 ): number {
 	const endsStep = points.findLast((point) => !isBeyond(point.time, time))?.events;
-	return endsStep ? 0 : (findGrain(records, smallestCell) / 2) ** 2;
+	return findGrain(smallestCell / records) ** 2 / (endsStep ? 12 : 4);
 }
 
 /** Extends a median's interval over a crowded range in which it ends, because all of the range's records may share any time in it. */
@@ -149,11 +160,4 @@ export function widenMedian(
 		crowded.find(({ from, to }) => time !== null && time >= timeOf(from + 1) && time <= timeOf(to));
 	const [first, last] = [findRange(lower), findRange(upper)];
 	return { estimate, lower: first ? timeOf(first.from + 1) : lower, upper: last ? timeOf(last.to) : upper };
-}
-
-/** Returns the largest of 1, 2 or 5 times a power of ten that is at most the share of half the smallest cell. */
-function findGrain(records: number, smallestCell: number): number {
-	const limit = smallestCell / 2 / records;
-	const power = Math.floor(log10(limit) + 1e-9);
-	return [5, 2, 1].map((digit) => Number(`${digit}e${power}`)).find((grain) => grain <= limit * (1 + 1e-8))!;
 }

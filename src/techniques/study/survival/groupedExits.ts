@@ -3,6 +3,7 @@ import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { GroupExits } from "./exitCounts.ts";
 import {
 	type Counted,
+	type Interval,
 	joinIntervals,
 	type Locate,
 	type Search,
@@ -37,9 +38,12 @@ export function* sumGroupedExits(grouping: Grouping): Steps<ExactSum, Omit<Group
 
 	return searched.map((intervals, part) => {
 		const series = Array.from({ length: exits }, (_, exit) => part * exits + exit);
-		const counts = series.map((own, exit) =>
-			rescale(spreadRows(intervals, grouping, exit === exits - 1), joined[part]!, counted[own]!, "rows"),
-		);
+		const ties = findTies(intervals, smallestCell);
+		const counts = series.map((own, exit) => {
+			// The censorings of a tie follow its events.
+			const cells = moveToEnds(spreadRows(intervals), exit === exits - 1 ? ties : []);
+			return rescale(cells, joined[part]!, counted[own]!, "rows");
+		});
 		const weigh = (key: "rows" | "units") =>
 			series.map((own, exit) =>
 				weighed ? rescale(counts[exit]!, steps[own]!, weighed[own]!, key) : counts[exit]!,
@@ -48,21 +52,36 @@ export function* sumGroupedExits(grouping: Grouping): Steps<ExactSum, Omit<Group
 		const ends = [...(weighed ? steps[part * exits]! : joined[part]!), ...found.slice(-1)].map(
 			({ to }) => to,
 		);
-		const grouped = { chosen, counted: ends, found, steps: series.map((own) => steps[own]!) };
+		const grouped = { chosen, counted: ends, found, ties, steps: series.map((own) => steps[own]!) };
 		return { counts, weights: weigh("rows"), squaredWeights: weigh("units"), grouped };
 	});
 }
 
-/** A crowded interval beside an empty one holds a time that many records share. Its censorings then follow its events. */
-function spreadRows(intervals: readonly Counted[], search: Search, isCensoring: boolean): Float64Array {
-	const cells = new Float64Array(search.lastCell + 1);
-	for (const [at, { from, to, rows }] of intervals.entries()) {
-		const isTie = rows >= search.smallestCell && 8 * (to - from) <= to;
+/** A narrow, crowded interval beside a nearly empty one holds a time that many records share. */
+function findTies(intervals: readonly Counted[], smallestCell: number): Interval[] {
+	return intervals.filter(({ from, to, rows }, at) => {
 		const isAlone = [intervals[at - 1], intervals[at + 1]].some((one) => (one?.rows ?? 0) < rows / 8);
-		if (isCensoring && isTie && isAlone) cells[to] = rows;
-		else cells.fill(rows / (to - from), from + 1, to + 1);
-	}
+		return rows >= smallestCell && 8 * (to - from) <= to && isAlone;
+	});
+}
+
+function spreadRows(intervals: readonly Counted[]): Float64Array {
+	const cells = new Float64Array(intervals.at(-1)!.to + 1);
+	for (const { from, to, rows } of intervals) cells.fill(rows / (to - from), from + 1, to + 1);
 	return cells;
+}
+
+/**
+ * Moves the contents of each interval to its last cell.
+ * @param intervals in the order of their ends
+ */
+export function moveToEnds(cells: Float64Array, intervals: readonly Interval[]): Float64Array {
+	const moved = cells.slice();
+	for (const { from, to } of intervals) {
+		moved[to] = moved.subarray(from + 1, to + 1).reduce((sum, value) => sum + value);
+		moved.fill(0, from + 1, to);
+	}
+	return moved;
 }
 
 /** Scales the cells of each interval, which add up to its rows, so that they add up to its total instead. */

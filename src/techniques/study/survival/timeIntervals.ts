@@ -85,18 +85,24 @@ export function* searchIntervals(
 	stated: Search,
 ): Steps<ExactSum, { searched: Counted[][]; chosen: readonly number[] }> {
 	let search = stated;
-	let series = Array.from({ length: count }, (): Interval[] => [{ from: -1, to: search.lastCell, rank: 0 }]);
+	let series: Interval[][] | undefined = Array(count).fill([{ from: -1, to: search.lastCell, rank: 0 }]);
 	for (let pass = 1; ; pass++) {
-		const searched = yield* sumByInterval(`follow-up ${pass}`, series, locate);
-		const cutAll = () => searched.map((intervals) => cutIntervals(intervals, pass, search));
-		const isDone = () => pass === MAX_SEARCH_SUMS || cutAll().flat().length === series.flat().length;
-		if (isDone() && search.chosen.length === 0) {
+		const searched: Counted[][] = yield* sumByInterval(`follow-up ${pass}`, series, locate);
+		series = cutSeries(searched, pass, search);
+		if (series === undefined && search.chosen.length === 0) {
 			const ends = searched.map((intervals) => intervals.findLast(({ rows }) => rows > 0)?.from ?? 0);
 			search = { ...search, chosen: gridTicks(Math.max(0, ...ends) || search.lastCell, 1).slice(1) };
+			series = cutSeries(searched, pass, search);
 		}
-		if (isDone()) return { searched, chosen: search.chosen };
-		series = cutAll();
+		if (series === undefined) return { searched, chosen: search.chosen };
 	}
+}
+
+/** Returns undefined if the search is over. */
+function cutSeries(searched: readonly Counted[][], pass: number, search: Search): Interval[][] | undefined {
+	if (pass === MAX_SEARCH_SUMS) return undefined;
+	const series = searched.map((intervals) => cutIntervals(intervals, pass, search));
+	return series.flat().length > searched.flat().length ? series : undefined;
 }
 
 function cutIntervals(intervals: readonly Counted[], pass: number, search: Search): Interval[] {

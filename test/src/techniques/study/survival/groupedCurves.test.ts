@@ -4,7 +4,15 @@ import { atRiskTexts } from "#src/techniques/study/kaplanMeier/section.ts";
 import type { Context } from "#src/techniques/study/presentation/context.ts";
 import { sampleSize } from "#test/sampleSize.ts";
 import { splitStudy } from "../harness.ts";
-import { INCIDENCE, measureDistance, runCurves, SCENARIOS, type Study, simulate } from "./simulatedCurves.ts";
+import {
+	exponential,
+	INCIDENCE,
+	measureDistance,
+	runCurves,
+	SCENARIOS,
+	type Study,
+	simulate,
+} from "./simulatedCurves.ts";
 import { gbsg2, numeric, rotterdam, sequence } from "./tables.ts";
 
 const TIMES = [90, 365, 730, 1825];
@@ -51,6 +59,32 @@ describe("curves of grouped times", () => {
 		const [early] = runCurves(study, { by: undefined, times: [365] }).curves[0]!.atTimes!;
 		expect(early).toMatchObject({ estimate: 1, lower: null, upper: null });
 	});
+
+	test("give equal estimates equal intervals, which would otherwise count the events between them", () => {
+		const times = sequence(50, (at) => 25 * (at + 1));
+		const [curve] = runCurves(simulate(SCENARIOS["rare events"], 500, 1), { times }).curves;
+		const intervals = new Set(
+			curve!.points.map(({ estimate, lower, upper }) => String([estimate, lower, upper])),
+		);
+		expect(intervals.size).toBe(new Set(curve!.points.map(({ estimate }) => estimate)).size);
+		expect(curve!.points.length).toBeGreaterThan(5 * intervals.size);
+	});
+
+	test.each([{}, { strata: "s" }, { weights: "w" }])(
+		"keep the test's power with yearly visits: %j",
+		(keys) => {
+			const yearly = {
+				event: (uniform: number) => exponential(700, uniform),
+				censoring: () => 1825,
+				unit: 365,
+			};
+			const study = simulate(yearly, 500, 1, 1.8);
+			const [grouped, single] = [false, true].map(
+				(revealTimes) => runCurves(study, { ...keys, revealTimes }).test!.statistic,
+			);
+			expect(Math.abs(grouped! / single! - 1)).toBeLessThan(0.03);
+		},
+	);
 
 	test("count persons, and not their rows", () => {
 		const times = sequence(400, (row) => 10 * row + 5);
@@ -109,15 +143,15 @@ describe("curves of grouped times", () => {
 	});
 
 	test("do not make a difference between risks significant by rounding them", () => {
-		// Of 110 records each, 3 and 8 have an early event, and their risks are rounded to 0.02 and 0.08.
-		const isEarly = (row: number) => row < 6 || (row < 16 && row % 2 === 1);
-		const times = sequence(220, (row) => (row < 40 ? 50 : 1000 + row));
-		const events = sequence(220, (row) => Number(isEarly(row)));
-		const groups = sequence(220, (row) => row % 2);
+		// Of 170 records each, 4 and 9 have an early event, and their risks are rounded to 0.02 and 0.06.
+		const isEarly = (row: number) => row < 8 || (row < 18 && row % 2 === 1);
+		const times = sequence(340, (row) => (row < 40 ? 50 : 1000 + row));
+		const events = sequence(340, (row) => Number(isEarly(row)));
+		const groups = sequence(340, (row) => row % 2);
 		const study = splitStudy([numeric("t", 4000, times), numeric("e", 1, events), numeric("g", 1, groups)]);
 		const [difference] = (runCurves(study, { times: [200] }).result as KaplanMeier).riskContrasts!;
-		expect(difference!.estimate).toBeCloseTo(0.06, 9);
-		expect(difference!.standardError).toBeCloseTo(Math.sqrt((0.02 * 0.98 + 0.08 * 0.92) / 110 + 2e-4), 2);
+		expect(difference!.estimate).toBeCloseTo(0.04, 9);
+		expect(difference!.standardError).toBeCloseTo(Math.sqrt((0.02 * 0.98 + 0.06 * 0.94) / 170 + 2e-4), 2);
 		expect(difference!.pValue).toBeGreaterThan(0.05);
 	});
 
