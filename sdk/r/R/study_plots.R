@@ -246,9 +246,9 @@ plot_times <- function(result, groups, start, title, chosen, at_risk = NULL) {
   for (index in seq_along(unique(groups))) {
     curve <- rows[groups == unique(groups)[index], ]
     levels <- rbind(start, curve[names(ESTIMATE_FIELDS)])
-    # A private curve is known only at its points, which straight lines join.
+    # A private or grouped curve is known only at its points, which straight lines join.
     steps <- rep(seq_len(nrow(levels)), each = 2)
-    ends <- if (is.null(result$promise)) c(steps[-1], nrow(levels)) else steps
+    ends <- if (is.null(result$promise) && is.null(result$answer[["isGrouped"]])) c(steps[-1], nrow(levels)) else steps
     draw_band(c(0, curve$time)[ends], levels[steps, ], index)
   }
   labels <- wrap_labels(unique(groups), graphics::par("pin")[1] - 0.8)

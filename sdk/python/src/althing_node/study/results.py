@@ -39,7 +39,8 @@ class Curves(Analysis):
             (", ".join(self.job.label(columns[key], level) for key, level in levels.items()), curve["points"])
             for levels, curve in labeled_curves(self.answer)
         ]
-        ax = plots.time_curves(curves, self._start, not self.job.is_private, ax)
+        has_steps = not (self.job.is_private or self.answer.get("isGrouped"))
+        ax = plots.time_curves(curves, self._start, has_steps, ax)
         ax.set(xlabel=plots.plain_text(self.job.label(self.answer["time"])), ylabel=self._title)
         return ax
 
