@@ -23,6 +23,14 @@ import type { PersonBounds, UnitChoice } from "./keys/privacyUnit.ts";
 import type { SelectionChoice } from "./keys/selectionChoice.ts";
 import type { Specification } from "./specification.ts";
 
+/** A condition of a program's `where`, or a dimension of its `by`, which a row meets if it is in one of the groups. */
+export type RowCondition = { readonly column: string } & (
+	| { readonly equals: string | number }
+	| { readonly between: readonly [number, number] }
+	| { readonly categories: readonly (string | number)[] }
+	| { readonly edges: readonly number[] }
+);
+
 export interface JobTraits {
 	/** Present if the code of the trainer is sent with the job. */
 	readonly code?: JobCode | undefined;
@@ -150,6 +158,8 @@ export interface JobTraits {
 	readonly needsSubmitter?: boolean;
 	/** Returns the columns that the job reads at any organization, apart from keys, or undefined if it reads all. */
 	columns?(): readonly string[] | undefined;
+	/** What a row of the cohort must also meet to be counted. */
+	readonly conditions?: readonly RowCondition[];
 	/**
 	 * For a job in which each participant has its own schema, the rows and columns that it selects, if it
 	 * selects any.

@@ -47,7 +47,9 @@ it.each([
 	{ name: "group_by", by: AGES, ...COST },
 ])("the program $name hides the patient's group", async (program) => {
 	const [detail] = await runProgram(program);
-	expect(JSON.parse(detail!).answer.groups.at(-1).records).toBeNull();
+	const sizes: (number | null)[] = JSON.parse(detail!).answer.groups.map(({ records }: never) => records);
+	// Otherwise the program `mean` would give the patient by subtraction.
+	expect(sizes).toEqual([expect.any(Number), null, null]);
 });
 
 it("a training without noise shows none of the patient's values", async () => {

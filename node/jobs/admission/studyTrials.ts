@@ -21,7 +21,6 @@ import {
 } from "#src/techniques/study/held/studyPart.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { applyModelAt } from "#src/techniques/study/passes/question.ts";
-import { listProgramConditions } from "#src/techniques/study/trial/programConditions.ts";
 import {
 	hasExpressions,
 	isExactStudy,
@@ -325,8 +324,10 @@ export class StudyTrials {
 			: { ...summarize(job, dataset), dataset: dataset.name, smallestCell };
 		// Without an expression or a marked column there is nothing to find, and the node may be unable to read the columns.
 		const isPlain = (one: OtherJob | typeof study) => "columns" in one && !hasExpressions(one);
-		if ([study, ...others].every(isPlain) && dataset.description.identifying === undefined)
-			return NO_FINDINGS;
+		const { identifying, features } = dataset.description;
+		// Plain programs can still cover different records, because of missing values or their groups.
+		const mayDiffer = !("count" in features) && others.length > 0 && [study, ...others].some(namesColumns);
+		if ([study, ...others].every(isPlain) && identifying === undefined && !mayDiffer) return NO_FINDINGS;
 
 		const predictions = findPredictions(job);
 		const model =
@@ -384,11 +385,12 @@ export class StudyTrials {
 
 function summarize({ spec, proposal, self: peer }: Job, { description }: RegisteredDataset): Summary {
 	const own = shownSchema(spec, { description, peer, submitted: proposal.submitter === peer });
-	return {
-		description: own,
-		columns: traitsOf(spec).columns?.(),
-		conditions: listProgramConditions(spec),
-	};
+	const { columns, conditions } = traitsOf(spec);
+	return { description: own, columns: columns?.(), conditions };
+}
+
+function namesColumns(job: object): boolean {
+	return "columns" in job && job.columns !== undefined;
 }
 
 function findPredictions({ spec }: Job): ResolvedStudyJob["predictions"] {
@@ -452,7 +454,7 @@ function reportOf(
 			`The ${noun} is still waiting for approval because an earlier trial flagged it.`,
 		acceptanceNote,
 		hasOrdinaryDifferences &&
-			`Some of the ${noun}'s sums differ by a few records because of ordinary missing values, which is not a reason to flag it.`,
+			`Missing values leave a few of your records out of some results, but not out of others. If the other organizations have few such records too, comparing the results can reveal how many there are, whether they had an event, and often their approximate values. That does not flag the ${noun}.`,
 		uncompared.length > 0 && `It could not be compared with ${uncompared.join(", ")}.`,
 	];
 	return {

@@ -23,6 +23,8 @@ import { unfitColumns } from "./columnFit.ts";
 import { mpcDisclosure } from "./disclosure.ts";
 import { planMpc } from "./plan.ts";
 import { presentProgram } from "./presentation.ts";
+import type { ProgramChoice } from "./program.ts";
+import type { GroupQuery } from "./programs/common/recordGroups.ts";
 import { aboveCaps } from "./recordCaps.ts";
 import {
 	type MpcJob,
@@ -65,6 +67,7 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 			othersCompute: true,
 			promise: privacy.mechanism === "none" ? undefined : guaranteeOf(privacy, contributionBoundsOf(privacy)),
 			columns: () => (readsAllFeatures(spec) ? undefined : namedColumns(program)),
+			conditions: listConditions(program),
 			...(spec.data.records === undefined
 				? {}
 				: {
@@ -97,6 +100,11 @@ function readsAllFeatures(spec: MpcJob): boolean {
 	if (spec.protocol === "garbled_circuits" || "features" in spec.program) return false;
 	const { schema } = programOf(spec);
 	return schema instanceof z.ZodObject && "features" in schema.shape;
+}
+
+function listConditions({ where = [], by = [] }: ProgramChoice & Partial<GroupQuery>) {
+	// A survival curve has one dimension instead of a list.
+	return [where, by].flat();
 }
 
 function alignmentOf({ data, keys }: MpcJob): Alignment {

@@ -2,6 +2,7 @@
  * Finds a level with a few units that one analysis merges with others, and that other sums separate from them. The guards
  * count only the merged level, so they do not protect the difference.
  */
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { distinctBy } from "../contract/lists.ts";
 import { type Coding, findState, hasUnion, listGroup } from "../recoding/codings.ts";
 import type { Census } from "./census.ts";
@@ -20,6 +21,8 @@ interface Use {
 interface RowGroup {
 	readonly part: Part;
 	readonly name: string;
+	/** Equal for the groups of one variable, whose sums can be added up. */
+	readonly variable: string;
 	select(slice: Slice): (row: number) => boolean;
 }
 
@@ -27,19 +30,19 @@ interface Merge extends Use {
 	readonly groups: readonly number[];
 	/** The other uses of the column. One of each pair belongs to the study on trial. */
 	readonly others: readonly Use[];
-	/** The groups and selections that other columns define, if the pooled counts decide the merges. */
-	readonly unrelated: readonly RowGroup[];
+	/** The groups and selections that other columns define, each with the part's rows in it by state. */
+	readonly unrelated: readonly (RowGroup & { readonly rows: Uint32Array })[];
 	/** For each state, the tags of the part's units that have it, up to the smallest cell. */
 	readonly units: readonly number[][];
 }
 
-/** A merged level that the pooled counts may make, and a group of another column. */
+/** A merged level, which the pooled counts may make, and the groups of another variable that come closest to it. */
 interface Cover {
 	readonly merge: Merge;
 	/** The state with a few units, and all states of the merged level. */
 	readonly state: number;
 	readonly joined: readonly number[];
-	readonly other: RowGroup;
+	readonly other: readonly RowGroup[];
 	/** The units in only one of the two. */
 	readonly differing: number[];
 	/** The rows in both, and in neither. */
@@ -52,12 +55,16 @@ export function* findSplitMerges(census: Census): Passes<Finding[]> {
 	if (merges.length === 0) return [];
 
 	yield (slice) => {
-		for (const { part, coding, units } of merges) {
+		for (const { part, coding, units, unrelated } of merges) {
 			census.requireTime();
 			const { isIn } = slice.read(part);
 			const states = slice.codes.get(coding.column.name)!.map((code) => findState(coding, code));
 			for (const [state, tags] of units.entries())
 				slice.addUnits(tags, (row) => isIn[row] === 1 && states[row] === state, census.smallestCell);
+			for (const { select, rows } of unrelated) {
+				const isInGroup = select(slice);
+				for (const [row, state] of states.entries()) if (isIn[row] === 1 && isInGroup(row)) rows[state]!++;
+			}
 		}
 	};
 
@@ -70,25 +77,33 @@ export function* findSplitMerges(census: Census): Passes<Finding[]> {
 		...covers.flatMap(({ merge, state, other, differing, inside, outside }) => {
 			const isClose = Math.min(inside, outside) > AGREEMENT * differing.length;
 			const isSeparated = merge.units[state]!.some((tag) => differing.includes(tag));
-			return isClose && isSeparated ? createFinding(merge, state, other, differing, census) : [];
+			return isClose && isSeparated ? createFinding(merge, state, other[0]!, differing, census) : [];
 		}),
 	];
 }
 
-/** Pairs each level that a rare one may form with each group of another column, as near copies do for a stated merge. */
+/** Pairs each level that a rare one may form with each other variable. */
 function* listCovers(merges: readonly Merge[], census: Census): Generator<Cover> {
 	for (const merge of merges) {
-		const { groups, units, unrelated } = merge;
+		const { coding, groups, units, unrelated } = merge;
+		const variables = [...Map.groupBy(unrelated, ({ variable }) => variable).values()];
 		for (const [state, own] of groups.entries()) {
 			if (!census.isFew(units[state]!.length)) continue;
 
 			const neighbors = new Set(listPartners(merge, state, census.smallestCell).map((one) => groups[one]!));
-			neighbors.delete(own);
+			if (listGroup(groups, state).length === 1) neighbors.delete(own);
 			for (const neighbor of neighbors) {
 				const [first, last] = [Math.min(own, neighbor), Math.max(own, neighbor)];
 				const joined = [...groups.keys()].filter((one) => groups[one]! >= first && groups[one]! <= last);
-				for (const other of unrelated)
-					yield { merge, state, joined, other, differing: [], inside: 0, outside: 0 };
+				const countNeighbors = (rows: Uint32Array) =>
+					sumOf(joined.map((one) => (one === state ? 0 : rows[one]!)));
+				for (const all of variables) {
+					const covering = all.filter(({ rows }) => 2 * countNeighbors(rows) > sumOf([...rows]));
+					// Near copies compare a stated merge with each single group.
+					const singles = coding.mergesRare ? covering.map((one) => [one]) : [];
+					for (const other of covering.length > 1 ? [...singles, covering] : singles)
+						yield { merge, state, joined, other, differing: [], inside: 0, outside: 0 };
+				}
 			}
 		}
 	}
@@ -98,12 +113,12 @@ function compareCover(cover: Cover, slice: Slice, few: number): void {
 	const { merge, joined, other, differing } = cover;
 	const { isIn } = slice.read(merge.part);
 	const codes = slice.codes.get(merge.coding.column.name)!;
-	const isInOther = other.select(slice);
+	const selectors = other.map(({ select }) => select(slice));
 
 	const differs = (row: number) => {
 		if (isIn[row] === 0) return false;
 		const isJoined = joined.includes(findState(merge.coding, codes[row]!));
-		if (isJoined !== isInOther(row)) return true;
+		if (isJoined !== selectors.some((isInGroup) => isInGroup(row))) return true;
 		cover[isJoined ? "inside" : "outside"]++;
 		return false;
 	};
@@ -137,7 +152,7 @@ function listMerges(census: Census): Merge[] {
 			return (part.isNew || other.part.isNew) && !isShared && !isSameCoding(coding, other.coding);
 		});
 		const ofLevels = distinctBy(
-			(mergesRare ? uses : []).filter(
+			uses.filter(
 				({
 					part: its,
 					coding: {
@@ -148,7 +163,10 @@ function listMerges(census: Census): Merge[] {
 			),
 			({ coding }) => JSON.stringify([coding.column.name, coding.states, coding.groups]),
 		).flatMap(listLevelGroups);
-		const unrelated = mergesRare ? [...ofLevels, ...listComputedGroups(part, census)] : [];
+		const unrelated = [...ofLevels, ...listComputedGroups(part, census)].map((one) => ({
+			...one,
+			rows: new Uint32Array(states.length),
+		}));
 		if (others.length + unrelated.length === 0) return [];
 		return { part, coding, groups, others, unrelated, units: states.map((): number[] => []) };
 	});
@@ -158,6 +176,7 @@ function listLevelGroups({ part, coding }: Use): RowGroup[] {
 	return [...new Set(coding.groups)].map((group) => ({
 		part,
 		name: coding.name,
+		variable: [coding.column.name, coding.groups].join(),
 		select(slice) {
 			const codes = slice.codes.get(coding.column.name)!;
 			return (row) => Object.is(coding.groups![findState(coding, codes[row]!)] ?? Number.NaN, group);
@@ -170,11 +189,12 @@ function listComputedGroups(merging: Part, census: Census): RowGroup[] {
 	const isCompared = (part: Part) => merging.isNew || part.isNew;
 	const indicators = census
 		.distinctValues(({ part, registered }) => isCompared(part) && registered === undefined)
-		.flatMap(({ part, name, index, groups }) =>
+		.flatMap(({ part, name, input = name, index, groups }) =>
 			groups.map(
 				(group): RowGroup => ({
 					part,
 					name,
+					variable: part.key + input,
 					select(slice) {
 						const values = slice.read(part).values[index]!;
 						return (row) => values[row] === group;
@@ -190,6 +210,7 @@ function listComputedGroups(merging: Part, census: Census): RowGroup[] {
 			(side): RowGroup => ({
 				part,
 				name: "where",
+				variable: "where",
 				select(slice) {
 					const { isSelected } = slice.read(part);
 					return (row) => isSelected[row] === side;

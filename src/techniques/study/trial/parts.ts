@@ -150,7 +150,7 @@ export function triedOther(other: OtherJob, registered: RegisteredSchema): Tried
 /** @param other undefined for the job on trial */
 export function triedSummary(job: Summary, setting: StudySetting, other?: OtherJob): TriedJob {
 	const { columns, sets } = listSummarySets(job, setting);
-	const where = (job.conditions ?? []).map((condition) => writeCondition(condition, setting));
+	const where = (job.conditions ?? []).flatMap((condition) => writeCondition(condition, setting));
 	const analysis = {
 		definition: [columns, where],
 		name: {

@@ -1,7 +1,7 @@
 /** What a node asks of the local trial of an exact job, and what it finds. Both are plain data. */
 import type { DatasetSchema } from "#src/data/schema.ts";
 import type { Specification } from "#src/jobs/specification.ts";
-import type { Condition } from "../../queries/spec.ts";
+import type { RowCondition } from "#src/jobs/traits.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import type { AppliedModel } from "../passes/question.ts";
 
@@ -16,12 +16,13 @@ export interface Summary {
 	/** Undefined if it reads all columns. */
 	readonly columns: readonly string[] | undefined;
 	/** The conditions that its program adds to the cohort. */
-	readonly conditions?: readonly Condition[] | undefined;
+	readonly conditions?: readonly RowCondition[] | undefined;
 }
 
 /** Whether a job selects rows or derives columns. Otherwise its submitter has chosen only registered columns. */
 export function hasExpressions({ description: { derivation }, conditions = [] }: Summary): boolean {
-	return derivation?.where !== undefined || Boolean(derivation?.columns.length) || conditions.length > 0;
+	const selects = conditions.some((one) => "equals" in one || "between" in one);
+	return derivation?.where !== undefined || Boolean(derivation?.columns.length) || selects;
 }
 
 /** Another exact job on the same records. */

@@ -1,7 +1,7 @@
 /** Describes an exact job that is not a study, such as a training or an MPC program, in the trial's terms. */
 import { quotedName, quotedText } from "#src/data/expressions/syntax.ts";
 import { caseless } from "#src/data/features/text.ts";
-import type { Condition } from "../../queries/spec.ts";
+import type { RowCondition } from "#src/jobs/traits.ts";
 import type { Summed } from "../contract/summed.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { columnOf, findColumn, formsGroups, groupsBy } from "../formula/columns.ts";
@@ -30,13 +30,18 @@ export function listSummarySets(job: Summary, setting: StudySetting): { columns:
 	};
 }
 
-/** Writes a condition of an MPC program in SQL. */
-export function writeCondition(condition: Condition, setting: StudySetting): string {
+/** Writes a condition of an MPC program in SQL. Returns none for a dimension that SQL cannot state. */
+export function writeCondition(condition: RowCondition, setting: StudySetting): string | [] {
+	const isDimension = "edges" in condition || "categories" in condition;
+	if (isDimension && !/number|category/.test(findColumn(setting, condition.column)?.kind ?? "")) return [];
+
 	const { name, kind } = columnOf(setting, condition.column);
 	const column = quotedName(name);
+	const quote = (value: string | number) => (kind === "category" ? quotedText(String(value)) : value);
+	if ("categories" in condition) return `${column} in (${condition.categories.map(quote).join(", ")})`;
+	if ("edges" in condition) return `${column} between ${condition.edges[0]} and ${condition.edges.at(-1)}`;
 	if ("between" in condition) return `${column} between ${condition.between.join(" and ")}`;
 
-	const value = String(condition.equals);
-	if (kind === "yes-no") return caseless(value) === "yes" ? column : `not ${column}`;
-	return `${column} = ${kind === "category" ? quotedText(value) : value}`;
+	if (kind === "yes-no") return caseless(String(condition.equals)) === "yes" ? column : `not ${column}`;
+	return `${column} = ${quote(condition.equals)}`;
 }

@@ -43,13 +43,14 @@ export const histogram: Program<z.infer<typeof histogramSchema>> = {
 			isPrivate,
 		),
 	result: (choice, opened) => {
-		const { law, isOpen, value } = openedGroups(opened, ["records"]);
+		const { law, isOpen, value, closedWarning } = openedGroups(opened, ["records"]);
 		return {
 			groups: groupNames(choice.by).map((name, group) => ({
 				...name,
 				records: isOpen(group) ? told(countEstimate(law, value("records", group))) : null,
 			})),
 			fewerRecordsThan: choice.minimumRecords,
+			...warningsField([closedWarning]),
 		};
 	},
 };
@@ -70,7 +71,7 @@ export const groupBy: Program<z.infer<typeof groupBySchema>> = {
 			isPrivate,
 		),
 	result: (choice, opened) => {
-		const { law, isOpen, value, precisionWarning } = openedGroups(opened, SUMS);
+		const { law, isOpen, value, closedWarning, precisionWarning } = openedGroups(opened, SUMS);
 		return {
 			groups: groupNames(choice.by).map((name, group) => {
 				if (!isOpen(group)) return { ...name, records: null };
@@ -85,7 +86,7 @@ export const groupBy: Program<z.infer<typeof groupBySchema>> = {
 				};
 			}),
 			fewerRecordsThan: choice.minimumRecords,
-			...warningsField([precisionWarning(choice.column)]),
+			...warningsField([closedWarning, precisionWarning(choice.column)]),
 		};
 	},
 };

@@ -3,6 +3,7 @@ import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import { type Estimate, gaussianLaw, type NoiseLaw } from "#src/techniques/queries/estimate.ts";
 import { addVectors, boundedInputs } from "../../arithmetic/bounds.ts";
 import { isAtLeast } from "../../arithmetic/comparison.ts";
+import { Numbers } from "../../arithmetic/numbers.ts";
 import type { Opened } from "../../program.ts";
 import { type Revealed, thresholdBit } from "../../revealed.ts";
 import type { StageCircuit } from "../../stageCircuit.ts";
@@ -21,8 +22,8 @@ const MIN_PRECISE = 1000;
 
 /**
  * Sums the organizations' groups and opens them: with noise under differential privacy, and otherwise only
- * the groups with enough records. One record changes each vector by at most {@link STEPS}. An exact job takes
- * the rounds of one comparison, plus 1.
+ * the groups that {@link chooseShown} allows. One record changes each vector by at most {@link STEPS}. An exact job
+ * takes the rounds of one comparison plus 1, or three times as many for several groups.
  */
 export function openGroups(
 	circuit: StageCircuit,
@@ -43,18 +44,41 @@ export function openGroups(
 			}),
 		);
 	const records = summed("records", 0, 1);
-	const enough = isAtLeast(guardedCounts(circuit, records, limits), [BigInt(limits.minimumRecords)]);
+	const counts = guardedCounts(circuit, records, limits);
+	const enough = isAtLeast(counts, [BigInt(limits.minimumRecords)]);
+	const shown = chooseShown(counts, enough, limits);
 	circuit.output("enough", enough.vector);
+	if (shown !== enough) circuit.output("shown", shown.vector);
 	// Only the counts are compared. The other sums pass no mask, so they need not be consistent with the counts.
 	for (const name of names) {
 		if (name === "records") {
-			circuit.output(name, records.times(enough).vector);
+			circuit.output(name, records.times(shown).vector);
 			continue;
 		}
 		const steps = summed(name, name === "deviations" ? -STEPS : 0, STEPS);
 		const rests = summed(`${name}Rest`, -FINE_STEPS / 2, FINE_STEPS / 2);
-		circuit.output(fineName(name), steps.scaled(BigInt(FINE_STEPS)).plus(rests).times(enough).vector);
+		circuit.output(fineName(name), steps.scaled(BigInt(FINE_STEPS)).plus(rests).times(shown).vector);
 	}
+}
+
+/**
+ * Returns 1 for each group that may be opened. If the small groups together are small too, another job's total would
+ * reveal them by subtraction, so the last group with enough records stays closed with them.
+ */
+function chooseShown(counts: Numbers, enough: Numbers, { minimumRecords }: GroupLimits): Numbers {
+	const { circuit, length } = counts;
+	if (length === 1 || minimumRecords === 1) return enough;
+	const hidden = counts.times(enough.negated().plus(1)).sum();
+	const reached = isAtLeast(hidden, [1n, BigInt(minimumRecords)]);
+	const isExposed = reached.slice(0, 1).minus(reached.slice(1));
+
+	// Adding shifted copies counts the groups with enough records from each group to the end.
+	let remaining = enough;
+	for (let shift = 1; shift < length; shift *= 2) {
+		const padding = Numbers.constant(circuit, Array(shift).fill(0));
+		remaining = remaining.plus(Numbers.join([remaining.slice(shift), padding]));
+	}
+	return enough.times(isAtLeast(remaining.minus(isExposed), [1n]));
 }
 
 /** Opens one sum by additions alone: with noise, or exactly under homomorphic encryption. */
@@ -84,10 +108,9 @@ export function revealedGroups(
 	isPrivate: boolean,
 ): Revealed[] {
 	if (isPrivate) return [{ id: "result", what }];
-	return [
-		{ id: "result", what, minimumRecords },
-		thresholdBit(by === undefined ? "there are" : "each group has", minimumRecords),
-	];
+	const bit = thresholdBit(by === undefined ? "there are" : "each group has", minimumRecords);
+	const ofGroups = `${bit.what}, and whether the other groups together have only a few`;
+	return [{ id: "result", what, minimumRecords }, by === undefined ? bit : { ...bit, what: ofGroups }];
 }
 
 /** The opened sums of each group, scaled so that one record contributes at most 1. */
@@ -96,6 +119,8 @@ export interface OpenedGroups {
 	/** Whether numbers of the group were opened. */
 	isOpen(group: number): boolean;
 	value(name: GroupSum, group: number): number;
+	/** Present if a group with enough records stays closed. */
+	readonly closedWarning: AnswerWarning | false;
 	/** Warns if rounding distorts the exact variance of a group. */
 	precisionWarning(column: string): AnswerWarning | false;
 }
@@ -103,7 +128,7 @@ export interface OpenedGroups {
 export function openedGroups(opened: Opened, names: readonly GroupSum[]): OpenedGroups {
 	const { outputs, deviation, contributors } = opened;
 	const noise = Math.max(...names.map(deviation)) / STEPS;
-	const isOpen = (group: number) => outputs.enough === undefined || outputs.enough[group] === 1n;
+	const isOpen = (group: number) => (outputs.shown ?? outputs.enough)?.[group] !== 0n;
 	const value = (name: GroupSum, group: number) => {
 		const fine = outputs[fineName(name)];
 		if (fine !== undefined) return Number(fine[group]) / STEPS / FINE_STEPS;
@@ -121,10 +146,18 @@ export function openedGroups(opened: Opened, names: readonly GroupSum[]): Opened
 		law: { ...gaussianLaw(noise, 0), valueRounding: 0 },
 		isOpen,
 		value,
+		closedWarning:
+			outputs.enough?.some((bit, group) => bit === 1n && !isOpen(group)) === true && CLOSED_GROUP,
 		precisionWarning: (column) =>
 			noise === 0 && outputs.records!.some((_, group) => isImprecise(group)) && nearlyConstant(column),
 	};
 }
+
+const CLOSED_GROUP: AnswerWarning = {
+	code: "mpc.closed_group",
+	message:
+		"The last group with enough records is hidden too, because subtracting the other groups from a total would reveal the small ones. Use wider bins, or list the group that you need least at the end.",
+};
 
 function nearlyConstant(column: string): AnswerWarning {
 	return {

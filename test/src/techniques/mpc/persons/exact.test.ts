@@ -46,10 +46,17 @@ describe("the minimum counts persons, at its edge", () => {
 	});
 
 	it("in each group and over all organizations, while the result uses all rows", async () => {
-		const rows = (first: number) => visits(30, (i) => [first + (i % 5), 4, 0, Number(i < 26)]);
-		expect(await prepared(job("group_by"))(rows(0), rows(5))).toMatchObject({
+		const run = prepared(job("group_by"));
+		const rows = (first: number, others: number) =>
+			visits(26 + 2 * others, (i) => [first + (i % (i < 26 ? 5 : others)), 4, 0, Number(i < 26)]);
+		expect(await run(rows(0, 0), rows(5, 0))).toMatchObject({
 			groups: [{ records: null }, { records: 52, mean: expect.closeTo(4, 9) }],
 			minimumCounts: "persons",
+		});
+		expect(await run(rows(0, 5), rows(5, 5))).toMatchObject({ groups: [{ records: 20 }, { records: 52 }] });
+		// The 18 rows of 9 persons would follow from the total and the other group.
+		expect(await run(rows(0, 5), rows(5, 4))).toMatchObject({
+			groups: [{ records: null }, { records: null }],
 		});
 	});
 

@@ -81,6 +81,40 @@ describe("groups on shares", () => {
 		expect(expected.some(({ records }) => records === null)).toBe(true);
 	});
 
+	// The bins hold ages 0, 1, 2 and so on.
+	it.each([
+		["20 30 1", "20 - -"],
+		["9 20 0 30 0", "- 20 - - -"],
+		["4 20 5 10 30", "- 20 - 10 -"],
+		["4 20 6 10 30", "- 20 - 10 30"],
+		["0 20 30", "- 20 30"],
+		["10 1", "- -"],
+		["3 2", "- -"],
+	])("of the sizes %s show %s, so that no total reveals a small one", (sizes, shown) => {
+		const counts = sizes.split(" ").map(Number);
+		const some = counts.flatMap((count, age) => Array<Person>(count).fill({ ...people[0]!, age }));
+		const own = [0, 1, 2].map((site) => peopleRecords(some.filter((_, row) => row % 3 === site)));
+		const by = [{ column: "age", edges: [...counts.keys(), counts.length] }];
+		const isShown = shown.split(" ").map((text) => text !== "-");
+
+		for (const [program, keys] of [
+			[histogram, { by }],
+			[groupBy, { by, ...ofAges }],
+		] as const) {
+			const { result, outputs } = runProgram(program as typeof groupBy, keys, own);
+			const { groups, warnings = [] } = result as {
+				groups: { records: null }[];
+				warnings?: { code: string }[];
+			};
+			expect(groups.map(({ records }) => records ?? "-").join(" ")).toBe(shown);
+			expect(warnings.some(({ code }) => code === "mpc.closed_group")).toBe(
+				counts.some((count, at) => count >= 10 && !isShown[at]),
+			);
+			for (const [name, values] of Object.entries(outputs))
+				if (name !== "enough") expect(values.filter((value, at) => value && !isShown[at])).toEqual([]);
+		}
+	});
+
 	it("have means and deviations", () => {
 		const by = [{ column: "group", categories: ["a", "b", "c"] }];
 		expect(runProgram(groupBy, { by, ...ofAges }, sites).result).toEqual({

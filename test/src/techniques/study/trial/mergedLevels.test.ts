@@ -139,6 +139,23 @@ describe("a level that the pooled counts may merge", { tags: "slow" }, () => {
 		expect(await findingsOf({ analyses })).toContainEqual(found);
 	});
 
+	it.each([
+		["a term", [merging("route"), model("ward")]],
+		["ranges of a number", [merging("route"), model("cut(dose, c(0, 5, 9, 11))")]],
+		[
+			"subgroups",
+			[merging("route"), ...["dose > 9", "dose > 5 and dose <= 9"].map((where) => model("1", { where }))],
+		],
+		["a term beside a stated merge", [model("fct_collapse(route, c = c('c', 'rare'))"), model("ward")]],
+	])("is flagged if several groups of %s cover just its neighbor together", async (_, analyses) => {
+		const ward = whole.route!.map((level, row) => `${level === "c" ? "upper" : "lower"} ${row % 2}`);
+		const table = { ...whole, ward };
+		const { findings } = await tryOn(table, jobOf(schemaOf(table), { analyses }));
+		expect(findings).toEqual([
+			expect.stringMatching(/Levels of `route` may be merged .* only 5 of your records/),
+		]);
+	});
+
 	it("passes beside ranges that do not cover its neighbor", async () => {
 		const analyses = [merging("route + I(dose > 2)"), model("1", { where: "dose > 9" })];
 		expect(await findingsOf({ analyses })).toEqual([]);
