@@ -4,7 +4,7 @@
  * coefficient is the logarithm of the hazard that accumulates over it. README.md derives the score.
  */
 import { exp, log } from "#src/statistics/elementary.ts";
-import { addOuterProduct, sizeOf, transpose } from "#src/statistics/matrices.ts";
+import { addOuterProduct, dot, sizeOf, transpose } from "#src/statistics/matrices.ts";
 import type { FittedBaseline } from "../contract/fits.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import { type FollowUp, isEvent, timeOf } from "./baseline.ts";
@@ -127,6 +127,91 @@ function findExits(followUp: FollowUp, { times, hazards, cuts, tilts }: LifeTabl
 /** Gets a row's coordinates in an interval, and the factors of z or z zᵀ in each of its sums. */
 type Visit = (z: Float64Array, residual: number, information: number, variance: number, tilt: number) => void;
 
+/** Returns room for a row's values in each interval. They depend on its terms alone, and not on its time or outcome. */
+function createCourse(intervals: number, size: number) {
+	return {
+		coordinates: Array.from({ length: intervals }, () => new Float64Array(size)),
+		/** The squared norms of the coordinates. */
+		squares: new Float64Array(intervals),
+		hazards: new Float64Array(intervals),
+		survivals: new Float64Array(intervals),
+		weights: new Float64Array(intervals),
+		/** The part of the interval's information that is counted at an event, instead of over the time at risk. */
+		shares: new Float64Array(intervals),
+		/** The factors of z zᵀ in the information and the variance of a row that survives the interval. */
+		informations: new Float64Array(intervals),
+		variances: new Float64Array(intervals),
+	};
+}
+
+type Course = ReturnType<typeof createCourse>;
+
+/**
+ * Any share from 0 to 1 is unbiased. These count at an event the information that the row would still be expected to give,
+ * so its total hardly depends on when it leaves. Otherwise an unlikely early event would use up the row's bound.
+ */
+function chooseShares({ squares, hazards, survivals, weights, shares }: Course): void {
+	let later = 0;
+	for (let interval = shares.length - 1; interval >= 0; interval--) {
+		const scale = weights[interval]! * squares[interval]!;
+		shares[interval] = Math.min(1, hazards[interval]! + later / scale);
+		later = survivals[interval]! * (scale * hazards[interval]! + later);
+	}
+}
+
+/** Returns the largest norm that any time and outcome could give a row's score. */
+function findLargestScore({ coordinates, survivals, weights }: Course, survivorScore: Float64Array): number {
+	let largest = 0;
+	survivorScore.fill(0);
+	for (let interval = 0; interval < coordinates.length; interval++) {
+		const z = coordinates[interval]!;
+		const weight = weights[interval]!;
+		let eventSquare = 0;
+		let survivorSquare = 0;
+		for (let i = 0; i < z.length; i++) {
+			const withEvent = survivorScore[i]! + weight * survivals[interval]! * z[i]!;
+			const without = withEvent - weight * z[i]!;
+			survivorScore[i] = without;
+			eventSquare += withEvent * withEvent;
+			survivorSquare += without * without;
+		}
+		largest = Math.max(largest, eventSquare, survivorSquare);
+	}
+	return Math.sqrt(largest);
+}
+
+/** Returns the largest Frobenius norm that any time and outcome could give a row's information or variance. */
+function findLargestMatrix(course: Course): number {
+	const { coordinates, squares, hazards, survivals, weights, shares, informations, variances } = course;
+	let largest = 0;
+	let information = 0;
+	let variance = 0;
+	for (let interval = 0; interval < coordinates.length; interval++) {
+		// Adding a z zᵀ to a matrix M adds a (2 zᵀ M z + a ‖z‖⁴) to its squared norm, so censoring only lowers that.
+		let crossInformation = 0;
+		let crossVariance = 0;
+		for (let earlier = 0; earlier < interval; earlier++) {
+			const overlap = dot(coordinates[earlier]!, coordinates[interval]!);
+			crossInformation += 2 * informations[earlier]! * overlap * overlap;
+			crossVariance += 2 * variances[earlier]! * overlap * overlap;
+		}
+		const fourth = squares[interval]! * squares[interval]!;
+		const weight = weights[interval]!;
+		const survival = survivals[interval]!;
+		const share = shares[interval]!;
+		const ofEvent = weight * survival * share;
+		const eventVariance = weight * survival * ofEvent;
+		largest = Math.max(largest, information + ofEvent * (crossInformation + ofEvent * fourth));
+		largest = Math.max(largest, variance + eventVariance * (crossVariance + eventVariance * fourth));
+
+		informations[interval] = weight * (hazards[interval]! - share * (1 - survival));
+		variances[interval] = weight * weight * (1 - survival) * (1 - share * survival);
+		information += informations[interval]! * (crossInformation + informations[interval]! * fourth);
+		variance += variances[interval]! * (crossVariance + variances[interval]! * fourth);
+	}
+	return Math.sqrt(Math.max(largest, information, variance));
+}
+
 function differentiate(followUp: FollowUp, table: LifeTable, frame: Frame, basis: Float64Array): Derivatives {
 	const size = sizeOf(basis);
 	const intervals = table.cuts.length - 1;
@@ -134,68 +219,28 @@ function differentiate(followUp: FollowUp, table: LifeTable, frame: Frame, basis
 	const ofIntervals = transpose(basis);
 	const exits = findExits(followUp, table, frame);
 	const heaviest = maxWeight(followUp);
-	/** The current row's coordinates, hazard, chance of surviving and weight in each interval. */
-	const coordinates = Array.from({ length: intervals }, () => new Float64Array(size));
-	const hazards = new Float64Array(intervals);
-	const survivals = new Float64Array(intervals);
-	const weights = new Float64Array(intervals);
-	/** The part of an interval's information that is counted at events, instead of over the time at risk. */
-	const shares = new Float64Array(intervals);
+	const course = createCourse(intervals, size);
+	const { coordinates, squares, hazards, survivals, weights, shares } = course;
 	const survivorScore = new Float64Array(size);
 
-	/**
-	 * Returns a function that fills the arrays above for a row. That function returns the largest sizes that any time
-	 * and outcome could give the row, so they depend on its terms alone.
-	 */
+	/** Returns a function that fills the course for a row, and returns the largest sizes that the row could have. */
 	const planner = (beta: Float64Array) => {
 		const baseline = beta.slice(0, intervals).map((value) => exp(value - beta[0]!));
 		return (row: number, limit: number): Sizes => {
 			const risk = exp(predictor(frame, row, beta, intervals) + frame.offset[row]! + beta[0]!);
-			let later = 1;
-			for (let interval = intervals - 1; interval >= 0; interval--) {
-				hazards[interval] = clamp(risk * baseline[interval]!, MIN_HAZARD, MAX_HAZARD);
-				survivals[interval] = exp(-hazards[interval]!);
-				// Any share from 0 to 1 is unbiased. This one gives events and survivors about the same information.
-				shares[interval] = 1 - (later * (1 + survivals[interval]!)) / 2;
-				later *= survivals[interval]!;
-			}
-
 			let cumulative = 0;
-			let largestSquare = 0;
-			let largestTrace = 0;
-			let information = 0;
-			let variance = 0;
-			survivorScore.fill(0);
 			for (let interval = 0; interval < intervals; interval++) {
 				const z = coordinates[interval]!;
-				const survival = survivals[interval]!;
+				for (let i = 0; i < size; i++) z[i] = ofRows[row * size + i]! + ofIntervals[interval * size + i]!;
+				squares[interval] = dot(z, z);
+				hazards[interval] = clamp(risk * baseline[interval]!, MIN_HAZARD, MAX_HAZARD);
+				survivals[interval] = exp(-hazards[interval]!);
 				cumulative += hazards[interval]!;
 				const excess = (cumulative / limit) ** 2;
-				const weight = 2 / (1 + survival) / (1 + excess * excess);
-				let square = 0;
-				let eventSquare = 0;
-				let survivorSquare = 0;
-				for (let i = 0; i < size; i++) {
-					const value = ofRows[row * size + i]! + ofIntervals[interval * size + i]!;
-					const withEvent = survivorScore[i]! + weight * survival * value;
-					const without = withEvent - weight * value;
-					z[i] = value;
-					survivorScore[i] = without;
-					square += value * value;
-					eventSquare += withEvent * withEvent;
-					survivorSquare += without * without;
-				}
-				largestSquare = Math.max(largestSquare, eventSquare, survivorSquare);
-
-				const share = shares[interval]!;
-				const ofEvent = weight * square * share * survival;
-				largestTrace = Math.max(largestTrace, information + ofEvent, variance + weight * survival * ofEvent);
-				information += weight * square * (hazards[interval]! - share * (1 - survival));
-				variance += weight * weight * square * (1 - survival) * (1 - share * survival);
-
-				weights[interval] = weight;
+				weights[interval] = 2 / (1 + survivals[interval]!) / (1 + excess * excess);
 			}
-			return { score: Math.sqrt(largestSquare), information: Math.max(largestTrace, information, variance) };
+			chooseShares(course);
+			return { score: findLargestScore(course, survivorScore), information: findLargestMatrix(course) };
 		};
 	};
 

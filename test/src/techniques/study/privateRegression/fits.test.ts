@@ -121,13 +121,14 @@ it("covers the true coefficients at 2,000 records and epsilon 2", { tags: "slow"
 	).toBeLessThan(0.25);
 });
 
-it.each(["cox, bathtub hazard, strong effects", "gaussian, log-normal errors"])(
+it.each(["cox, strong effects", "cox, bathtub hazard, strong effects", "gaussian, log-normal errors"])(
 	"covers with 40 percent of the budget: %s",
 	{ tags: "slow" },
 	(name) => {
 		const scenario = { units: 2000, epsilon: 2, budgetShare: 0.4, trials: 12 } as const;
 		const { given, coverage } = regressionCoverage(modelOf(name), scenario);
-		expect(Math.min(given, coverage)).toBeGreaterThan(0.85);
+		expect(given, "the share of intervals that are given").toBeGreaterThan(0.85);
+		expect(coverage, "the coverage of those intervals").toBeGreaterThan(0.85);
 	},
 );
 
