@@ -43,7 +43,27 @@ function runRevealing({ study, description, outcome }: Recorded): Outcome {
 
 const hasPooledMetrics = ({ outcome }: Recorded) => outcome.answer.analyses.some(isRemeasured);
 
-it.each(recording.studies.filter((one) => !hasPooledMetrics(one)))(
+/** A private Cox model is now more precise than the recorded one. These are the current states of its studies. */
+const PRIVATE_COX_STATES: Readonly<Record<string, string>> = {
+	"every private kind": "df9f8d6907c78bed4971b6e2c1b10c567dd214a77a083eab7c2580a53e569c97",
+	"private warnings": "676871043bb61dcc5b43d929711bc2282c05d852b82ca645f6d3e7087ba8d21c",
+};
+const hasNewState = ({ study }: Recorded) => study.name in PRIVATE_COX_STATES;
+
+it.each(recording.studies.filter(hasNewState))(
+	"has the recorded results, apart from a private Cox model's: $study.name",
+	({ study, description, outcome }) => {
+		rewordCurrentTable();
+		const { answer, ...hashes } = runCase(study, description);
+		const { answer: recordedAnswer, ...recordedHashes } = outcome;
+		const omitCox = ({ analyses }: StudyAnswer) => analyses.filter(({ kind }) => kind !== "cox");
+
+		expect(omitCox(answer)).toEqual(omitCox(recordedAnswer));
+		expect(hashes).toEqual({ ...recordedHashes, stateHash: PRIVATE_COX_STATES[study.name] });
+	},
+);
+
+it.each(recording.studies.filter((one) => !hasPooledMetrics(one) && !hasNewState(one)))(
 	"ends in the recorded state: $study.name",
 	(recorded) => {
 		// An equal state therefore does not depend on the sentences.
