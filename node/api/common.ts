@@ -71,3 +71,8 @@ export const nodeEvent = z.object({
 	job: z.string().optional(),
 	data: jsonObject,
 });
+
+export const acceptChoice = z
+	.boolean()
+	.optional()
+	.describe("Use the records even if rows look like totals or notes, or many values do not fit the schema");

@@ -294,7 +294,7 @@ export class Datasets implements DataService {
 		context: CallContext | undefined,
 	): Promise<DatasetDetail> {
 		const { name } = params;
-		if (summary !== undefined && params.accept !== true) requireLikely(read.dataset.description, summary);
+		if (summary !== undefined) requireLikely(read.dataset.description, summary, params.accept);
 		const added = await this.#embeddings.adding(name, async () =>
 			this.#register({ ...read, dataset: await this.#embedDataset(read.dataset) }, params, context),
 		);
@@ -445,11 +445,19 @@ export class Datasets implements DataService {
 			const entry = dataAdded(added, { actor: actorOf(context?.caller) });
 			await Promise.all([this.#audit.append(entry), this.#collection.put(added.name, added)]);
 			// Before any job can find the dataset, so that its first use already has a purpose.
-			if (params.statement)
-				await updateStatement(this.#audit, added.name, params.statement, actorOf(context?.caller));
+			await this.state(added.name, params, context);
 			if (this.#known.has(added.name)) this.streams.forgetTrials();
 			this.#known.set(added.name, added);
 		});
+	}
+
+	/** Logs the fields of the record of processing that came with a file. */
+	async state(
+		name: string,
+		{ statement }: Pick<NewDataset, "statement">,
+		context?: CallContext,
+	): Promise<void> {
+		if (statement) await updateStatement(this.#audit, name, statement, actorOf(context?.caller));
 	}
 
 	/** @param keep stores the dataset, before the next one is compared with it */

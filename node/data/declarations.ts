@@ -20,6 +20,7 @@ import { countedByNode } from "../trainers/appRecords.ts";
 import type { BudgetOverride } from "./accounts/budgetChoice.ts";
 import { withoutRowChoice } from "./describing/personChoice.ts";
 import type { UnreadDataset } from "./firstReading.ts";
+import type { Acceptance } from "./report.ts";
 import { requireCompleteSources } from "./schemaHistory.ts";
 import { isAddress } from "./sources/address.ts";
 
@@ -42,8 +43,7 @@ export interface NewDataset extends BudgetOverride, StatedFormats {
 	readonly records?: number | undefined;
 	/** The dataset is de-identified under HIPAA Safe Harbor. Jobs that need more than that report it. */
 	readonly safeHarbor?: boolean | undefined;
-	/** Register the dataset even if its values look inconsistent with the schema. */
-	readonly accept?: boolean | undefined;
+	readonly accept?: Acceptance;
 	/** Fields of the dataset's record of processing. */
 	readonly statement?: Statement | undefined;
 	/** Where the fields come from, if the node made the schema. */

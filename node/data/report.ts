@@ -1,38 +1,61 @@
-/** The operator's report on records that have just been read, for a new dataset and for a delivery alike. */
+/** The checks and the operator's report on records that have just been read, for any command. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { manyCells } from "../../src/data/survey/manyCells.ts";
-import { nonRecordWarning } from "../../src/data/survey/nonRecords.ts";
-import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
+import { describeNonRecords } from "../../src/data/survey/nonRecords.ts";
+import {
+	type DataSummary,
+	doubtful,
+	RecordSurvey,
+	type RowWarning,
+} from "../../src/data/survey/recordSurvey.ts";
 import type { Summary } from "../api/data/summary.ts";
+import { legacyRawCodeOf } from "./files/legacyRawCode.ts";
 
-/** @throws AlthingError `data.unlikely_values` if a named column's values are inconsistent with the schema */
-export function requireLikely(description: DatasetSchema, summary: DataSummary): void {
-	if ("count" in description.features) return;
-	const doubts = doubtful(summary);
-	if (doubts.length > 0) throw refuseUnlikely(doubts, "To register the dataset anyway, pass --accept.");
+/** What the user has confirmed: everything, or only the values, as a command does that makes or matches the schema itself. */
+export type Acceptance = boolean | "values" | undefined;
+
+/** Returns a survey for chunks that have `raw` codes. */
+export function createRecordSurvey(description: DatasetSchema): RecordSurvey {
+	return new RecordSurvey(description, legacyRawCodeOf({ decimal: "." }));
 }
 
-/** @param howToAccept the sentence that says how the caller's command keeps the records anyway */
-export function refuseUnlikely(doubts: readonly string[], howToAccept: string): AlthingError {
-	return new AlthingError(
+/** @throws AlthingError `data.not_records` if rows look like totals, notes or units */
+export function requireOnlyRecords({ nonRecords = [] }: Pick<DataSummary, "nonRecords">): void {
+	if (nonRecords.length === 0) return;
+	throw new AlthingError(
+		"data.not_records",
+		`${nonRecords.map(describeNonRecords).join(". ")}. Remove these rows from the file. If they are real records, pass --accept.`,
+	);
+}
+
+/** @throws AlthingError `data.not_records`, or `data.unlikely_values` if a named column's values do not fit the schema */
+export function requireLikely(description: DatasetSchema, summary: DataSummary, accept: Acceptance): void {
+	if (accept !== true) requireOnlyRecords(summary);
+	const doubts = accept || "count" in description.features ? [] : doubtful(summary);
+	if (doubts.length === 0) return;
+	throw new AlthingError(
 		"data.unlikely_values",
-		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. ${howToAccept}`,
+		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. To register the records anyway, pass --accept.`,
 		{ doubts },
 	);
 }
 
+export function warnOfNonRecords({ nonRecords = [] }: Pick<DataSummary, "nonRecords">): RowWarning[] {
+	return nonRecords.map((one) => ({
+		kind: one.kind,
+		message: `${describeNonRecords(one)}. They are read as records.`,
+	}));
+}
+
 /** Returns the exact counts and the warnings. */
 export function reportOf(found: DataSummary): { summary: Summary; warnings: string[] } {
-	const { rows, columns, persons, unseenClasses, nonRecords = [], repetitions = [] } = found;
+	const { rows, columns, persons, unseenClasses, repetitions = [] } = found;
 	const { fileWarnings = [], warnings = [] } = found;
 	const doubts = doubtful(found).map(
 		(doubt) => `${doubt}, so nothing can be learned from it. Check the column's unit and the schema.`,
 	);
-	const rowWarnings = [
-		...nonRecords.map((one) => ({ kind: one.kind, message: nonRecordWarning(one) })),
-		...repetitions,
-	];
+	const rowWarnings = [...warnOfNonRecords(found), ...repetitions];
 	return {
 		summary: {
 			rows,

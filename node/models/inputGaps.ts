@@ -1,12 +1,13 @@
 /** Counts the cells for which a prediction has no value that the model knows. */
 
+import { createGapCounter } from "../../src/analysis/validation/columnGaps.ts";
 import { strictColumn } from "../../src/data/derivation/inputSchemas.ts";
 import { featureComputation } from "../../src/data/derivation/modelInputs.ts";
 import { bucketOfUnlisted } from "../../src/data/features/buckets.ts";
 import { listOpenCategories } from "../../src/data/features/codeNames.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
-import { Tally } from "../../src/data/survey/cellTally.ts";
+import { FarValues } from "../../src/data/survey/farValues.ts";
 import type { PredictedRow, Predictions } from "../api/jobs/models.ts";
 import { type Cell, codeReader } from "./cells.ts";
 import type { JobModel } from "./jobModel.ts";
@@ -14,41 +15,36 @@ import type { JobModel } from "./jobModel.ts";
 export type InputGaps = NonNullable<Predictions["inputGaps"]>;
 
 const KINDS = ["unknown", "unreadable", "missing"] as const;
-const UNBOUNDED = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY] as const;
 
 export class GapCounter {
-	readonly #columns;
+	readonly far: FarValues;
+	readonly #readers;
+	readonly #counter;
 
 	constructor(schema: DatasetSchema) {
-		this.#columns = featureComputation(schema).inputs.map((column) => ({
-			name: column.name,
-			read: codeReader(strictColumn(column)),
-			// A category without a list takes any code.
-			tally: new Tally(column.kind === "category" && column.values.length > 0 ? undefined : UNBOUNDED),
-		}));
+		const { inputs } = featureComputation(schema);
+		this.#readers = inputs.map((column) => ({ name: column.name, read: codeReader(strictColumn(column)) }));
+		this.#counter = createGapCounter(schema);
+		this.far = new FarValues(inputs);
 	}
 
 	/** @param rows that `inputCodesOf` accepts */
 	add(rows: readonly PredictedRow[]): this {
-		const codes = new Float64Array(rows.length);
-		for (const [place, { name, read, tally }] of this.#columns.entries()) {
-			for (const [i, row] of rows.entries())
-				codes[i] = read(pickCell(row, place, name)) ?? Number.POSITIVE_INFINITY;
-			tally.add(codes, rows.length, 0);
-		}
+		const values = new Map(
+			this.#readers.map(({ name, read }, place) => [
+				name,
+				Float64Array.from(rows, (row) => read(pickCell(row, place, name)) ?? Number.POSITIVE_INFINITY),
+			]),
+		);
+		const all = Uint32Array.from(rows.keys());
+		this.#counter.add(values, all);
+		this.far.add(values, all);
 		return this;
 	}
 
 	/** The columns that have a gap, or undefined if none has. */
 	get gaps(): InputGaps | undefined {
-		const found = this.#columns
-			.map(({ name, tally: { outside, unreadable, missing } }) => ({
-				column: name,
-				unknown: outside.count,
-				unreadable: unreadable.count,
-				missing: missing.count,
-			}))
-			.filter((counts) => KINDS.some((kind) => counts[kind] > 0));
+		const found = this.#counter.list();
 		return found.length === 0 ? undefined : found;
 	}
 }

@@ -63,6 +63,8 @@ export interface TrainOptions extends CommonOptions, StatedFormats {
 	/** The columns of `--text` and `--image`, with their encoders. */
 	readonly embedded?: readonly EmbeddedColumn[] | undefined;
 	readonly sheet?: string | undefined;
+	/** Keep rows that look like totals or notes. */
+	readonly accept?: boolean | undefined;
 	/** The line that holds the column names, counted from 1. */
 	readonly headerLine?: number | undefined;
 }

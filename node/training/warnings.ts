@@ -11,14 +11,12 @@ export function rowWarnings({ summary }: DatasetDetail): string[] {
 }
 
 /**
- * Warns of totals and repeated records before the training is paid for, because they weaken its guarantee. An operator
+ * Warns of repeated records before the training is paid for, because they weaken its guarantee. An operator
  * who is asked must agree to go on. Odd files of a folder are named too.
  * @throws AlthingError `train.cancelled`
  */
 export async function confirmRows(run: Pick<Run, "show">, { summary }: DatasetDetail): Promise<void> {
-	const doubts = (summary?.rowWarnings ?? []).filter(
-		({ kind }) => kind === "totals" || kind === "repeatedRecords",
-	);
+	const doubts = (summary?.rowWarnings ?? []).filter(({ kind }) => kind === "repeatedRecords");
 	const warnings = [...(summary?.fileWarnings ?? []), ...doubts.map((one) => one.message)];
 	await confirmWarnings(run, warnings, doubts.length > 0);
 }

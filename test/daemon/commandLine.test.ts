@@ -178,7 +178,7 @@ describe("the command line", () => {
 		const { classes } = await json(node, "model", "predict", job, file);
 		const right = truth.filter((label, index) => label === classes[index]).length;
 		expect(right / truth.length).toBeGreaterThan(0.5);
-		await writeFile(file, "1,2,3\n");
+		await writeFile(file, "3,2,1\n");
 		const wrong = await althing(node, "model", "predict", job, file);
 		expect(wrong.code).not.toBe(0);
 		expect(wrong.stderr).toContain("64");

@@ -59,12 +59,15 @@ async function openRecords(
 	{ audit, datasets }: ExternalValidationParts,
 ): Promise<ModelOnRecords> {
 	const { path, dataset: name, sheet, coefficients, scoreColumn, outcome, scoreType, ...rest } = request;
-	const { by, where, horizons, thresholds, weights, ...stated } = rest;
+	const { by, where, horizons, thresholds, weights, accept, ...stated } = rest;
 	if (path !== undefined && name === undefined) {
-		const file = { path, sheet, stated, settings: datasets.settings };
+		const file = { path, sheet, stated, accept, settings: datasets.settings };
 		return { file, model: { external: buildSourceKeys(request, { label: { kind: "none" } }) } };
 	}
-	if (name === undefined || [path, sheet, ...Object.values(stated)].some((value) => value !== undefined))
+	if (
+		name === undefined ||
+		[path, sheet, accept, ...Object.values(stated)].some((value) => value !== undefined)
+	)
 		throw new AlthingError(
 			"rpc.invalid_params",
 			"Give either `path`, with its sheet and formats, or `dataset`.",

@@ -161,7 +161,7 @@ function requireConsistent(request: ValidationRequest): void {
 	if (path === undefined && Object.values(selectReading(request)).some((value) => value !== undefined))
 		throw new AlthingError(
 			"rpc.invalid_params",
-			"A mapping, a sheet and formats apply only to a file. A dataset is read as it was registered, so leave them out.",
+			"A mapping, a sheet, formats and `accept` apply only to a file. A dataset is read as it was registered, so leave them out.",
 		);
 	if (against !== undefined && againstColumn !== undefined)
 		throw new AlthingError("rpc.invalid_params", "Give either `against` or `againstColumn`, not both.");
@@ -238,7 +238,7 @@ async function describeFile(
 	warn: (warning: string) => void,
 ): Promise<ValidatedRecords> {
 	const { path } = request;
-	const { sheet, mapping: given, ...stated } = selectReading(request);
+	const { sheet, accept, mapping: given, ...stated } = selectReading(request);
 	const schema = data.description;
 	const isCleared = given !== undefined && Object.keys(given).length === 0;
 	const mapping = isCleared ? false : mappingFrom(given, registeredSchemaOf(schema));
@@ -248,5 +248,5 @@ async function describeFile(
 		{ path, stated, mapping },
 		warn,
 	);
-	return { file: { path, sheet, ...formats, settings: datasets.settings } };
+	return { file: { path, sheet, accept, ...formats, settings: datasets.settings } };
 }

@@ -37,7 +37,7 @@ export async function predictFile(
 	context: CallContext,
 	parts: PredictionParts,
 ): Promise<PredictedFile> {
-	const { job, analysis, file, horizons, threshold, sheet, mapping: given, ...stated } = request;
+	const { job, analysis, file, horizons, threshold, sheet, accept, mapping: given, ...stated } = request;
 	const { schema } = model;
 	const { path, folder } = temporary;
 	const warnings: PredictedFile["warnings"] = [];
@@ -51,10 +51,10 @@ export async function predictFile(
 	const task: RowsTask = {
 		file: { path, name: file.name, folder, maxRows: countMaxRows(schema, horizons) },
 		schema,
-		options: { sheet, ...formats, limits: parts.datasets.settings },
+		options: { sheet, accept, ...formats, limits: parts.datasets.settings },
 	};
 	const script = new URL("./rowsWorker.ts", import.meta.url);
-	const { calls, ...read } = await runInThread<RowsTask, ReadRows>({ script }, task, context.signal);
+	const { calls, names, ...read } = await runInThread<RowsTask, ReadRows>({ script }, task, context.signal);
 	read.warnings.forEach(warnAs("model.file_reading"));
 
 	const counted = { ...read, schema, isFit: model.analysis !== undefined };
@@ -72,7 +72,8 @@ export async function predictFile(
 		for (const bytes of calls) yield deserialize(bytes);
 	}
 	const answers = predictInCalls(decodeCalls(), counted, predict, warnAs("model.predictions"));
-	const csv = (await Array.fromAsync(formatPredictionsCsv(answers))).join("");
+	const lines = formatPredictionsCsv(answers, { columns: names.columns, read: () => names.rows });
+	const csv = (await Array.fromAsync(lines)).join("");
 	return { model: model.id, rows: read.count, csv, warnings };
 }
 

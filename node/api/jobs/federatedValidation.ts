@@ -94,6 +94,7 @@ export const externalValidationRequest = z.strictObject({
 	weights: validationRequest.shape.weights,
 	sheet: validationRequest.shape.sheet,
 	...statedFormatsSchema.shape,
+	accept: validationRequest.shape.accept,
 });
 
 export type ExternalValidationRequest = z.infer<typeof externalValidationRequest>;

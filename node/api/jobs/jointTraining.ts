@@ -6,7 +6,7 @@ import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
 import { MAX_ROWS_PER_PERSON } from "#src/jobs/keys/personLimits.ts";
 import { MODEL_KINDS } from "#src/learning/modelKinds.ts";
 import type { CallContext } from "../call.ts";
-import { jsonObject, personChoice, shortName } from "../common.ts";
+import { acceptChoice, jsonObject, personChoice, shortName } from "../common.ts";
 import { deliveryRange, extended } from "../data/deliveries.ts";
 import { fileFit, fitChoiceKeys } from "./fileFit.ts";
 import { modelFormats } from "./modelFormats.ts";
@@ -84,6 +84,7 @@ export const proposeRequest = z.strictObject({
 			"The name of both jobs, and of the dataset if it is new here. By default, it is made from the label",
 		),
 	waitFor: z.union([z.string(), z.array(z.string())]).optional(),
+	accept: acceptChoice,
 });
 
 export const jointProgress = z.object({
@@ -126,6 +127,7 @@ export const nameFileRequest = z.strictObject({
 		.literal(false)
 		.optional()
 		.describe("If the job's schema names no person, protect single rows even if an identifier repeats"),
+	accept: acceptChoice,
 });
 
 /** The submitter's own file for a federated validation. */

@@ -8,7 +8,7 @@ import { imageColumn, textColumn } from "#src/data/features/embeddedColumns.ts";
 import { rowsPerPerson, sitesPerPerson } from "#src/jobs/keys/privacyUnit.ts";
 import { MODEL_KINDS } from "#src/learning/modelKinds.ts";
 import type { CallContext } from "../call.ts";
-import { count, jsonObject, personChoice, shortName } from "../common.ts";
+import { acceptChoice, count, jsonObject, personChoice, shortName } from "../common.ts";
 import { fileFormat } from "../data/fileFormat.ts";
 import type { DraftRequest, SchemaDraft } from "../data/schemaDraft.ts";
 import { type FileFit, fitChoiceKeys, type MatchRequest } from "./fileFit.ts";
@@ -122,6 +122,7 @@ const trainingFile = z.strictObject({
 	...statedFormatsSchema.shape,
 	/** Fields of the record of processing, which are logged before the first use of the records. */
 	statement: statementSchema.optional(),
+	accept: acceptChoice,
 });
 
 export const trainStartRequest = z

@@ -27,6 +27,7 @@ export const uploadValidationRequest = uploadRequest.extend(
 		weights: true,
 		against: true,
 		againstColumn: true,
+		accept: true,
 	}).shape,
 );
 
@@ -37,6 +38,7 @@ export const uploadPredictionRequest = uploadRequest.extend({
 		.lt(1)
 		.optional()
 		.describe("Adds a column that is 1 if the predicted probability is at least this, and otherwise 0"),
+	accept: validationRequest.shape.accept,
 });
 
 export const predictedFile = z.object({
@@ -44,7 +46,9 @@ export const predictedFile = z.object({
 	rows: count,
 	csv: z
 		.string()
-		.describe("A header, and one line for each row of the file, as `althing model predict --csv` prints"),
+		.describe(
+			"A header, and one line for each row of the file, with its number and its IDs, as `althing model predict --csv` prints",
+		),
 	warnings: z.array(z.object({ code: z.string(), message: z.string() })),
 	...modelWarnings.shape,
 });

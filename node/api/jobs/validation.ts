@@ -4,7 +4,7 @@ import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
 import { expressionKey, horizonsKey } from "#src/data/features/derivationKeys.ts";
 import { groupsSchema } from "#src/techniques/evaluation/groups.ts";
 import { columnName } from "#src/techniques/queries/spec.ts";
-import { count, jsonObject } from "../common.ts";
+import { acceptChoice, count, jsonObject } from "../common.ts";
 import { analysisChoice } from "./models.ts";
 import { OWN_MODEL } from "./ownModel.ts";
 import { comparison, performanceReport } from "./performance.ts";
@@ -67,6 +67,7 @@ export const validationRequest = z.strictObject({
 		.describe("As for `data.add`. Default: that of the model's dataset. An empty one means none"),
 	sheet: z.string().min(1).max(256).optional(),
 	...statedFormatsSchema.shape,
+	accept: acceptChoice,
 });
 
 export const validation = z.object({

@@ -16,7 +16,7 @@ import { waitOption } from "../common/waiting.ts";
 import type { DescribeOptions } from "../data/describeFile.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import { deliveryTable, registerExtending } from "../data/extending.ts";
-import { type FormatFlags, statedByFlags, withFormatOptions } from "../data/formatOptions.ts";
+import { ACCEPT_OPTION, type FormatFlags, statedByFlags, withFormatOptions } from "../data/formatOptions.ts";
 import { federationDatasetsText } from "../data/offerText.ts";
 import { withEmbeddingProgress, withPassProgress } from "../data/passProgress.ts";
 import { publishAdded, registerPublishing } from "../data/publishing.ts";
@@ -99,7 +99,7 @@ export function registerData(program: Command, bind: Bind): void {
 			)
 			.option("--reason <text>", "justification for --budget-of, recorded in the audit log")
 			.option("--publish", "publish the dataset's name and schema to the federation once it is registered")
-			.option("--accept", "register the data even if its values do not seem to match the schema"),
+			.option(...ACCEPT_OPTION),
 		async (session, [name = "", path = ""], options) => {
 			const { client, out } = session;
 			const { addToPublished, addWithoutOthers, publishedSchema } = await import(

@@ -10,7 +10,7 @@ import { jobIdOf, namedModels } from "../common/names.ts";
 import { requireNew } from "../common/outputFiles.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
-import { FORMAT_KEYS, withInputOptions } from "../data/formatOptions.ts";
+import { FILE_FLAG_KEYS, withInputOptions } from "../data/formatOptions.ts";
 import { withPassProgress } from "../data/passProgress.ts";
 import { chooseRequestedFormat, createFontOption, formatOf, writeReport } from "../jobs/reportFile.ts";
 import { resultText } from "../jobs/resultText.ts";
@@ -181,7 +181,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				);
 			if (isFile || options.allRecords) return await onAllRows(session, job, options, isFile);
 			requireNone(options, ["out", "weights"], "applies only to a file in --data, or with --all-records");
-			requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
+			requireNone(options, [...FILE_FLAG_KEYS, "mapping"], "applies only to a file in --data");
 
 			return here(session, job, options);
 		},
@@ -201,7 +201,7 @@ async function onAllRows(
 	isFile: boolean,
 ): Promise<Outcome> {
 	requireNone(options, FEDERATION_KEYS, "requires --federation");
-	if (!isFile) requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
+	if (!isFile) requireNone(options, [...FILE_FLAG_KEYS, "mapping"], "applies only to a file in --data");
 
 	const format = options.out === undefined ? undefined : formatOf(options.out, { hasFormatFlag: false });
 	const asked = format && chooseRequestedFormat(format, options);

@@ -36,7 +36,10 @@ export function registerVertical(program: Command, bind: Bind): void {
 			const warn = (warning: string) => out.note(`warning: ${warning}`);
 			const formatsOf = (schema: DatasetSchema) =>
 				predictionFormats(node, { job, schema }, file, flags, warn);
-			out.line(await scoreFile(detail, part, file, { sheet, formatsOf, warn }), JSON.stringify);
+			out.line(
+				await scoreFile(detail, part, file, { sheet, accept: flags.accept, formatsOf, warn }),
+				JSON.stringify,
+			);
 		},
 	);
 

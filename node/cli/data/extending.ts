@@ -8,7 +8,7 @@ import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { figure, table } from "../common/text.ts";
-import { type InputFlags, statedByFlags, withFormatOptions } from "./formatOptions.ts";
+import { ACCEPT_OPTION, type InputFlags, statedByFlags, withFormatOptions } from "./formatOptions.ts";
 import { borrowNodeRights } from "./nodePaths.ts";
 import { LONGEST_PASS_MS, withEmbeddingProgress, withPassProgress } from "./passProgress.ts";
 import type { MappedTable } from "./redcap.ts";
@@ -47,7 +47,7 @@ export function registerExtending(data: Command, bind: Bind): void {
 			.option("--no-mapping", "apply no mapping, because the files already match the schema")
 			.option("--stream", "from now on, stream the dataset instead of loading it into memory")
 			.option("--credentials <file>", "YAML file with S3 credentials (mode 0600), for another folder on S3")
-			.option("--accept", "add the data even if its values do not seem to match the schema"),
+			.option(...ACCEPT_OPTION),
 		async (session, [name = "", location], options) => {
 			const { client, out } = session;
 			const { capacity, disjoint, replace, reason, stream, sheet, accept } = options;

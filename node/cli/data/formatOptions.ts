@@ -12,6 +12,7 @@ export interface FormatFlags {
 	readonly missingValues?: readonly string[] | undefined;
 	readonly encoding?: string | undefined;
 	readonly layout?: readonly string[] | undefined;
+	readonly accept?: boolean | undefined;
 }
 
 /** The flags for a model's input file. `mapping` is a path, or false for `--no-mapping`. */
@@ -26,9 +27,11 @@ const FLAGS = {
 } as const;
 
 /** The keys of the flags that can apply to one column. */
-export const CELL_FORMAT_KEYS = Object.keys(FLAGS) as readonly (keyof typeof FLAGS)[];
-/** The keys of all {@link FormatFlags}. */
+const CELL_FORMAT_KEYS = Object.keys(FLAGS) as readonly (keyof typeof FLAGS)[];
+/** The keys of the flags that state formats. */
 export const FORMAT_KEYS = [...CELL_FORMAT_KEYS, "encoding", "layout"] as const;
+/** The keys of the flags that only a command with a file takes. */
+export const FILE_FLAG_KEYS = [...FORMAT_KEYS, "sheet", "accept"] as const;
 
 /** Returns the flag that sets an option, such as `--date-format` for `dateFormat`. */
 export function spellFlag(key: string): string {
@@ -62,7 +65,12 @@ export function layoutOption(): Option {
 	]);
 }
 
-/** Adds the options for {@link FormatFlags} and `--sheet`. */
+export const ACCEPT_OPTION = [
+	"--accept",
+	"use the records even if rows look like totals or notes, or many values do not fit the schema",
+] as const;
+
+/** Adds the options for {@link FormatFlags} but `--accept`, and `--sheet`. */
 export function withFormatOptions(command: Command): Command {
 	return command
 		.addOption(formatOption("decimal"))
@@ -76,6 +84,7 @@ export function withFormatOptions(command: Command): Command {
 /** Adds the options for {@link InputFlags} and `--sheet`. */
 export function withInputOptions(command: Command): Command {
 	return withFormatOptions(command)
+		.option(...ACCEPT_OPTION)
 		.option(
 			"--mapping <file>",
 			"file that maps your columns to the schema (default: the mapping of the job's dataset)",

@@ -3,7 +3,7 @@ import { AlthingError } from "#crypto/error.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Outcome, Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
-import { FORMAT_KEYS, statedByFlags } from "../data/formatOptions.ts";
+import { FILE_FLAG_KEYS, statedByFlags } from "../data/formatOptions.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
 import {
 	type EvaluateOptions,
@@ -34,12 +34,12 @@ export async function evaluateExternal(session: Session, options: EvaluateOption
 	const isFile = await namesFile(session, data);
 	if (options.federation) return await inStudy(session, undefined, options, isFile);
 	requireNone(options, FEDERATION_KEYS, "requires --federation");
-	if (!isFile) requireNone(options, [...FORMAT_KEYS, "sheet"], "applies only to a file in --data");
+	if (!isFile) requireNone(options, FILE_FLAG_KEYS, "applies only to a file in --data");
 
 	const { out } = session;
 	const client = await session.client();
 	const records = isFile
-		? { path: resolve(data), sheet: options.sheet, ...(await statedByFlags(options)) }
+		? { path: resolve(data), sheet: options.sheet, accept: options.accept, ...(await statedByFlags(options)) }
 		: { dataset: data };
 	const by = await parseGroups(options.by, async () => (isFile ? undefined : registeredSchema(client, data)));
 	const request = {

@@ -10,7 +10,7 @@ import { formatCommand } from "../common/commandLine.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Outcome, Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
-import { FORMAT_KEYS } from "../data/formatOptions.ts";
+import { FILE_FLAG_KEYS } from "../data/formatOptions.ts";
 import { offerMapping } from "../data/offeringMapping.ts";
 import { READING } from "../data/passProgress.ts";
 import { fetchJobSchema, registeredSchema } from "../data/registeredSchema.ts";
@@ -34,7 +34,7 @@ const NEEDS_STUDY = ["evaluation.not_for_fits", "evaluation.not_released", "job.
 const USE_EPSILON =
 	"For noisy metrics, which are charged to the privacy budget, replace --exact with --epsilon 2.";
 
-const FILE_KEYS = [...FORMAT_KEYS, "sheet", "mapping", "acceptMapping", "answer"] as const;
+const FILE_KEYS = [...FILE_FLAG_KEYS, "mapping", "acceptMapping", "answer"] as const;
 
 /**
  * Runs the one-round evaluation for `--epsilon` with `--delta`, unless an option such as `--full-validation` needs a
@@ -169,7 +169,14 @@ async function proposeOnFile(
 	const { out } = session;
 	const node = await session.client();
 	const file = await describeFile(options.data!, options, () => modelSchema(node, request.job), out);
-	const offer = { node, out, request: { ...file, model: request.job }, name: "evaluation", flags: options };
+	const { accept: _, ...matched } = file;
+	const offer = {
+		node,
+		out,
+		request: { ...matched, model: request.job },
+		name: "evaluation",
+		flags: options,
+	};
 	const { id, dataset } = await offerMapping(offer, async (choices) => {
 		const job = await node.call(
 			"model.proposeValidation",

@@ -38,7 +38,8 @@ export async function rowsOfImages(
 	const files =
 		listing?.images.map(({ name }) => name) ?? ((await isImageFile(path)) ? [basename(path)] : undefined);
 	const blocks = () => [files!.map((file) => ({ [column.name]: file }))];
-	return files && { count: files.length, blocks, outsideCohort: undefined, files };
+	const names = { columns: ["file"], read: () => files!.map((file) => [file]) };
+	return files && { count: files.length, blocks, names, outsideCohort: undefined, files };
 }
 
 /**

@@ -18,7 +18,11 @@ import {
 	splitIntoCalls,
 	warnAboutGaps,
 } from "../../models/predictionFiles/predictionCalls.ts";
-import { addDecisions, formatPredictionsCsv } from "../../models/predictionFiles/predictionTable.ts";
+import {
+	addDecisions,
+	formatPredictionsCsv,
+	pairWithNames,
+} from "../../models/predictionFiles/predictionTable.ts";
 import type { CheckedRows } from "../../models/predictionFiles/rowsFile.ts";
 import { codesOf, inputCodesOf } from "../../models/rows.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -73,14 +77,19 @@ export function printPredictions(
 		// The rows are scored with the model that the warnings describe. Of a personalized one, only the latest exists.
 		const model = choice.personal && fitsOneCall(opened) ? job : opened.modelId;
 		const predict = async (rows: PredictedRow[]) => {
-			const params = { job: model, rows, ...choice, ...(opened.isFit && { allowMissing: true }) };
+			const params = {
+				job: model,
+				rows,
+				...choice,
+				...(opened.isFit && { allowMissing: true }),
+			};
 			return addDecisions(await node.call("model.predict", params), threshold);
 		};
 		const answers = predictInCalls(splitIntoCalls(sent, opened.schema), opened, predict, createWarner(out));
 
 		if (out.json) return printJson(answers, opened, out);
 		if (!csv) return printTable(answers, opened, out);
-		for await (const text of formatPredictionsCsv(answers, opened.files, printable)) await out.write(text);
+		for await (const text of formatPredictionsCsv(answers, opened.names, printable)) await out.write(text);
 	});
 }
 
@@ -145,7 +154,7 @@ async function withModelRows(
 	if (images !== undefined) return use({ ...images, modelId: shown.id, schema });
 
 	const formats = await predictionFormats(node, { job: shown.job, schema }, file, flags, warn);
-	await withRows(file, schema, { sheet, ...formats, warn }, (rows) => {
+	await withRows(file, schema, { sheet, accept: flags.accept, ...formats, warn }, (rows) => {
 		const warning = describeCohort({ ...rows, schema });
 		if (warning !== undefined) warn(printable(warning));
 		return use({ ...rows, modelId: shown.id, schema, isFit: shown.analysis !== undefined });
@@ -155,7 +164,7 @@ async function withModelRows(
 /** Prints one JSON document. `classes` comes after `outputs`, so the classes are buffered as indices. */
 async function printJson(
 	answers: AsyncIterable<Predictions>,
-	{ outsideCohort, inputGaps, files }: OpenedRows,
+	{ outsideCohort, inputGaps, files, names: rowNames }: OpenedRows,
 	out: Output,
 ): Promise<void> {
 	const classNumbers = new Map<string | number, number>();
@@ -180,6 +189,12 @@ async function printJson(
 		await out.write(
 			`${i === 0 ? '\n\t],\n\t"classes": [' : ","}\n${itemLines(Array.from(block, (number) => (names[number] === "" && unpredicted > 0 ? null : names[number])))}`,
 		);
+	let separator = '\n\t],\n\t"rows": [';
+	for await (const cells of rowNames.read()) {
+		const row = Object.fromEntries(rowNames.columns.map((column, at) => [column, cells[at]]));
+		await out.write(`${separator}\n${itemLines([row])}`);
+		separator = ",";
+	}
 	if (inputGaps !== undefined) await out.write(`\n\t],\n\t"inputGaps": [\n${itemLines(inputGaps)}`);
 	if (files !== undefined) await out.write(`\n\t],\n\t"files": [\n${itemLines(files)}`);
 	const counts = Object.entries({ outsideCohort, unpredicted: unpredicted || undefined }).map(
@@ -192,38 +207,39 @@ function itemLines(items: readonly unknown[]): string {
 	return items.map((item) => `\t\t${jsonText(item)}`).join(",\n");
 }
 
-/** Prints predictions as a table. Column widths are fixed before the first row. */
+/** Prints predictions as a table. Column widths are fixed by the first answer. */
 async function printTable(
 	answers: AsyncIterable<Predictions>,
-	{ count, files }: OpenedRows,
+	{ count, names: rowNames }: OpenedRows,
 	out: Output,
 ): Promise<void> {
-	const title = files ? "FILE" : "ROW";
-	const rowWidth = (files ?? [String(count)]).reduce(
-		(width, { length }) => Math.max(width, length),
-		title.length,
-	);
-	let row = 0;
-	for await (const { names = ["OUTPUTS"], outputs, classes } of answers) {
-		const headers = names.map(printable);
-		const classWidth = headers.reduce((width, { length }) => Math.max(width, length), "CLASS".length);
-		const line = (number: string, name: string | number | undefined, values: readonly string[]) =>
-			[
-				files ? printable(number).padEnd(rowWidth) : number.padStart(rowWidth),
-				...(name === undefined ? [] : [printable(String(name)).padEnd(classWidth)]),
-				...values.map((value, i) => value.padEnd(Math.max(NUMBER_WIDTH, headers[i]?.length ?? 0))),
-			]
+	const titles = rowNames.columns.map((name) => (["file", "row"].includes(name) ? name.toUpperCase() : name));
+	let widths: number[] | undefined;
+	for await (const [{ names = ["OUTPUTS"], outputs, classes }, rows] of pairWithNames(answers, rowNames)) {
+		const header = [...titles, ...(classes ? ["CLASS"] : []), ...names];
+		const lines = outputs.map((values, i) => [
+			...rows[i]!.map(String),
+			...(classes ? [values.length === 0 ? MISSING : String(classes[i])] : []),
+			...(values.length === 0 ? names.map(() => MISSING) : values.map((value) => figure(value, 7)!)),
+		]);
+		const isFirst = widths === undefined;
+		widths ??= [
+			...titles.map((title, at) =>
+				measureTexts([title, title === "ROW" ? count : "", ...rows.map((cells) => cells[at]!)]),
+			),
+			...(classes ? [measureTexts(["CLASS", ...names])] : []),
+			...names.map((name) => Math.max(NUMBER_WIDTH, measureTexts([name]))),
+		];
+		const formatLine = (cells: readonly string[]) =>
+			cells
+				.map((cell, at) => printable(cell)[titles[at] === "ROW" ? "padStart" : "padEnd"](widths![at] ?? 0))
 				.join("  ")
 				.trimEnd();
-		if (row === 0) await out.write(`${out.colors.bold(line(title, classes && "CLASS", headers))}\n`);
-		const lines = outputs.map((values, i) =>
-			line(
-				files?.[row + i] ?? String(row + i + 1),
-				classes && (values.length === 0 ? MISSING : classes[i]),
-				values.length === 0 ? headers.map(() => MISSING) : values.map((value) => figure(value, 7)!),
-			),
-		);
-		await out.write(`${lines.join("\n")}\n`);
-		row += outputs.length;
+		if (isFirst) await out.write(`${out.colors.bold(formatLine(header))}\n`);
+		await out.write(`${lines.map(formatLine).join("\n")}\n`);
 	}
+}
+
+function measureTexts(texts: readonly (string | number)[]): number {
+	return texts.reduce<number>((width, text) => Math.max(width, printable(String(text)).length), 0);
 }

@@ -24,7 +24,7 @@ export async function describeFile(
 	out: Pick<Output, "note">,
 ): Promise<Omit<ValidatedFile, keyof FitChoices | "stream" | "statement">> {
 	const stated = await statedByFlags(options);
-	const described = { path: resolve(file), sheet: options.sheet, ...stated };
+	const described = { path: resolve(file), sheet: options.sheet, accept: options.accept, ...stated };
 	if (options.mapping === undefined) return described;
 	if (options.mapping === false) return { ...described, mapping: {} };
 

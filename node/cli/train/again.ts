@@ -92,11 +92,14 @@ async function startAgain(
 	{ file, withRights }: { file: string | undefined; withRights: ReadWithRights | undefined },
 	flags: AgainFlags,
 ): Promise<TrainingProgress> {
-	const { sheet, stream } = flags;
+	const { sheet, stream, accept } = flags;
 	const waiting = waitForKey(flags);
 	const stated = await statedByFlags(flags);
 	if (file === undefined) {
-		if ((flags.mapping ?? flags.answer ?? sheet ?? stream) !== undefined || Object.keys(stated).length > 0)
+		if (
+			(flags.mapping ?? flags.answer ?? sheet ?? stream ?? accept) !== undefined ||
+			Object.keys(stated).length > 0
+		)
 			throw misuse("With --again, options that describe a file can be used only if you also pass the file.");
 		const progress = await client.call("train.start", { again, ...waiting }, READING);
 		for (const warning of progress.delivered?.warnings ?? []) out.note(`warning: ${printable(warning)}`);
@@ -113,7 +116,7 @@ async function startAgain(
 	const start = async (choices: FitChoices) => {
 		const request = {
 			again,
-			file: { ...given, stream, mapping: mapping && JSON.stringify(mapping) },
+			file: { ...given, stream, accept, mapping: mapping && JSON.stringify(mapping) },
 			...waiting,
 			...choices,
 		};

@@ -7,7 +7,7 @@ import { modelFormats } from "../../api/jobs/modelFormats.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../../training/derivationArguments.ts";
 import { headerLineOption, parseHorizons, parseInteger, repeated } from "../common/arguments.ts";
 import { withEmbeddingFlags } from "../data/embeddingFlags.ts";
-import { CELL_FORMAT_KEYS, withFormatOptions } from "../data/formatOptions.ts";
+import { ACCEPT_OPTION, FILE_FLAG_KEYS, withFormatOptions } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { waitForOption } from "../jobs/waitForOption.ts";
 import { ACCEPT_MAPPING_OPTION, ANSWER_OPTION, NO_PERSON_OPTION } from "./joint/fileFlags.ts";
@@ -15,8 +15,8 @@ import { ACCEPT_MAPPING_OPTION, ANSWER_OPTION, NO_PERSON_OPTION } from "./joint/
 /** The flags that describe a file or start a node. A registered dataset has its schema, and its node is running. */
 const OF_A_FILE = [
 	...["person", "description", "mapping", "bounds", "categories", "ignore"],
-	...CELL_FORMAT_KEYS,
-	...["sheet", "headerLine", "stream", "passphraseFile"],
+	...FILE_FLAG_KEYS,
+	...["headerLine", "stream", "passphraseFile"],
 	...GROUNDS,
 ];
 
@@ -186,6 +186,7 @@ function addSchemaOptions(command: Command): void {
 
 function addReadingOptions(command: Command): void {
 	withFormatOptions(command)
+		.option(...ACCEPT_OPTION)
 		.addOption(headerLineOption().conflicts("description"))
 		.option(
 			"--stream",

@@ -70,6 +70,7 @@ async function describeFile(
 		sheet,
 		headerLine,
 		stream,
+		accept: options.accept,
 		...overriding({}, options),
 	};
 }

@@ -62,7 +62,7 @@ export async function readDelivery(
 		first = await survey(kind);
 		requireSameColumns(dataset, first);
 		requireOneFormat(first.location.formats ?? []);
-		if (extension.accept !== true) requireLikely(description, first.summary);
+		requireLikely(description, first.summary, extension.accept);
 	} catch (error) {
 		if (inherited === undefined || !(error instanceof AlthingError) || !OF_MAPPING.test(error.code))
 			throw error;

@@ -6,6 +6,7 @@ import type { RecordSource, SourceTexts } from "#src/data/columns.ts";
 import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
 import { caseless } from "#src/data/features/text.ts";
 import { textHashes } from "#src/data/hashing/textHash.ts";
+import { isRecordKeyName } from "#src/data/identifierNames.ts";
 import { matchesNobody } from "#src/data/keys/fields.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import type { RowWarning } from "#src/data/survey/recordSurvey.ts";
@@ -60,6 +61,11 @@ function hintOf(name: string): "person" | "other" | "id" | undefined {
 /** Whether a column's name alone suggests that it identifies persons. */
 export function suggestsPerson(name: string): boolean {
 	return hintOf(name) === "person";
+}
+
+/** Whether a column's name suggests that it identifies persons or records. */
+export function suggestsId(name: string): boolean {
+	return suggestsPerson(name) || hintOf(name) === "id" || isRecordKeyName(name);
 }
 
 /** Whether a column's name is clear enough to make it the person without a question. */

@@ -11,6 +11,7 @@ import type { TextLayout } from "./textLayout.ts";
 import { type ScannedLayout, TextScan, type TextStructure } from "./textScan.ts";
 
 type EncodedText = PackedText & { readonly encoding: Encoding };
+type StoredText = Omit<EncodedText, "path"> & ScannedLayout;
 
 export interface Quoting {
 	/** The operator has declared the quotes ordinary characters. */
@@ -114,7 +115,7 @@ async function scan(text: EncodedText, layout: ScannedLayout): Promise<TextStruc
  */
 export async function linesOfRecords(
 	path: string,
-	format: Omit<PackedText, "path"> & ScannedLayout & { readonly encoding: Encoding },
+	format: StoredText,
 	records: readonly number[],
 ): Promise<number[]> {
 	const wanted = new Set(records);
@@ -128,4 +129,16 @@ export async function linesOfRecords(
 	}
 	structure.end();
 	return records.map((record) => lines.get(record) ?? record);
+}
+
+/** Returns the rows without any value that lie above a record, counted from 1 below the header. */
+export async function findEmptyRows(path: string, format: StoredText): Promise<Set<number>> {
+	const above = format.headerRow + (format.header === "none" ? 0 : 1);
+	const empty = new Set<number>();
+	const structure = new TextScan({ ...format, linesAreRows: true }, (record, line) => {
+		for (let row = record + empty.size; row < line - above; row++) empty.add(row);
+	});
+	for await (const chunk of inUtf8({ ...format, path }, format.encoding)) structure.add(chunk);
+	structure.end();
+	return empty;
 }

@@ -15,7 +15,7 @@ import { PersonSurvey } from "#src/data/persons/personSurvey.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { changed, isLegacySplit, personSplitter } from "#src/data/split/split.ts";
 import { manyCellsInFiles } from "#src/data/survey/manyCells.ts";
-import { nonRecordRefusal } from "#src/data/survey/nonRecords.ts";
+import { describeNonRecords } from "#src/data/survey/nonRecords.ts";
 import { type DataSummary, type RowWarning, withWarnings } from "#src/data/survey/recordSurvey.ts";
 import type { RepeatedKeys } from "#src/data/survey/repeatedKeys.ts";
 import { unusable } from "#src/data/survey/unusableRecords.ts";
@@ -134,7 +134,7 @@ async function surveyAt(
 			personSketch?.add(chunk, earlierRows);
 		});
 	const { records, keys, sketch, rawHeldOutRows } = totals;
-	const summary = await records.summary(source.columns, source.texts?.linesOf);
+	const summary = await records.summary(source.columns, source.texts);
 	if (location.kind === "folder" && summary.rows !== folderRows) throw changed(source.name);
 	requireRecords(source, location, summary, description);
 	const found = totals.split.finish();
@@ -250,7 +250,10 @@ function requireRecords(
 	// In that case, the columns are probably in a different order.
 	const order =
 		location.kind === "csv" && location.format?.header === "none" && headerlessWarning(location.format);
-	const others = (summary.nonRecords ?? []).map(nonRecordRefusal);
+	// Filling in their cells would turn these rows into records.
+	const others = (summary.nonRecords ?? []).map(
+		(found) => `${describeNonRecords(found)}: remove those first, and do not fill them in.`,
+	);
 	throw new AlthingError(
 		problem.code,
 		[problem.message, order || [], others].flat().join(" "),

@@ -15,7 +15,7 @@ import type { ScoredRecords } from "#src/analysis/validation/scoreRecords.ts";
 import type { Scorer } from "#src/analysis/validation/scorer.ts";
 import { openTrainedScorer } from "#src/analysis/validation/trainedScorer.ts";
 import { caseless } from "#src/data/features/text.ts";
-import { shortList } from "#src/data/shortList.ts";
+import { warnOfUnused } from "../modelFile.ts";
 import { refuseChange, type ScoredSource, scoreSource } from "./validationReading.ts";
 import type { ModelOnRecords, ValidationResult, ValidationTask } from "./validationTask.ts";
 
@@ -141,7 +141,5 @@ function pairModels(own: ScoredRecords, other: ScoredRecords, first: Scorer, sec
 function describeUnused(own: ScoredSource, other: ScoredSource | undefined, scoreColumn = ""): string[] {
 	const isRead = (name: string) =>
 		caseless(name) === caseless(scoreColumn) || other?.unused.includes(name) === false;
-	const names = own.unused.filter((name) => !isRead(name)).map((name) => `"${name}"`);
-	if (names.length === 0) return [];
-	return [`These columns are not in the model's schema, and were ignored: ${shortList(names)}.`];
+	return warnOfUnused(own.unused.filter((name) => !isRead(name)));
 }

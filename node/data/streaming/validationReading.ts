@@ -8,16 +8,20 @@ import { findSubgroups, type Subgroups } from "#src/analysis/validation/subgroup
 import { chunksUntil } from "#src/data/cancellation.ts";
 import type { RecordSource } from "#src/data/columns.ts";
 import { readableColumns } from "#src/data/derivation/compile.ts";
-import { strictSchema } from "#src/data/derivation/inputSchemas.ts";
 import { EmbeddedCells } from "#src/data/features/embeddedCells.ts";
 import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
+import { settleDoubts } from "#src/data/survey/farValues.ts";
+import type { UnregisteredFile } from "../checkedFile.ts";
+import { openPrepared, type Prepared, prepareFile } from "../modelFile.ts";
 import { closingAfter, openLocation } from "../sources/openLocation.ts";
 import { withScoreColumn } from "../sources/scoreColumn.ts";
 import { embedChunks } from "./embeddedChunks.ts";
 import { TrainingComparison, type TrainingOverlap } from "./trainingOverlap.ts";
-import { type Prepared, prepareFile } from "./validationFile.ts";
-import type { ModelOnRecords, UnregisteredFile, ValidationTask } from "./validationTask.ts";
+import type { ModelOnRecords, ValidationTask } from "./validationTask.ts";
+
+const NO_PERSON =
+	"The file lacks the schema's person column, so its rows are treated as independent. If a person has several rows, the intervals are too narrow.";
 
 export type Reading = ModelOnRecords &
 	Pick<ValidationTask, "by" | "where"> &
@@ -44,18 +48,17 @@ export async function scoreSource(
 	reading: Reading,
 	signal: AbortSignal,
 ): Promise<ScoredSource> {
-	const { set, by, training, wanted, scoreColumn } = reading;
+	const { set, file, by, training, wanted, scoreColumn } = reading;
 	const needed = new NeededColumns(scorer, reading.where);
 	const isByName = set === undefined && "columns" in needed.derivation.from.features;
 	const subgroups = by === undefined ? undefined : findSubgroups(by, needed.all, isByName);
 	const prepare = async (groups: Subgroups | undefined): Promise<Prepared> =>
 		set === undefined
-			? await prepareFile(reading.file, { scorer, needed, subgroups: groups, scoreColumn }, signal)
+			? await prepareFile(reading.file, { needed, subgroups: groups, scoreColumn }, signal)
 			: {
 					...set,
 					columns: readableColumns(set.description),
 					cohort: needed.cohort,
-					refusesOutcomes: false,
 					warnings: [],
 					unused: [],
 				};
@@ -71,11 +74,33 @@ export async function scoreSource(
 		);
 
 	const comparison = training && new TrainingComparison(prepared, training);
-	const scoring = { ...prepared, scorer, needed, subgroups, wanted, learnedBuckets: reading.learnedBuckets };
-	const scored = await readRecords(prepared, scoring, { file: reading.file, comparison }, signal);
+	const refusesOutcomes = file !== undefined && !scorer.hasIntervals;
+	const { learnedBuckets } = reading;
+	const scoring = { ...prepared, scorer, needed, subgroups, wanted, refusesOutcomes, learnedBuckets };
+	const scored = await readRecords(prepared, scoring, { file, comparison }, signal);
 	if (scores !== undefined && scores.length !== scored.total) throw refuseChange();
-	const { warnings, unused } = prepared;
-	return { scored, subgroups, overlap: await comparison?.finish(signal), warnings, unused, scores };
+
+	// A dataset had its checks when it was registered, and an external model has no ranges or lists but the file's own.
+	const doubts = file === undefined || "external" in reading.model ? [] : scored.doubts;
+	const warnings = [
+		...prepared.warnings,
+		...describeLacks(prepared, needed),
+		...settleDoubts(doubts, file?.accept),
+	];
+	return {
+		scored,
+		subgroups,
+		overlap: await comparison?.finish(signal),
+		warnings,
+		unused: prepared.unused,
+		scores,
+	};
+}
+
+function describeLacks({ description, cohort }: Prepared, needed: NeededColumns): string[] {
+	const lacksPerson = needed.derivation.from.person !== undefined && description.person === undefined;
+	const uncheckedCohort = `The model was trained on rows where ${needed.cohort?.text}. The file lacks the columns needed to check this condition, so its rows are not filtered.`;
+	return [...(lacksPerson ? [NO_PERSON] : []), ...(cohort === needed.cohort ? [] : [uncheckedCohort])];
 }
 
 export function refuseChange(): AlthingError {
@@ -98,11 +123,12 @@ async function readScoreColumn(prepared: Prepared, name: string, signal: AbortSi
 
 /** A dataset has stored embeddings, and those of a file are computed while it is read. */
 function readRecords(
-	{ location, description, settings }: Prepared,
+	prepared: Prepared,
 	scoring: Scoring,
 	{ file, comparison }: { file: UnregisteredFile | undefined; comparison: TrainingComparison | undefined },
 	signal: AbortSignal,
 ): Promise<ScoredRecords> {
+	const { location, description, settings } = prepared;
 	const embedded = embeddedColumnsOf(scoring.scorer.schema.features);
 	const raw = comparison !== undefined;
 	async function* readChunks(source: RecordSource) {
@@ -118,14 +144,12 @@ function readRecords(
 
 	// The column of the subgroups has codes of its own.
 	const cells = new EmbeddedCells(description);
-	const schema = strictSchema(
-		embedded.length > 0 ? restoreColumn(cells.schema, scoring.subgroups) : description,
-	);
+	const schema = embedded.length > 0 ? restoreColumn(cells.schema, scoring.subgroups) : description;
 	const folders = {
 		images: location.kind === "folder" ? file.path : dirname(file.path),
 		encoders: settings.encodersFolder ?? "",
 	};
-	return closingAfter(openLocation(location, schema, settings, { raw, signal }), (source) => {
+	return closingAfter(openPrepared(prepared, schema, { raw, signal }), (source) => {
 		const chunks = readChunks(source);
 		return scoreRecords(embedChunks(chunks, { embedded, columns: scoring.columns, cells, folders }), scoring);
 	});

@@ -4,27 +4,12 @@ import type { ColumnGaps } from "#src/analysis/validation/columnGaps.ts";
 import type { MeasuredRecords, Weights } from "#src/analysis/validation/measureRecords.ts";
 import type { Exclusions, Scoring } from "#src/analysis/validation/scoreRecords.ts";
 import type { PredictionTask } from "#src/analysis/validation/scorer.ts";
-import type { StatedFormats } from "#src/data/features/columnFormat.ts";
-import type { Mapping } from "#src/data/mapping/keys.ts";
 import type { PortableModel } from "#src/techniques/evaluation/predictor.ts";
 import type { Dimension } from "#src/techniques/queries/spec.ts";
 import type { StudyFit } from "#src/techniques/study/models/fitModel.ts";
 import type { SourceSpec } from "#src/techniques/study/performance/sources/keys.ts";
-import type { DurationReading } from "../sources/durationUnits.ts";
-import type { StreamSettings } from "../sources/location.ts";
+import type { UnregisteredFile } from "../checkedFile.ts";
 import type { OpenedRecords, TrainingOverlap, TrainingSketches } from "./trainingOverlap.ts";
-
-export interface UnregisteredFile {
-	readonly path: string;
-	readonly sheet?: string | undefined;
-	readonly stated?: StatedFormats | undefined;
-	readonly mapping?: Mapping | undefined;
-	/** Set if the file is that of the model's dataset. */
-	readonly isRegistered?: boolean | undefined;
-	/** How the model's dataset reads durations, as far as that is known. */
-	readonly trainedOn?: readonly DurationReading[] | undefined;
-	readonly settings: StreamSettings;
-}
 
 /** A dataset must have the schema that the model's dataset was registered with. */
 export type ValidatedRecords =

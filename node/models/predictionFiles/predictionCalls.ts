@@ -17,7 +17,7 @@ const EMBEDDED_ROWS_A_CALL = 64;
 const CELL_BYTES = 25;
 
 /** What is known about a file's rows before they are predicted. */
-export interface CountedRows extends Omit<CheckedRows, "blocks"> {
+export interface CountedRows extends Omit<CheckedRows, "blocks" | "names"> {
 	readonly schema: DatasetSchema;
 	/** Whether the model is a study's fit, which leaves out the rows that it cannot predict. */
 	readonly isFit?: boolean;
@@ -30,7 +30,7 @@ export function fitsOneCall({ count, schema }: CountedRows): boolean {
 
 /** Yields the rows of each call of `model.predict`. */
 export async function* splitIntoCalls(
-	{ blocks }: CheckedRows,
+	{ blocks }: Pick<CheckedRows, "blocks">,
 	schema: DatasetSchema,
 ): AsyncIterable<PredictedRow[]> {
 	const [perCall, areLong] = [countRowsPerCall(schema), hasEmbeddings(schema)];

@@ -2,6 +2,7 @@
 import { AlthingError } from "#crypto/error.ts";
 import { type CsvValue, csvLine } from "#src/csv.ts";
 import type { Predictions } from "../../api/jobs/models.ts";
+import type { RowName, RowNames } from "./rowNames.ts";
 
 /**
  * Appends an output that is 1 if a probability is at least the threshold, as in a validation's table of thresholds. With two
@@ -25,29 +26,45 @@ export function addDecisions(answer: Predictions, threshold: number | undefined)
 	};
 }
 
+/** Yields each answer with the names of its rows. */
+export async function* pairWithNames(
+	answers: AsyncIterable<Predictions>,
+	{ read }: RowNames,
+): AsyncIterable<readonly [Predictions, RowName[]]> {
+	const names = (async function* () {
+		yield* read();
+	})();
+	try {
+		for await (const answer of answers)
+			yield [answer, await Array.fromAsync(answer.outputs, async () => (await names.next()).value!)];
+	} finally {
+		await names.return();
+	}
+}
+
 /**
  * Yields the header and the lines of each answer. Every row has a line, whose cells are empty if it has no prediction.
- * @param files the name of each row, in place of its number
  * @param escapeText is applied to every text
  */
 export async function* formatPredictionsCsv(
 	answers: AsyncIterable<Predictions>,
-	files?: readonly string[],
+	rowNames: RowNames,
 	escapeText = (text: string) => text,
 ): AsyncIterable<string> {
 	const formatLine = (cells: readonly CsvValue[]) =>
 		`${csvLine(cells.map((cell) => (typeof cell === "string" ? escapeText(cell) : cell)))}\r\n`;
-	let rowsBefore = 0;
-	for await (const { outputs, classes, names = outputs[0]!.map((_, i) => `output ${i + 1}`) } of answers) {
-		if (rowsBefore === 0) yield formatLine([files ? "file" : "row", ...(classes ? ["class"] : []), ...names]);
+	let isFirst = true;
+	for await (const [answer, rows] of pairWithNames(answers, rowNames)) {
+		const { outputs, classes, names = outputs[0]!.map((_, i) => `output ${i + 1}`) } = answer;
+		if (isFirst) yield formatLine([...rowNames.columns, ...(classes ? ["class"] : []), ...names]);
 		const lines = outputs.map((values, row) =>
 			formatLine([
-				files?.[rowsBefore + row] ?? rowsBefore + row + 1,
+				...rows[row]!,
 				...(classes ? [classes[row]] : []),
 				...names.map((_, output) => values[output]),
 			]),
 		);
 		yield lines.join("");
-		rowsBefore += outputs.length;
+		isFirst = false;
 	}
 }

@@ -2,19 +2,20 @@
 
 import { join } from "node:path";
 import { AlthingError } from "#crypto/error.ts";
-import { unlabelled } from "#src/data/columnOrder.ts";
-import { cohortSchema, formatsFor, inputSchema } from "#src/data/derivation/inputSchemas.ts";
-import { fileSchema } from "#src/data/mapping/fileSchema.ts";
-import { type DatasetSchema, isEffective } from "#src/data/schema.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
+import { settleDoubts } from "#src/data/survey/farValues.ts";
+import { warnOfUnused } from "../../data/modelFile.ts";
 import { GapCounter, type InputGaps } from "../inputGaps.ts";
 import { inputCodesOf, outsideCohort } from "../rows.ts";
-import { openPass, type Pass, type Reading, refuseFile, WITH_HEADER } from "./rowPasses.ts";
+import { chooseIdColumns, nameRows, type RowNames } from "./rowNames.ts";
+import { createPass, type Pass, prepareRows, refuseFile, WITH_HEADER } from "./rowPasses.ts";
 import type { RowsOptions } from "./tableFile.ts";
 
 /** Validated input rows for a model. */
 export interface CheckedRows {
 	readonly count: number;
 	readonly blocks: Pass;
+	readonly names: RowNames;
 	/** The number of rows outside the model's cohort, if it has one and the file has the columns to test it. */
 	readonly outsideCohort: number | undefined;
 	readonly inputGaps?: InputGaps | undefined;
@@ -44,10 +45,8 @@ export async function withCheckedRows<T>(
 	use: (rows: CheckedRows) => Promise<T>,
 ): Promise<T> {
 	const { path, name, folder } = file;
-	const read = async (schema: DatasetSchema, reading: Reading) =>
-		checked(await openPass(path, folder, schema, reading), description, file);
 	try {
-		return await use(await rowsFor(description, options, read));
+		return await use(await checkRows(file, description, options));
 	} catch (error) {
 		if (!(error instanceof AlthingError && error.message.includes(folder))) throw error;
 		const message = error.message
@@ -57,42 +56,21 @@ export async function withCheckedRows<T>(
 	}
 }
 
-/** Reads the columns that a model needs, and those of its cohort if the file has them. */
-async function rowsFor(
-	model: DatasetSchema,
-	options: RowsOptions,
-	read: (schema: DatasetSchema, reading: Reading) => Promise<CheckedRows>,
-): Promise<CheckedRows> {
-	if (!isEffective(model)) return read(unlabelled(model), options);
-	const readNamed = (schema: DatasetSchema, more: Reading = {}) =>
-		read(schema, {
-			...options,
-			stated: formatsFor(fileSchema(schema, options.mapping), options.stated),
-			isNamed: true,
-			...more,
-		});
-	const { from } = model.derivation;
-	// A file's own names mean nothing to a positional schema, so the file needs all its columns.
-	if ("count" in from.features) return readNamed(unlabelled(from));
-	const withCohort = cohortSchema(model);
-	if (withCohort !== undefined)
-		try {
-			const warnings: string[] = [];
-			const rows = await readNamed(withCohort, { needsHeader: true, warn: (text) => warnings.push(text) });
-			for (const warning of warnings) options.warn?.(warning);
-			return rows;
-		} catch (error) {
-			// If the fault is not in the cohort's columns, the next reading reports it.
-			if (!(error instanceof AlthingError)) throw error;
-		}
-	return readNamed(inputSchema(model));
-}
-
-async function checked(
-	blocks: Pass,
+async function checkRows(
+	{ path: given, name: path, folder, maxRows = Infinity }: RowsFile,
 	description: DatasetSchema,
-	{ name: path, maxRows = Infinity }: RowsFile,
+	options: RowsOptions,
 ): Promise<CheckedRows> {
+	const { accept, signal, warn = () => {} } = options;
+	const file = await prepareRows(given, folder, description, options);
+	const ids = chooseIdColumns(file, description);
+	for (const warning of [
+		...file.warnings,
+		...warnOfUnused(file.unused.filter((name) => !ids.includes(name))),
+	])
+		warn(warning);
+
+	const blocks = createPass(file, description, signal);
 	const counter = new GapCounter(description);
 	let count = 0;
 	let outside: number | undefined = 0;
@@ -115,5 +93,7 @@ async function checked(
 		outside = outside === undefined || more === undefined ? undefined : outside + more;
 	}
 	if (count === 0) throw refuseFile(path, "holds no rows");
-	return { count, blocks, outsideCohort: outside, inputGaps: counter.gaps };
+	for (const warning of settleDoubts(counter.far.listDoubts(), accept)) warn(warning);
+	const names = await nameRows(file, ids, count, warn);
+	return { count, blocks, names, outsideCohort: outside, inputGaps: counter.gaps };
 }

@@ -70,8 +70,12 @@ export const dataMethods = [
 			 * this.
 			 */
 			safeHarbor: z.boolean().optional(),
-			/** Registers the dataset even if its values do not appear to match the schema. */
-			accept: z.boolean().optional(),
+			accept: z
+				.union([z.boolean(), z.literal("values")])
+				.optional()
+				.describe(
+					"Register the dataset even if rows look like totals or notes, or values do not fit the schema. `values` accepts only the latter",
+				),
 			/**
 			 * Uses the named dataset's budget, regardless of any detected overlap. The dataset's own name gives it
 			 * a separate budget.
@@ -121,6 +125,7 @@ export const dataMethods = [
 			"data.wrong_columns",
 			"data.not_numeric",
 			"data.unlikely_values",
+			"data.not_records",
 			"data.ambiguous_numbers",
 			"data.ambiguous_dates",
 			"data.bad_format",
@@ -193,6 +198,7 @@ export const dataMethods = [
 			"data.unreadable",
 			"data.wrong_columns",
 			"data.unlikely_values",
+			"data.not_records",
 			"data.over_capacity",
 			"data.needs_stream",
 			"data.several_budgets",

@@ -95,6 +95,8 @@ export const evaluationMethods = [
 			"model.bad_horizon",
 			"data.unreadable",
 			"data.wrong_columns",
+			"data.not_records",
+			"data.unlikely_values",
 			"data.unknown_label",
 			"data.bad_mapping",
 			"evaluation.bad_column",

@@ -51,6 +51,8 @@ export const federatedValidationMethods = [
 			"data.not_found",
 			"data.unreadable",
 			"data.wrong_columns",
+			"data.not_records",
+			"data.unlikely_values",
 			"data.unknown_label",
 			"model.bad_input",
 			"evaluation.bad_model",

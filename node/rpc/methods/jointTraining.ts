@@ -102,6 +102,8 @@ export const jointTrainingMethods = [
 			"data.exists",
 			"data.unreadable",
 			"data.wrong_columns",
+			"data.not_records",
+			"data.unlikely_values",
 			"data.unknown_label",
 			"data.mapping_needed",
 			"data.known_records",

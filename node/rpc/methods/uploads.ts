@@ -28,6 +28,8 @@ const errors = [
 	"model.bad_input",
 	"model.bad_horizon",
 	"data.wrong_columns",
+	"data.not_records",
+	"data.unlikely_values",
 	"data.bad_mapping",
 ];
 

@@ -7,6 +7,7 @@ import { AlthingError, hasCode } from "#crypto/error.ts";
 import { statesOrder } from "#src/data/columnOrder.ts";
 import { labelName } from "#src/data/derivation/effectiveSchema.ts";
 import { overriding } from "#src/data/formats/statedFormats.ts";
+import { withFileNames } from "#src/data/mapping/fileFormats.ts";
 import { type Proposal, readProposal } from "#src/techniques/queries/proposal.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
@@ -18,7 +19,6 @@ import type { GuardedExtension } from "../../data/deliveries/extension.ts";
 import { deliveriesIn, joined } from "../../data/deliveries/joined.ts";
 import { accountsOfAll, type Delivery, type DeliveryRange } from "../../data/delivery.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
-import { refuseUnlikely } from "../../data/report.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { textFormatsOf } from "../../data/sources/location.ts";
 import type { HeldCategory } from "../match/unlistedCategories.ts";
@@ -113,17 +113,17 @@ export async function deliverFile(
 	const verdict = match && judgeMatch(match, { ...given, strict }, targets);
 	if (verdict && "error" in verdict) throw verdict.error;
 
-	const { path, sheet, stream, decimal, dateFormat, missingValues, formats, encoding, layout } = given;
+	const { path, sheet, stream, accept, decimal, dateFormat, missingValues, formats, encoding, layout } =
+		given;
 	const mapping = (verdict?.mapping ?? given.mapping) as JsonObject | undefined;
 	const stated = { decimal, dateFormat, missingValues, formats, encoding, layout };
-	const extension = { name, path, sheet, stream, ...stated, mapping, isAutomatic: true };
+	const extension = { name, path, sheet, stream, accept, ...stated, mapping, isAutomatic: true };
 	const run = parts.runs.get(name);
 	const file = { ...given, ...overriding(dataset.stated ?? {}, given) };
 	const names =
 		run?.isExact && verdict ? await readSharedNames(parts, file, dataset.description, verdict.mapping) : [];
-	const extended = await placeFile(parts, dataset, extension, context).catch((error: unknown) =>
-		explainUnlikelyValues(error, `${name} FILE`),
-	);
+	const extended = await placeFile(parts, dataset, extension, context);
+	await parts.datasets.state(name, given, context);
 	// The stored warnings are about the first file, which has now been compared again.
 	if (verdict && findHolder(deliveriesIn(dataset), given)?.first === 1)
 		await parts.runs.update(name, { fitWarnings: summarizeUnresolved(verdict.unresolved) });
@@ -176,19 +176,16 @@ export async function deliverNewFiles(
 		? await datasets
 				.extend(automatic, context)
 				.catch(ignoreNothingNew)
-				.catch((error: unknown) => explainUnlikelyValues(error, name))
+				.catch((error: unknown) => explainAcceptance(error, name))
 		: undefined;
 	return { warnings: extended?.warnings ?? [], ...(extended && { delivery: summarize(extended, dataset) }) };
 }
 
-/**
- * Throws the error of a delivery. The commands that train or approve a job do not have `--accept`.
- * @param operands those of `althing data extend`
- */
-function explainUnlikelyValues(error: unknown, operands: string): never {
-	if (!hasCode(error, "data.unlikely_values")) throw error;
-	const advice = `To add the records anyway, run \`althing data extend ${operands} --accept\`. Then train, or approve the job, without naming a file.`;
-	throw refuseUnlikely(error.facts.doubts as string[], advice);
+/** Throws the error of a folder's new files. Without a file, a training does not take `--accept`. */
+function explainAcceptance(error: unknown, name: string): never {
+	if (!hasCode(error, "data.unlikely_values") && !hasCode(error, "data.not_records")) throw error;
+	const advice = `run \`althing data extend ${name} --accept\`, and then train again`;
+	throw new AlthingError(error.code, error.message.replace("pass --accept", advice), error.facts);
 }
 
 /** Returns the path of a dataset's only file that has changed since it was read. */
@@ -218,9 +215,8 @@ async function placeFile(
 	const deliveries = deliveriesIn(dataset);
 	const holder = findHolder(deliveries, extension);
 	const changed = await listChanged(parts, dataset);
-	const isSameMapping = isDeepStrictEqual(extension.mapping ?? {}, holder?.location.mapping ?? {});
-	if (holder !== undefined && !changed.some(({ first }) => first === holder.first) && isSameMapping)
-		return undefined;
+	const isUnchanged = holder !== undefined && !changed.some(({ first }) => first === holder.first);
+	if (isUnchanged && isReadAs(extension, holder, dataset)) return undefined;
 
 	const extend = (replace?: DeliveryRange) => parts.datasets.extend({ ...extension, replace }, context);
 	// An export that repeats one delivery is expected to repeat all later ones too.
@@ -237,6 +233,17 @@ async function placeFile(
 		if (typeof repeated !== "number") return ignoreNothingNew(error);
 		return extendFrom(Math.min(repeated, holder?.first ?? repeated), error);
 	}
+}
+
+/** Whether a delivery is read with every option that is given now. */
+function isReadAs(given: GuardedExtension, holder: Delivery, dataset: RegisteredDataset): boolean {
+	const { location, stated = (holder.serial === 0 && dataset.stated) || {} } = holder;
+	const wanted = overriding({}, withFileNames(given, location.mapping));
+	return (
+		isDeepStrictEqual(given.mapping ?? {}, location.mapping ?? {}) &&
+		(Object.keys(wanted).length === 0 || isDeepStrictEqual(wanted, overriding({}, stated))) &&
+		(!given.stream || dataset.streamed !== undefined)
+	);
 }
 
 function ignoreNothingNew(error: unknown): undefined {

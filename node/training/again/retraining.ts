@@ -18,7 +18,7 @@ import { type Delivered, deliverFile, deliverNewFiles, matchDelivery, requireUnu
 
 const DELIVERY_KEYS = {
 	request: ["again", "file", "acceptMapping", "answers", "strict", "stepwise", "waitFor"],
-	file: "path sheet stream mapping mappingName decimal dateFormat missingValues formats encoding layout".split(
+	file: "path sheet stream accept mapping mappingName decimal dateFormat missingValues formats encoding layout".split(
 		" ",
 	),
 };

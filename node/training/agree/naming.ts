@@ -25,10 +25,11 @@ import { describeUnresolved, judgeMatch, matchGivenFile, summarizeUnresolved } f
 import { labelBuckets } from "../member/ownComparison.ts";
 import { findEarlierMapping, type GivenFile, prepareRegistration, registerFile } from "../member/ownFile.ts";
 import { describeSharedNames, readSharedNames } from "../member/sharedNames.ts";
+import { misuse } from "../requests.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type JointRun, storedCaller, VALIDATION_RUN } from "../runs/runs.ts";
 import { isOpen } from "./openSchema.ts";
-import { explainFixedSchema, inheritReading, matchValidatedFile } from "./validatedFile.ts";
+import { explainFixedSchema, inheritReading, listModelInputs, matchValidatedFile } from "./validatedFile.ts";
 
 type Purpose =
 	| { readonly kind: "proposal"; readonly expected: Proposal; readonly job: JobRuntime }
@@ -56,6 +57,10 @@ export async function nameFile(
 	const { jobs, runs } = parts;
 	const { id, name, dataset = "" } = await jobs.status({ job });
 	const purpose = await findPurpose(parts, id, dataset);
+	if (purpose.kind === "delivery" && review)
+		throw misuse(
+			"This training has no second approval, so leave out --review. To read the file's warnings before you approve, name it with `althing job file`.",
+		);
 	if (purpose.kind === "delivery")
 		return { dataset, ...(await deliverFile(parts, dataset, request, purpose.targets, context)) };
 
@@ -94,7 +99,11 @@ export async function nameFile(
 	const sources = purpose.kind === "proposal" ? { sources: stampProposal(purpose.job, expected) } : {};
 	const warnings = await registerFile(
 		parts,
-		{ ...checked, registration: { ...checked.registration, ...sources } },
+		{
+			...checked,
+			registration: { ...checked.registration, ...sources },
+			modelInputs: listModelInputs(expected),
+		},
 		context,
 	).catch((error: unknown) => explainFixedSchema(error, expected));
 	if (purpose.kind === "correction") await labelBuckets(parts, dataset);

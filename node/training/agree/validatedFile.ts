@@ -1,5 +1,6 @@
 /** Reads this organization's file for a federated validation with the model's schema. */
 import { AlthingError } from "#crypto/error.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
 import { overriding, sameName } from "#src/data/formats/statedFormats.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
 import type { Proposal } from "#src/techniques/queries/proposal.ts";
@@ -47,6 +48,12 @@ export function inheritReading(
 	const isConverted = given.mapping === undefined && convertsFile({ mapped: mapping !== undefined, mapping });
 	const notice = `The file is read through the mapping of dataset ${trained.name}. To read it in another way, pass --mapping.`;
 	return { file, notices: isConverted ? [notice] : [] };
+}
+
+/** Returns the columns that a validation's model predicts from, and none for any other job. */
+export function listModelInputs({ schema, targets, trainedOn }: Proposal): string[] {
+	const names = trainedOn === undefined ? [] : columnsOf(schema.features).map(({ name }) => name);
+	return names.filter((name) => !targets.includes(name));
 }
 
 const CELL_ERRORS = ["data.not_numeric", "data.unknown_label", "data.missing_label"];

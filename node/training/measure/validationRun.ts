@@ -6,7 +6,12 @@ import { isOverHere } from "../../api/jobs/jobEnds.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { ValidatedFile } from "../../api/jobs/jointTraining.ts";
 import { abandon } from "../agree/proposing.ts";
-import { explainFixedSchema, inheritReading, matchValidatedFile } from "../agree/validatedFile.ts";
+import {
+	explainFixedSchema,
+	inheritReading,
+	listModelInputs,
+	matchValidatedFile,
+} from "../agree/validatedFile.ts";
 import { describeUnresolved, judgeMatch } from "../member/fileCheck.ts";
 import { prepareRegistration, registerFile } from "../member/ownFile.ts";
 import { findJobStatus, type JointParts } from "../runs/parts.ts";
@@ -44,7 +49,7 @@ export async function submitWithFile(
 		const sources = stampFileSchema(schema, [], { kind: "exact" });
 		const warnings = await registerFile(
 			parts,
-			{ registration: { ...registration, sources }, header },
+			{ registration: { ...registration, sources }, header, modelInputs: listModelInputs(expected) },
 			context,
 		).catch((error: unknown) => explainFixedSchema(error, expected));
 		const job = await submit();

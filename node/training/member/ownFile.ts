@@ -6,8 +6,10 @@ import type { SchemaSources } from "#src/data/fieldSources.ts";
 import { withFileNames } from "#src/data/mapping/fileFormats.ts";
 import { fileNamer, type Mapping } from "#src/data/mapping/keys.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
+import { shortList } from "#src/data/shortList.ts";
 import { formatOption } from "#src/shell.ts";
 import type { CallContext } from "../../api/call.ts";
+import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { FitChoices } from "../../api/jobs/fileFit.ts";
 import type { NameFileRequest } from "../../api/jobs/jointTraining.ts";
 import type { NewDataset } from "../../data/declarations.ts";
@@ -27,6 +29,8 @@ export type GivenFile = Omit<NameFileRequest, "job" | "review" | keyof FitChoice
 export interface CheckedFile {
 	readonly registration: NewDataset;
 	readonly header: readonly string[];
+	/** For a validation, the columns whose values must lie within the range of its model. */
+	readonly modelInputs?: readonly string[];
 }
 
 /**
@@ -60,18 +64,24 @@ export async function prepareRegistration(
 
 	const mapped = { mapping: Object.keys(mapping).length === 0 ? undefined : mapping };
 	return {
-		registration: { ...given, ...mapped, name: schema.name, description: schema, accept: true },
+		registration: {
+			...given,
+			...mapped,
+			name: schema.name,
+			description: schema,
+			accept: given.accept || "values",
+		},
 		header,
 	};
 }
 
 /**
  * @returns the registration's warnings
- * @throws AlthingError `budget.unit`, and the dataset is then removed
+ * @throws AlthingError `budget.unit` or `data.unlikely_values`, and the dataset is then removed
  */
 export async function registerFile(
 	{ datasets }: JointParts,
-	{ registration, header }: CheckedFile,
+	{ registration, header, modelInputs = [] }: CheckedFile,
 	context: CallContext,
 ): Promise<string[]> {
 	const added = await datasets.put(registration, context).catch((error: unknown) => {
@@ -81,11 +91,27 @@ export async function registerFile(
 	// Only the registration finds that a file at another path has the same records.
 	const dataset = datasets.require(registration.name);
 	const sharing = (await listRegistered(datasets)).filter((other) => accountOf(other) === accountOf(dataset));
-	const refusal = findPersonConflict(personColumnOf(dataset), header, sharing);
+	const refusal =
+		findPersonConflict(personColumnOf(dataset), header, sharing) ??
+		(registration.accept === true ? undefined : findOtherRange(added, modelInputs));
 	if (refusal === undefined) return added.warnings ?? [];
 
 	await datasets.remove({ name: dataset.name }, context);
 	throw refusal;
+}
+
+function findOtherRange({ summary }: DatasetDetail, inputs: readonly string[]): AlthingError | undefined {
+	const names = summary!.columns
+		.filter(
+			({ name, kind, outside, missing }) =>
+				inputs.includes(name) && kind === "number" && 2 * outside > summary!.rows - missing,
+		)
+		.map(({ name }) => `"${name}"`);
+	if (names.length === 0) return undefined;
+	return new AlthingError(
+		"data.unlikely_values",
+		`Most values of ${shortList(names)} are outside the model's range. Convert other units with --mapping. If the values are correct, pass --accept.`,
+	);
 }
 
 /** Returns the mapping of the dataset that was last registered with this file and a mapping. */

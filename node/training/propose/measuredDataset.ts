@@ -9,8 +9,10 @@ import { MAX_DRAFTED_IGNORED_COLUMNS } from "#src/data/features/sourceColumns.ts
 import { type FieldSource, stampFileSchema } from "#src/data/fieldSources.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
+import { checkFile } from "../../data/checkedFile.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import { withPerson } from "../../data/describing/personChoice.ts";
+import { UNDESCRIBED_READING } from "../../data/describing/undescribed.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import {
 	type Findings,
@@ -105,7 +107,14 @@ export async function addMeasured(
 		source = { kind: "exact" };
 	}
 	if (isMeasured) {
-		await fitted(rehearseColumns(plan, tallies, LUCKY_SIGMAS), { measurement });
+		const { registered, unlisted } = await fitted(rehearseColumns(plan, tallies, LUCKY_SIGMAS), {
+			measurement,
+		});
+		// A total holds other people's values, so it must not reach the measurement.
+		const stated = { ...reading, formats: formatsFor(registered, tallies, registered.label) };
+		const mapping = { ignore: [...hidden, ...unlisted] };
+		const unread = { path, sheet: options.sheet, stated, mapping, settings: UNDESCRIBED_READING };
+		if (!options.accept) await checkFile(unread, registered);
 		await confirmWarnings(run, doubts, true);
 		await beforeUse();
 		const step = { part: "description", epsilon: plan.epsilon, columns: plan.columns.length } as const;
@@ -133,7 +142,7 @@ export async function addMeasured(
 		description,
 		sources: stampFileSchema(schema, plan.declared.keys(), source),
 		stream: prepared.stream,
-		accept: true,
+		accept: options.accept || "values",
 		...reading,
 		...(unlisted.length > 0 && { mapping: { ignore: [...hidden, ...unlisted] } }),
 		formats: formatsFor(schema, tallies, measured.label),

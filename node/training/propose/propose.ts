@@ -55,7 +55,7 @@ async function addDescribed(
 			path,
 			...described,
 			stream,
-			accept: true,
+			accept: options.accept || "values",
 			...formatOptionsOf(options),
 			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 		});

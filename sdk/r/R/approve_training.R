@@ -1,5 +1,5 @@
 # job.file takes these, and data.match does not.
-REGISTRATION_KEYS <- c("review", "statement", "stream", "person")
+REGISTRATION_KEYS <- c("review", "statement", "stream", "person", "accept")
 
 #' Approve a training with your own file
 #'

@@ -153,7 +153,7 @@ error of the class that is named here.
     \code{decimal}: "point", "comma".
     \code{capacity}: whole number.
     \code{safeHarbor}: TRUE or FALSE.
-    \code{accept}: TRUE or FALSE.
+    \code{accept}: TRUE or FALSE or "values".
     \code{budgetOf}: text.
     \code{reason}: text.
     \code{sheet}: text.
@@ -167,7 +167,7 @@ error of the class that is named here.
     \code{sources}: several: named list.
     \code{records}: whole number.
     Roles: admin.
-    Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.choose_unit}, \code{data.bad_folder}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}, \code{data.rehearsal_schema}.}
+    Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.choose_unit}, \code{data.bad_folder}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.not_records}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}, \code{data.rehearsal_schema}.}
   \item{\code{node$data$draft(path, sheet = NULL, headerLine = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, name = NULL, label = NULL, person = NULL, bounds = NULL, defaultBounds = NULL, categories = NULL, copyCategories = NULL, ignore = NULL, units = NULL, unreadableAsMissing = NULL)}}{Draft a schema for data.add from a file's columns and your declarations, as `althing data describe` does; nothing is registered or spent.
     \code{path}: text.
     \code{sheet}: text.
@@ -209,7 +209,7 @@ error of the class that is named here.
     \code{encoding}: text.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     Roles: admin.
-    Errors: \code{data.not_found}, \code{data.cannot_extend}, \code{data.nothing_new}, \code{data.known_records}, \code{data.not_disjoint}, \code{data.no_delivery}, \code{data.bad_mapping}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.changed}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unlikely_values}, \code{data.over_capacity}, \code{data.needs_stream}, \code{data.several_budgets}, \code{budget.delegated}.}
+    Errors: \code{data.not_found}, \code{data.cannot_extend}, \code{data.nothing_new}, \code{data.known_records}, \code{data.not_disjoint}, \code{data.no_delivery}, \code{data.bad_mapping}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.changed}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unlikely_values}, \code{data.not_records}, \code{data.over_capacity}, \code{data.needs_stream}, \code{data.several_budgets}, \code{budget.delegated}.}
   \item{\code{node$data$list()}}{List this organization's datasets.
     Roles: admin, data_scientist, privacy_officer, auditor.}
   \item{\code{node$data$paths()}}{List the files, folders and addresses that each dataset and its deliveries are read from, including a dataset that is still being registered.
@@ -345,7 +345,7 @@ error of the class that is named here.
     \code{first}: whole number.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{job.not_found}.}
-  \item{\code{node$job$file(job, path, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, mapping = NULL, review = NULL, acceptMapping = NULL, answers = NULL, strict = NULL, person = NULL)}}{Select this organization's data file for a job that asks for one; job.approve then accepts the job.
+  \item{\code{node$job$file(job, path, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, mapping = NULL, review = NULL, acceptMapping = NULL, answers = NULL, strict = NULL, person = NULL, accept = NULL)}}{Select this organization's data file for a job that asks for one; job.approve then accepts the job.
     \code{job}: text.
     \code{path}: text.
     \code{sheet}: text.
@@ -363,8 +363,9 @@ error of the class that is named here.
     \code{answers}: named list.
     \code{strict}: TRUE or FALSE.
     \code{person}: false.
+    \code{accept}: TRUE or FALSE.
     Roles: admin.
-    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{data.exists}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.mapping_needed}, \code{data.known_records}, \code{data.bad_mapping}, \code{budget.unit}.}
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{data.exists}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.not_records}, \code{data.unlikely_values}, \code{data.unknown_label}, \code{data.mapping_needed}, \code{data.known_records}, \code{data.bad_mapping}, \code{budget.unit}.}
 }}
 \section{schedule}{
 \describe{
@@ -434,7 +435,7 @@ error of the class that is named here.
     \code{personal}: TRUE or FALSE.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{evaluation.not_for_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}, \code{evaluation.bad_column}, \code{evaluation.other_split}, \code{model.bad_horizon}, \code{evaluation.too_large}, \code{model.cannot_predict}.}
-  \item{\code{node$model$validate(job, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, weights = NULL, against = NULL, againstColumn = NULL, analysis = NULL, personal = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, report = NULL)}}{Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup, or compare it with another model there; the metrics are exact, and nothing is registered or charged.
+  \item{\code{node$model$validate(job, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, weights = NULL, against = NULL, againstColumn = NULL, analysis = NULL, personal = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, accept = NULL, report = NULL)}}{Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup, or compare it with another model there; the metrics are exact, and nothing is registered or charged.
     \code{job}: text.
     \code{path}: text.
     \code{dataset}: text.
@@ -455,9 +456,10 @@ error of the class that is named here.
     \code{formats}: named list.
     \code{encoding}: text.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    \code{accept}: TRUE or FALSE.
     \code{report}: "html", "pdf", "docx", "csv", "json".
     Roles: admin, privacy_officer.
-    Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.removed}, \code{model.no_personal}, \code{model.not_finite}, \code{model.cannot_predict}, \code{model.bad_input}, \code{model.bad_horizon}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.bad_mapping}, \code{evaluation.bad_column}, \code{evaluation.no_records}, \code{evaluation.too_large}.}
+    Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.removed}, \code{model.no_personal}, \code{model.not_finite}, \code{model.cannot_predict}, \code{model.bad_input}, \code{model.bad_horizon}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.not_records}, \code{data.unlikely_values}, \code{data.unknown_label}, \code{data.bad_mapping}, \code{evaluation.bad_column}, \code{evaluation.no_records}, \code{evaluation.too_large}.}
   \item{\code{node$model$proposeEvaluation(job, epsilon, delta, dataset = NULL, by = NULL, where = NULL, against = NULL, unit = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, sites = NULL, maximumRecordsPerSite = NULL)}}{Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
     \code{job}: text.
     \code{epsilon}: number.
@@ -494,7 +496,7 @@ error of the class that is named here.
     \code{sites}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.bad_horizon}, \code{data.not_found}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.mapping_needed}, \code{evaluation.not_for_fits}, \code{evaluation.not_released}, \code{evaluation.other_records}, \code{evaluation.unsupported_model}, \code{job.invalid}, \code{federation.none}.}
-  \item{\code{node$model$validateExternal(coefficients = NULL, scoreColumn = NULL, outcome = NULL, scoreType = NULL, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, weights = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL)}}{Measure published coefficients or a column of scores on every row of a file or a dataset, as model.validate measures a job's model; the metrics are exact, and nothing is registered or charged.
+  \item{\code{node$model$validateExternal(coefficients = NULL, scoreColumn = NULL, outcome = NULL, scoreType = NULL, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, weights = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, accept = NULL)}}{Measure published coefficients or a column of scores on every row of a file or a dataset, as model.validate measures a job's model; the metrics are exact, and nothing is registered or charged.
     \code{coefficients}: named list.
     \code{scoreColumn}: text.
     \code{outcome}: text.
@@ -513,8 +515,9 @@ error of the class that is named here.
     \code{formats}: named list.
     \code{encoding}: text.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    \code{accept}: TRUE or FALSE.
     Roles: admin, privacy_officer.
-    Errors: \code{data.not_found}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{model.bad_input}, \code{evaluation.bad_model}, \code{evaluation.bad_groups}, \code{evaluation.no_records}, \code{evaluation.too_large}.}
+    Errors: \code{data.not_found}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.not_records}, \code{data.unlikely_values}, \code{data.unknown_label}, \code{model.bad_input}, \code{evaluation.bad_model}, \code{evaluation.bad_groups}, \code{evaluation.no_records}, \code{evaluation.too_large}.}
 }}
 \section{mlflow}{
 \describe{
@@ -766,7 +769,7 @@ error of the class that is named here.
     \code{features}: several: text.
     Roles: admin.
     Errors: \code{data.unreadable}, \code{data.no_header}, \code{data.missing_person}, \code{train.no_column}, \code{train.no_features}, \code{train.bad_declaration}.}
-  \item{\code{node$train$propose(path, label, epsilon, schema, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, delta = NULL, model = NULL, hidden = NULL, rounds = NULL, format = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, name = NULL, waitFor = NULL)}}{Measure a file with noise, and propose that the members measure theirs and train on them, within one epsilon and one approval.
+  \item{\code{node$train$propose(path, label, epsilon, schema, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, delta = NULL, model = NULL, hidden = NULL, rounds = NULL, format = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, name = NULL, waitFor = NULL, accept = NULL)}}{Measure a file with noise, and propose that the members measure theirs and train on them, within one epsilon and one approval.
     \code{path}: text.
     \code{label}: text.
     \code{epsilon}: number.
@@ -789,6 +792,7 @@ error of the class that is named here.
     \code{sitesPerPerson}: whole number.
     \code{name}: text.
     \code{waitFor}: text or several: text.
+    \code{accept}: TRUE or FALSE.
     Roles: admin.
     Errors: \code{federation.not_member}, \code{data.unreadable}, \code{job.invalid}, \code{job.upgrade_needed}, \code{train.too_few_records}, \code{budget.exceeded}, \code{budget.unit}.}
   \item{\code{node$train$progress(job)}}{Show the local progress of a proposal from train.start or train.propose, and how this organization's file differs from the others.
@@ -1156,7 +1160,7 @@ error of the class that is named here.
 }}
 \section{upload}{
 \describe{
-  \item{\code{node$upload$validate(job, file, analysis = NULL, horizons = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, by = NULL, where = NULL, thresholds = NULL, weights = NULL, against = NULL, againstColumn = NULL, report = NULL)}}{Measure a model as model.validate does, on a labeled file that the caller sends; only an admin learns whether it overlaps the training data.
+  \item{\code{node$upload$validate(job, file, analysis = NULL, horizons = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, by = NULL, where = NULL, thresholds = NULL, weights = NULL, against = NULL, againstColumn = NULL, accept = NULL, report = NULL)}}{Measure a model as model.validate does, on a labeled file that the caller sends; only an admin learns whether it overlaps the training data.
     \code{job}: text.
     \code{file}: named list.
     \code{analysis}: whole number or text.
@@ -1175,10 +1179,11 @@ error of the class that is named here.
     \code{weights}: "persons", "rows".
     \code{against}: text.
     \code{againstColumn}: text.
+    \code{accept}: TRUE or FALSE.
     \code{report}: "html", "pdf", "docx", "csv".
     Roles: admin, data_scientist.
-    Errors: \code{upload.too_large}, \code{upload.busy}, \code{upload.needs_images}, \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.not_finite}, \code{model.bad_input}, \code{model.bad_horizon}, \code{data.wrong_columns}, \code{data.bad_mapping}, \code{data.unknown_label}, \code{evaluation.no_records}, \code{evaluation.bad_groups}.}
-  \item{\code{node$upload$predict(job, file, analysis = NULL, horizons = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, threshold = NULL)}}{Predict every row of a file that the caller sends, and return the predictions as CSV.
+    Errors: \code{upload.too_large}, \code{upload.busy}, \code{upload.needs_images}, \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.not_finite}, \code{model.bad_input}, \code{model.bad_horizon}, \code{data.wrong_columns}, \code{data.not_records}, \code{data.unlikely_values}, \code{data.bad_mapping}, \code{data.unknown_label}, \code{evaluation.no_records}, \code{evaluation.bad_groups}.}
+  \item{\code{node$upload$predict(job, file, analysis = NULL, horizons = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, threshold = NULL, accept = NULL)}}{Predict every row of a file that the caller sends, and return the predictions as CSV.
     \code{job}: text.
     \code{file}: named list.
     \code{analysis}: whole number or text.
@@ -1192,8 +1197,9 @@ error of the class that is named here.
     \code{encoding}: text.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     \code{threshold}: number.
+    \code{accept}: TRUE or FALSE.
     Roles: admin, data_scientist.
-    Errors: \code{upload.too_large}, \code{upload.busy}, \code{upload.needs_images}, \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.not_finite}, \code{model.bad_input}, \code{model.bad_horizon}, \code{data.wrong_columns}, \code{data.bad_mapping}, \code{model.bad_threshold}, \code{usage.invalid_file}, \code{usage.file_too_large}.}
+    Errors: \code{upload.too_large}, \code{upload.busy}, \code{upload.needs_images}, \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.not_finite}, \code{model.bad_input}, \code{model.bad_horizon}, \code{data.wrong_columns}, \code{data.not_records}, \code{data.unlikely_values}, \code{data.bad_mapping}, \code{model.bad_threshold}, \code{usage.invalid_file}, \code{usage.file_too_large}.}
 }}
 \section{token}{
 \describe{

@@ -78,9 +78,12 @@ export function openFitScorer(fit: StudyFit, asked?: readonly number[]): Scorer 
 		outcome.link === "hazard" && !design.start && !outputs.risks && `${NO_BASELINE} ${outcome.remedy}`,
 		outcome.link === "hazard" && isStratified && ACROSS_STRATA,
 	];
+	const words = design.time === undefined ? [] : design.response.name.split(/[^\p{L}\p{N}_.]+/u);
+	const statuses = read.filter(({ name }) => words.includes(name));
 	return {
 		schema,
 		predicts,
+		statusColumn: statuses.length === 1 ? statuses[0]!.name : undefined,
 		outcomeColumns: read.filter(isOutcome).map(({ name }) => name),
 		hasIntervals: design.start !== undefined,
 		notes: notes.filter((note) => note !== false),

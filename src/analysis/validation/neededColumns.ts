@@ -43,7 +43,12 @@ export class NeededColumns {
 
 	/** Returns the registered columns from which the model's inputs, its outcome and these further columns follow. */
 	listSources(further: readonly string[] = []): ReadColumn[] {
-		const needed = withSources(this.#compiled, [...this.#ofModel, ...further]);
+		return this.traceSources([...this.#ofModel, ...further]);
+	}
+
+	/** Returns the registered columns from which these columns follow, whatever the model needs. */
+	traceSources(names: readonly string[]): ReadColumn[] {
+		const needed = withSources(this.#compiled, names);
 		return inputColumns(this.derivation.from).filter(({ name }) => needed.has(name));
 	}
 

@@ -4,8 +4,9 @@ import type { ColumnChunk } from "../../data/columns.ts";
 import { evaluate } from "../../data/expressions/evaluate.ts";
 import type { Expression } from "../../data/expressions/expression.ts";
 import type { Embeddings } from "../../data/features/embeddedColumns.ts";
-import { type FeatureColumn, isLenient } from "../../data/features/featureColumns.ts";
+import { columnsOf, type FeatureColumn, isLenient } from "../../data/features/featureColumns.ts";
 import { PERSON_WORDS } from "../../data/persons/personIds.ts";
+import { type Doubt, FarValues } from "../../data/survey/farValues.ts";
 import {
 	concatenateRows,
 	type ScoredRows,
@@ -16,6 +17,7 @@ import { type ColumnGaps, createGapCounter } from "./columnGaps.ts";
 import type { NeededColumns } from "./neededColumns.ts";
 import type { Block, Scorer } from "./scorer.ts";
 import type { Subgroups } from "./subgroups.ts";
+import { UnknownOutcomes } from "./unknownOutcomes.ts";
 
 /** The rows are kept in memory, and this many numbers take 128 MiB. */
 const MAX_KEPT_NUMBERS = 2 ** 24;
@@ -52,6 +54,8 @@ export interface ScoredRecords {
 	readonly excluded: Exclusions;
 	/** The model's inputs that have gaps, in the selected rows. */
 	readonly gaps: ColumnGaps[];
+	/** About values far outside the range and unknown outcomes, in the selected rows. */
+	readonly doubts: readonly Doubt[];
 	/** Their `units` identify persons, whose rows need not be consecutive. */
 	readonly rows: ScoredRows;
 	/** Each row's subgroup, or -1. */
@@ -68,6 +72,13 @@ export async function scoreRecords(
 	const { scorer, needed, subgroups } = scoring;
 	const excluded = { outsideCohort: 0, notSelected: 0, noPrediction: 0, noLabel: 0 };
 	const gaps = createGapCounter(scorer.schema, scoring.learnedBuckets);
+	const inputs = needed.traceSources(columnsOf(scorer.schema.features).map(({ name }) => name));
+	const far = new FarValues(
+		inputs,
+		needed.traceSources(scorer.outcomeColumns),
+		scorer.predicts.task === "survival",
+	);
+	const checks = [far, new UnknownOutcomes(scorer, needed)];
 	const [parts, groups, sourceRows]: [ScoredRows[], number[], number[]] = [[], [], []];
 	let [total, keptNumbers] = [0, 0];
 
@@ -79,6 +90,7 @@ export async function scoreRecords(
 
 		const selected = selectCohort(values, { rows: chunk.rows, first: total }, scoring, excluded);
 		gaps.add(read, selected);
+		for (const check of checks) check.add(read, selected);
 		for (let start = 0; start < selected.length; start += BLOCK_ROWS) {
 			const indices = selected.subarray(start, start + BLOCK_ROWS);
 			const picked = Array.from(
@@ -110,6 +122,7 @@ export async function scoreRecords(
 		total,
 		excluded,
 		gaps: gaps.list(),
+		doubts: checks.flatMap((check) => check.listDoubts()),
 		rows: concatenateRows(parts),
 		groups: subgroups && new Float64Array(groups),
 		sourceRows: new Uint32Array(sourceRows),

@@ -29,6 +29,8 @@ export interface Scorer {
 	readonly predicts: PredictionTask;
 	/** The columns from which the outcome is read. */
 	readonly outcomeColumns: readonly string[];
+	/** For a study's survival fit, the one of them that says whether the event occurred, if that is clear. */
+	readonly statusColumn?: string | undefined;
 	/** Whether the rows are intervals of follow-up. They must keep their weight, and some may lie outside the model's time. */
 	readonly hasIntervals: boolean;
 	/** Whether a classifier's outputs are points, and not probabilities. */

@@ -6,19 +6,11 @@ import { type FeatureColumn, isLenient } from "../features/featureColumns.ts";
 import { caseless, normalText } from "../features/text.ts";
 import type { DatasetSchema, Derivation, EffectiveSchema } from "../schema.ts";
 import { readableColumns } from "./compile.ts";
-import { cohortTest, featureComputation } from "./modelInputs.ts";
+import { featureComputation } from "./modelInputs.ts";
 
 /** Returns the schema that reads the model's inputs. A file may have any other registered or derived column. */
 export function inputSchema(model: EffectiveSchema): DatasetSchema {
 	return readingSchema(model.derivation, featureComputation(model).inputs);
-}
-
-/** Like {@link inputSchema}, followed by the columns that only the cohort needs. Undefined if there are none. */
-export function cohortSchema(model: EffectiveSchema): DatasetSchema | undefined {
-	const { inputs } = featureComputation(model);
-	const names = new Set(inputs.map(({ name }) => name));
-	const more = cohortTest(model)?.inputs.filter(({ name }) => !names.has(name)) ?? [];
-	return more.length === 0 ? undefined : readingSchema(model.derivation, [...inputs, ...more]);
 }
 
 /** Drops the formats of ignored columns. They are stated for the whole dataset, and a reader would refuse them. */

@@ -1,33 +1,27 @@
 /**
- * Finds rows that look like totals, or like notes above or below a table. They are reported and never left out: the evidence
- * comes from other records, and one record must not decide how another is read.
+ * Finds rows that look like totals, or like notes or units above or below a table. They stop a command and are never left
+ * out: the evidence comes from other records, and one record must not decide how another is read.
  */
-import type { ColumnChunk } from "../columns.ts";
+import type { ColumnChunk, SourceTexts } from "../columns.ts";
 import { columnsOf } from "../features/featureColumns.ts";
 import { RecordTally, type Tallied } from "../recordTally.ts";
 import type { DatasetSchema } from "../schema.ts";
+import { findOddRows, type Suspect, TOTAL_LABELS } from "./oddRows.ts";
 import { addSums, type ColumnSums, noSums } from "./totals/columnSums.ts";
 import { isTotalOnTop, type KeptRow, totalsAnywhere, totalsAtEnd } from "./totals/grandTotals.ts";
 import { MAX_FOUND, Subtotals } from "./totals/subtotals.ts";
 
 /** The rows at the end of a file that may hold statistics, such as the sum, the mean and the extremes. */
 const LAST_ROWS = 6;
-/** If a larger share of the other rows has no value, the last ones are records like them. */
-const MAX_EMPTY_SHARE = 0.05;
+/** The rows without a value that are examined at each end of a file. */
+const MAX_EMPTY_ROWS = 64;
 /** The first rows of a file, which show the columns that are usually filled. */
 const SAMPLED_ROWS = 256;
 const USUAL_SHARE = 0.6;
 
-const AGAIN = "and register the data again (for a delivery, use --replace).";
 const FINDINGS = {
-	totals: {
-		what: "Some rows look like totals, subtotals or means of other rows",
-		advice: `A total distorts results and includes other people's values, which weakens their privacy. Remove such rows ${AGAIN}`,
-	},
-	notes: {
-		what: "Some rows at the start or end of a file look like notes, because they have no valid value in the schema's columns",
-		advice: `Remove any notes ${AGAIN}`,
-	},
+	totals: "Some rows look like totals, subtotals or means of other rows",
+	notes: "Some rows at the start or end of a file look like notes or units",
 };
 
 type Kind = keyof typeof FINDINGS;
@@ -42,9 +36,9 @@ export interface NonRecordFinding {
 /** The findings in some consecutive whole files, as plain data. */
 export interface NonRecordsPart {
 	readonly totals: Tallied;
-	readonly notes: Tallied;
-	/** The number of files with each finding. */
-	readonly files: Readonly<Record<Kind, number>>;
+	/** The number of files with a total. */
+	readonly files: number;
+	readonly suspects: readonly Suspect[];
 	readonly sums: ColumnSums;
 }
 
@@ -53,13 +47,16 @@ type Kinds = readonly string[];
 
 export class NonRecords {
 	readonly #totals = new RecordTally();
-	readonly #notes = new RecordTally();
-	readonly #files = { totals: 0, notes: 0 };
+	readonly #suspects: Suspect[] = [];
+	readonly #labelCodes: ReadonlySet<number>;
+	#files = 0;
 	readonly #kinds: Kinds;
 	readonly #sums: ColumnSums;
 	#file: { readonly index: number | undefined; readonly before: number; readonly rows: FileRows } | undefined;
 
-	constructor({ features, label }: DatasetSchema) {
+	/** @param codeRaw returns the code that a text has in a chunk's `raw` */
+	constructor({ features, label }: DatasetSchema, codeRaw?: (text: string) => number) {
+		this.#labelCodes = new Set(codeRaw && TOTAL_LABELS.map(codeRaw));
 		const ofLabel = label.kind === "none" ? [] : [label.kind === "class" ? "category" : "number"];
 		this.#kinds = [...columnsOf(features).map(({ kind }) => kind), ...ofLabel];
 		this.#sums = noSums(this.#kinds.filter((kind) => kind === "number").length);
@@ -68,42 +65,44 @@ export class NonRecords {
 	/** @param before the number of records before the chunk */
 	add(chunk: ColumnChunk, before: number): void {
 		if (this.#file?.index !== chunk.file) this.#endFile();
-		this.#file ??= { index: chunk.file, before, rows: new FileRows(this.#kinds) };
+		this.#file ??= { index: chunk.file, before, rows: new FileRows(this.#kinds, this.#labelCodes) };
 		this.#file.rows.add(chunk);
 	}
 
 	/** Ends the current file. */
 	part(): NonRecordsPart {
 		this.#endFile();
-		return { totals: this.#totals, notes: this.#notes, files: this.#files, sums: this.#sums };
+		return { totals: this.#totals, files: this.#files, suspects: this.#suspects, sums: this.#sums };
 	}
 
 	/** Adds the findings in the next files, which follow `before` records. */
-	merge({ totals, notes, files, sums }: NonRecordsPart, before: number): void {
+	merge({ totals, files, suspects, sums }: NonRecordsPart, before: number): void {
 		this.#totals.merge(totals, before);
-		this.#notes.merge(notes, before);
-		this.#files.totals += files.totals;
-		this.#files.notes += files.notes;
+		this.#files += files;
+		for (const { record, isEmpty } of suspects) this.#suspects.push({ record: before + record, isEmpty });
 		addSums(this.#sums, sums, before);
 	}
 
 	/** Ends the current file, and returns the findings in all files. */
-	finish(): Pick<NonRecordsPart, Kind> {
-		const { totals, notes, sums } = this.part();
+	async finish(texts: SourceTexts | undefined): Promise<Record<Kind, Tallied>> {
+		const { totals, suspects, sums } = this.part();
+		const odd = await findOddRows(suspects, texts);
 		// A table that was cut into files has its total in one of them.
-		return { totals: totals.count > 0 ? totals : tallyOf(totalsAnywhere(sums)), notes };
+		const summed = totals.count > 0 ? totals.first : totalsAnywhere(sums);
+		const isListed = totals.count === totals.first.length;
+		return { totals: isListed ? tallyOf([...summed, ...odd.totals]) : totals, notes: tallyOf(odd.notes) };
 	}
 
 	/** @param placesOf names the records of a tally from {@link finish} */
-	findings(placesOf: (tally: Tallied, isPartial: boolean) => string): NonRecordFinding[] {
-		const found = this.finish();
+	describe(
+		found: Record<Kind, Tallied>,
+		placesOf: (tally: Tallied, isPartial: boolean) => string,
+	): NonRecordFinding[] {
 		return (["totals", "notes"] as const).flatMap((kind) => {
 			const { count, first } = found[kind];
-			const files =
-				count > first.length && this.#files[kind] > 1 ? `; ${this.#files[kind]} files in all` : "";
-			return count === 0
-				? []
-				: { kind, where: placesOf(found[kind], kind === "totals" && count >= MAX_FOUND) + files };
+			const isCut = kind === "totals" && count > first.length;
+			const files = isCut && this.#files > 1 ? `; ${this.#files} files in all` : "";
+			return count === 0 ? [] : { kind, where: placesOf(found[kind], isCut && count >= MAX_FOUND) + files };
 		});
 	}
 
@@ -114,17 +113,13 @@ export class NonRecords {
 	}
 }
 
-export function nonRecordWarning({ kind, where }: NonRecordFinding): string {
-	return `${FINDINGS[kind].what} (${where}). They are read as records. ${FINDINGS[kind].advice}`;
-}
-
-/** The advice for a source that is refused. Filling in their cells would turn these rows into records. */
-export function nonRecordRefusal({ kind, where }: NonRecordFinding): string {
-	return `${FINDINGS[kind].what} (${where}): remove those first, and do not fill them in.`;
+/** Returns a sentence without its period. */
+export function describeNonRecords({ kind, where }: NonRecordFinding): string {
+	return `${FINDINGS[kind]} (${where})`;
 }
 
 /** A row with the codes of all its columns. */
-type CodedRow = Omit<KeptRow, "hasGap"> & { readonly codes: readonly number[] };
+type CodedRow = Omit<KeptRow, "hasGap"> & { readonly codes: readonly number[]; readonly hasLabel: boolean };
 
 /** The search in one file. Its result does not depend on the size of the chunks. */
 class FileRows {
@@ -134,16 +129,17 @@ class FileRows {
 	/** The number of values of each column in the first rows. */
 	readonly #sampled: Float64Array;
 	readonly #subtotals: Subtotals;
+	readonly #labelCodes: ReadonlySet<number>;
 	#rows = 0;
 	#first: CodedRow | undefined;
 	#last: CodedRow[] = [];
-	#emptyRows = 0;
-	/** The number of the last record that cannot be a note. */
+	/** The number of the last record that has a value. */
 	#lastFilled = 0;
-	/** The number of records before the first that cannot be a note. */
+	/** The number of records before the first that has a value. */
 	#leadingRows = 0;
 
-	constructor(kinds: Kinds) {
+	constructor(kinds: Kinds, labelCodes: ReadonlySet<number>) {
+		this.#labelCodes = labelCodes;
 		this.#kinds = kinds;
 		this.#leastCodes = Float64Array.from(kinds, (kind) => (kind === "category" ? 0 : -Number.MAX_VALUE));
 		this.#sampled = new Float64Array(kinds.length);
@@ -154,8 +150,13 @@ class FileRows {
 		const columns = [...features, labels].slice(0, this.#kinds.length);
 		const numbers = columns.filter((_, place) => this.#kinds[place] === "number");
 		const codesOf = (row: number) => columns.map((column) => column[row]!);
-		const valuesOf = (row: number) => Float64Array.from(numbers, (column) => column[row]!);
 		const before = this.#rows;
+		const keep = (row: number): CodedRow => ({
+			record: before + row + 1,
+			values: Float64Array.from(numbers, (column) => column[row]!),
+			codes: codesOf(row),
+			hasLabel: raw.some((column) => this.#labelCodes.has(column[row]!)),
+		});
 		if (rows === 0) return;
 
 		// Each row is compared with the rows above it alone, so the sample grows as the rows are asked about.
@@ -172,13 +173,14 @@ class FileRows {
 		sampleUntil(rows);
 		this.#rows += rows;
 
-		this.#countEmptyRows(columns, raw, rows, before);
+		if (this.#lastFilled === 0)
+			for (let row = 0; row < rows && !this.#hasValue(columns, row); row++) this.#leadingRows++;
 
-		this.#first ??= { record: 1, values: valuesOf(0), codes: codesOf(0) };
+		this.#first ??= keep(0);
 		const last: CodedRow[] = [];
 		for (let row = rows - 1; row >= 0 && last.length < LAST_ROWS; row--)
-			if (this.#hasValue(columns, row))
-				last.unshift({ record: before + row + 1, values: valuesOf(row), codes: codesOf(row) });
+			if (this.#hasValue(columns, row)) last.unshift(keep(row));
+		this.#lastFilled = last.at(-1)?.record ?? this.#lastFilled;
 		this.#last = [...this.#last, ...last].slice(-LAST_ROWS);
 	}
 
@@ -193,31 +195,16 @@ class FileRows {
 			...totalsAnywhere(all),
 		]);
 
-		const leading = Math.min(this.#leadingRows, this.#lastFilled);
-		const amongRecords = this.#emptyRows - leading - (this.#rows - this.#lastFilled);
-		const notes = new RecordTally();
-		if (amongRecords <= MAX_EMPTY_SHARE * this.#lastFilled) {
-			for (let record = 1; record <= leading; record++) notes.add(record);
-			for (let record = this.#lastFilled + 1; record <= this.#rows; record++) notes.add(record);
-		}
-		const files = { totals: Math.sign(totals.count), notes: Math.sign(notes.count) };
-		return { totals, notes, files, sums: all };
-	}
-
-	#countEmptyRows(
-		columns: readonly Float64Array[],
-		raw: readonly Float32Array[],
-		rows: number,
-		before: number,
-	): void {
-		let lastFilled = -1;
-		for (let row = 0; row < rows; row++)
-			if (this.#hasValue(columns, row) || !hasFewCells(raw, row)) lastFilled = row;
-			else {
-				this.#emptyRows++;
-				if (lastFilled < 0 && this.#lastFilled === 0) this.#leadingRows++;
-			}
-		if (lastFilled >= 0) this.#lastFilled = before + lastFilled + 1;
+		const leading = Math.min(this.#leadingRows, this.#lastFilled, MAX_EMPTY_ROWS);
+		const trailing = Math.min(this.#rows - this.#lastFilled, MAX_EMPTY_ROWS);
+		const suspects = [
+			...Array.from({ length: leading }, (_, i) => ({ record: i + 1, isEmpty: true })),
+			...Array.from({ length: trailing }, (_, i) => ({ record: this.#rows - i, isEmpty: true })),
+			...[this.#first, ...this.#last].flatMap((row) =>
+				row?.hasLabel ? { record: row.record, isEmpty: false } : [],
+			),
+		];
+		return { totals, files: Math.sign(totals.count), suspects, sums: all };
 	}
 
 	#isValue(code: number, place: number): boolean {
@@ -235,13 +222,6 @@ class FileRows {
 		const usual = Math.min(rows, SAMPLED_ROWS) * USUAL_SHARE;
 		return codes.some((code, place) => !this.#isValue(code, place) && this.#sampled[place]! > usual);
 	}
-}
-
-/** Whether a row fills as few of the source's columns as a note does, such as `Source:` and a name. */
-function hasFewCells(raw: readonly Float32Array[], row: number): boolean {
-	let allowed = Math.max(2, raw.length / 3);
-	for (const column of raw) if (!Number.isNaN(column[row]) && --allowed < 0) return false;
-	return true;
 }
 
 function tallyOf(records: readonly number[]): RecordTally {

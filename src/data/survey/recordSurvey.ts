@@ -1,4 +1,4 @@
-import type { ColumnChunk } from "../columns.ts";
+import type { ColumnChunk, SourceTexts } from "../columns.ts";
 import {
 	columnsOf,
 	type DatedColumn,
@@ -7,7 +7,7 @@ import {
 	isDated,
 } from "../features/featureColumns.ts";
 import type { PersonSummary } from "../persons/personSurvey.ts";
-import { type LineFinder, placeNamer, type RecordTally } from "../recordTally.ts";
+import { placeNamer, type RecordTally } from "../recordTally.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { addDigests } from "../split/splitSurvey.ts";
 import { CHANGES, type Counts, FINDINGS, Tally, type TallyPart } from "./cellTally.ts";
@@ -119,10 +119,11 @@ export class RecordSurvey {
 	#rows = 0;
 	#content = 0;
 
-	constructor(description: DatasetSchema) {
+	/** @param codeRaw returns the code that a text has in a chunk's `raw` */
+	constructor(description: DatasetSchema, codeRaw?: (text: string) => number) {
 		const { features, label } = description;
 		this.#description = description;
-		this.#nonRecords = new NonRecords(description);
+		this.#nonRecords = new NonRecords(description, codeRaw);
 		this.#features = columnsOf(features).map((column) => ({ column, tally: new Tally(boundsOf(column)) }));
 		if (label.kind !== "none") this.#label = new Tally(label.kind === "number" ? label.bounds : undefined);
 		this.#seen = label.kind === "class" ? label.classes.map((name) => ({ name, count: 0 })) : [];
@@ -184,14 +185,15 @@ export class RecordSurvey {
 	}
 
 	/** @param names the source's feature names, for a positional schema */
-	async summary(names: readonly string[], linesOf: LineFinder | undefined): Promise<DataSummary> {
+	async summary(names: readonly string[], texts: SourceTexts | undefined): Promise<DataSummary> {
+		const nonRecords = await this.#nonRecords.finish(texts);
 		const { label } = this.#description;
 		const placesOf = await placeNamer(
 			[
 				...this.#tallies.flatMap((tally) => FINDINGS.map((finding) => tally[finding])),
-				...Object.values(this.#nonRecords.finish()),
+				...Object.values(nonRecords),
 			],
-			linesOf,
+			texts?.linesOf,
 		);
 		const columns = this.#features.map(({ column, tally }, place) =>
 			summaryOf(names[place] ?? column.name, column.kind, tally, placesOf),
@@ -199,7 +201,7 @@ export class RecordSurvey {
 		if (this.#label !== undefined && label.kind !== "none")
 			columns.push(summaryOf(label.column, "label", this.#label, placesOf));
 		const unseenClasses = this.#seen.filter(({ count }) => count === 0).map(({ name }) => name);
-		const found = this.#nonRecords.findings(placesOf);
+		const found = this.#nonRecords.describe(nonRecords, placesOf);
 		const summary = {
 			rows: this.#rows,
 			columns,

@@ -211,7 +211,7 @@ const REPEATING: readonly Case[] = [
 		before: [ADD, TRAIN_FIRST, NEW_PATIENTS, "sed -i '2,$s/^/1/' new.csv"],
 		mistake: `${AGAIN} new.csv --accept-mapping --answer unit:age=`,
 		code: "data.unlikely_values",
-		remedy: (message) => [message.findCommand("data extend", { FILE: "new.csv" }), AGAIN],
+		remedy: (message) => [message.addFlag("--accept")],
 	},
 ];
 

@@ -283,7 +283,7 @@ describe("models", () => {
 		expect(late).toMatchObject({ stdout: "", stderr: expect.stringMatching(/Row 20001, column 2/) });
 		const json = await file("rows.json", "[[1, 2]]");
 		expect((await here("model", "predict", "job-0001", json)).stdout).toMatch(/^ *1 +1 +0.25 +0.75$/m);
-		const bad = await here("model", "predict", "job-0001", await file("bad.csv", "1,2\n3,\n"));
+		const bad = await here("model", "predict", "job-0001", await file("bad.csv", "2,1\n3,\n"));
 		expect(bad).toMatchObject({ code: exitCodes.usage });
 		expect(bad.stderr).toMatch(/bad.csv: Row 2, column 2 .* is missing/);
 	});

@@ -6,7 +6,8 @@ async function formatCsv(answers: readonly Predictions[], threshold?: number): P
 	async function* decide() {
 		for (const answer of answers) yield addDecisions(answer, threshold);
 	}
-	return (await Array.fromAsync(formatPredictionsCsv(decide()))).join("").split("\r\n");
+	const names = { columns: ["row"], read: () => [[1], [2], [4]] };
+	return (await Array.fromAsync(formatPredictionsCsv(decide(), names))).join("").split("\r\n");
 }
 
 describe("predictions as CSV", () => {
@@ -20,7 +21,7 @@ describe("predictions as CSV", () => {
 			"row,class,no,yes,yes >= 0.25",
 			"1,no,0.75,0.25,1",
 			"2,,,,",
-			"3,no,0.7500001,0.2499999,0",
+			"4,no,0.7500001,0.2499999,0",
 			"",
 		]);
 	});

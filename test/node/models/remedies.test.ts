@@ -88,7 +88,7 @@ describe("a file for predictions", SLOW, () => {
 	});
 
 	it("is read as JSON Lines or CSV in place of a large JSON array", async () => {
-		const array = await site.write("rows.json", '[{ "weight": 60 }, { "weight": 70 }]');
+		const array = await site.write("rows.json", "[[60], [70]]");
 		await truncate(array, 2 ** 28 + 1);
 		await provoke("usage.file_too_large", () => countRows(array));
 		expect(await countRows(await site.write("rows.jsonl", '{ "weight": 60 }\n{ "weight": 70 }\n'))).toBe(2);

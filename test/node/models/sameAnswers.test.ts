@@ -82,7 +82,7 @@ describe("model predict", () => {
 
 	test("ignores a column that the schema does not know, and says so", async () => {
 		const path = join(folder, "further.csv");
-		writeFileSync(path, RECORDS.replaceAll(/^/gm, "7,").replace("7", "bed"));
+		writeFileSync(path, RECORDS.replaceAll(/^/gm, "A,7,").replace("A,7", "id,bed"));
 		expect(await answersTo(path)).toEqual(await answersTo(join(folder, "rows.csv")));
 		const warnings: string[] = [];
 		await withRows(path, description, { warn: (text) => warnings.push(text) }, async () => {});
@@ -101,7 +101,7 @@ describe("model predict", () => {
 		[RECORDS.replace("weight", "weight_kg"), "data.wrong_columns", /"weight_kg" looks like it/],
 		[RECORDS.replace("55", "old"), "usage.invalid_file", /Row 1, column 1 \("age"\) is not a finite/],
 		[RECORDS.replace(",55", ","), "usage.invalid_file", /Row 1, column 1 \("age"\) is missing/],
-		['[{"age": 1}]', "usage.invalid_file", /Row 1 lacks "weight"/],
+		['[{"age": 1}]', "data.wrong_columns", /"weight", .* are missing/],
 	])("refuses %j", async (text, code, message) => {
 		const path = join(folder, "wrong.csv");
 		writeFileSync(path, text);

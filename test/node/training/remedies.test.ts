@@ -140,24 +140,16 @@ describe("training on a file", () => {
 		expect(site.datasets.require("set").description.person).toBe("id");
 	});
 
-	it("with a row of totals", async () => {
+	it("with repeated records", async () => {
 		const rows = visits(numbers(0));
-		const sum = (at: number) =>
-			rows
-				.trim()
-				.split("\n")
-				.slice(1)
-				.reduce((total, line) => total + Number(line.split(",")[at]), 0);
 		const decline = async (name: string, text: string) => {
-			await site.add(name, { path: await site.write(`${name}.csv`, text) });
+			await site.add(name, { path: await site.write(`${name}.csv`, text), person: false });
 			await confirmRows(
 				{ show: async () => false },
 				await site.datasets.show({ name }, { caller: { role: "admin" } } as never),
 			);
 		};
-		await provoke("train.cancelled", () =>
-			decline("totals", `${rows}Total,${sum(1).toFixed(2)},${sum(2).toFixed(2)},no\n`),
-		);
+		await provoke("train.cancelled", () => decline("twice", rows + rows.replace(/^.*\n/, "")));
 		await decline("corrected", rows);
 	});
 

@@ -6,6 +6,7 @@ import { href, navigate } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { useAction } from "../../rpc/hooks.ts";
 import type { ParamsOf } from "../../rpc/types.ts";
+import { isAcceptable } from "../files/AcceptField.tsx";
 import { FileFailure } from "../files/FileChoice.tsx";
 import { askGrounds, type GivenFile } from "../files/fileQuestions.ts";
 import { Form, type Typed } from "../forms/fields.ts";
@@ -68,7 +69,7 @@ export function Registration({
 				>
 					Register
 				</button>
-				{error?.code === "data.unlikely_values" && (
+				{isAcceptable(error) && (
 					<button type="button" onClick={() => register.run({ ...chosen, accept: true })}>
 						Register anyway
 					</button>

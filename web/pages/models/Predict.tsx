@@ -35,7 +35,7 @@ export function Predict({ model, task, isMapped, thresholdText, children }: Pred
 		saveFile({ name, content: csv });
 		const warnings = [found.unfinishedWarning, ...found.warnings.map(({ message }) => message)];
 		setSaved({
-			text: `Saved ${name}, with ${counted(rows, "row")} in the same order as your file.`,
+			text: `Saved ${name}, with ${counted(rows, "row")} of predictions.`,
 			warnings,
 		});
 	});
@@ -50,7 +50,7 @@ export function Predict({ model, task, isMapped, thresholdText, children }: Pred
 	return (
 		<Section
 			title="Download predictions"
-			description="You get one line of predictions for each row of your file. The file does not need to contain outcomes."
+			description="You get one line of predictions for each row of your file, with its number and its ID. The file does not need to contain outcomes."
 		>
 			<form class="stack" onSubmit={submit}>
 				<UploadField label="File to predict" />

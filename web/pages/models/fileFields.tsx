@@ -3,6 +3,7 @@ import { MAX_UPLOAD_MIB } from "#node/api/jobs/uploadLimits.ts";
 import { Field, Notice, Sentence } from "../../components/index.ts";
 import type { RpcError } from "../../rpc/error.ts";
 import { session } from "../../rpc/session.ts";
+import { AcceptField, isAcceptable } from "../files/AcceptField.tsx";
 
 /** The node's remedies name flags. These are the labels of the fields that stand for them. */
 export const LABELS = {
@@ -15,6 +16,7 @@ export const LABELS = {
 	"--date-format": "Date order",
 	"--encoding": "Encoding",
 	"--layout": "Layout",
+	"--accept": "Use the file anyway",
 	"--no-mapping": "The file has the model’s column names, units and codes",
 } as const;
 
@@ -36,9 +38,12 @@ export function Message({ text }: { readonly text: string }) {
 export function FormFailure({ error }: { readonly error: RpcError | undefined }) {
 	if (error === undefined) return null;
 	return (
-		<Notice tone="bad">
-			<Message text={error.message} /> {error.status > 0 && <code class="muted">{error.code}</code>}
-		</Notice>
+		<>
+			<Notice tone="bad">
+				<Message text={error.message} /> {error.status > 0 && <code class="muted">{error.code}</code>}
+			</Notice>
+			{isAcceptable(error) && <AcceptField />}
+		</>
 	);
 }
 

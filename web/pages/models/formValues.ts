@@ -53,6 +53,7 @@ export function readFormats(form: FormData): Reading {
 		...(byColumn.size > 0 && { formats: Object.fromEntries(byColumn) }),
 		...(layout && { layout: [layout] as Reading["layout"] }),
 		...(form.has("unmapped") && { mapping: {} }),
+		...(form.has("accept") && { accept: true }),
 		encoding: readText(form, "encoding"),
 		sheet: readText(form, "sheet"),
 	};

@@ -6,11 +6,13 @@ import { href, navigate } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
 import { useAction, useQuery } from "../../rpc/hooks.ts";
 import type { ResultOf } from "../../rpc/types.ts";
+import { AcceptField } from "../files/AcceptField.tsx";
 import { Mismatches } from "../requests/Mismatches.tsx";
 
 /** A new file that differs from the dataset's schema, and is not added yet. */
 interface Offer {
 	readonly path: string;
+	readonly accept: boolean;
 	readonly answers: Readonly<Record<string, string>>;
 	readonly fit: ResultOf<"data.match">;
 }
@@ -24,7 +26,7 @@ export function TrainAgain({ dataset: again }: { readonly dataset: string }) {
 
 	async function start(accepted?: Offer): Promise<void> {
 		const file = accepted && {
-			file: { path: accepted.path },
+			file: { path: accepted.path, accept: accepted.accept },
 			answers: accepted.answers,
 			acceptMapping: true,
 		};
@@ -34,16 +36,21 @@ export function TrainAgain({ dataset: again }: { readonly dataset: string }) {
 		if (warnings.length > 0) setSubmitted({ job: started!.job, warnings });
 		else navigate(href(["jobs", started!.job]));
 	}
-	async function check(): Promise<void> {
+	async function check({ accept }: Record<string, string | undefined>): Promise<void> {
 		if (!path) return start();
-		const checked = { path, answers: {}, fit: await call("data.match", { again, path }) };
+		const checked = {
+			path,
+			accept: accept !== undefined,
+			answers: {},
+			fit: await call("data.match", { again, path }),
+		};
 		if (checked.fit.mismatches.length === 0) await start(checked);
 		else setOffer(checked);
 	}
 	const accept = useAction(start);
-	const answer = useAction(async ({ path, answers: earlier }: Offer, id: string, choice: string) => {
-		const answers = { ...earlier, [id]: choice };
-		setOffer({ path, answers, fit: await call("data.match", { again, path, answers }) });
+	const answer = useAction(async (earlier: Offer, id: string, choice: string) => {
+		const answers = { ...earlier.answers, [id]: choice };
+		setOffer({ ...earlier, answers, fit: await call("data.match", { again, path: earlier.path, answers }) });
 	});
 
 	if (data === undefined)
@@ -64,6 +71,7 @@ export function TrainAgain({ dataset: again }: { readonly dataset: string }) {
 		>
 			<Choices choices={choices} />
 			<FilePicker label="New file" value={path} onChange={setPath} allowsTyping />
+			{path && <AcceptField />}
 			<p>If you do not choose a new file, the node adds any new records from the dataset’s existing files.</p>
 			<p>
 				{choices.exact

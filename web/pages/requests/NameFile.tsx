@@ -5,6 +5,7 @@ import { Confirm, Failure, FilePicker, Notice, Section, Warnings } from "../../c
 import { call } from "../../rpc/call.ts";
 import { useAction } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
+import { AcceptField } from "../files/AcceptField.tsx";
 import { useReading } from "../files/FileChoice.tsx";
 import type { GivenFile } from "../files/fileQuestions.ts";
 import { Mismatches } from "./Mismatches.tsx";
@@ -18,6 +19,7 @@ interface Props {
 interface Offer {
 	readonly file: Omit<GivenFile, "headerLine"> & { readonly job: string; readonly person?: false };
 	readonly review: boolean;
+	readonly accept: boolean;
 	readonly answers: Readonly<Record<string, string>>;
 	readonly fit: FileFit;
 }
@@ -28,18 +30,19 @@ export function NameFile({ job, needsFile }: Props) {
 	const [path, setPath] = useState<string>();
 	const { reading, options } = useReading({ hasSchema: true });
 
-	async function register({ file, review, answers }: Offer): Promise<void> {
-		const named = await call("job.file", { ...file, review, answers, acceptMapping: true });
+	async function register({ file, review, accept, answers }: Offer): Promise<void> {
+		const named = await call("job.file", { ...file, review, accept, answers, acceptMapping: true });
 		setWarnings(named.warnings);
 		setOffer(undefined);
 	}
-	async function check({ review, perRow }: Record<string, string | undefined>): Promise<void> {
+	async function check({ review, perRow, accept }: Record<string, string | undefined>): Promise<void> {
 		if (path === undefined) throw new Error("Choose a file first.");
 		const file = { job, path, ...reading };
 		const named = { ...file, ...(perRow !== undefined && { person: false as const }) };
 		const checked = {
 			file: named,
 			review: review !== undefined,
+			accept: accept !== undefined,
 			answers: {},
 			fit: await call("data.match", file),
 		};
@@ -95,6 +98,7 @@ export function NameFile({ job, needsFile }: Props) {
 							<input type="checkbox" name="perRow" /> If the job names no person, protect single rows even if
 							a person has several (--no-person)
 						</label>
+						<AcceptField />
 					</Confirm>
 				</div>
 			) : (

@@ -2,7 +2,13 @@
 import type { Command } from "commander";
 import { AlthingError } from "#crypto/error.ts";
 import { repeated } from "../../common/arguments.ts";
-import { FORMAT_KEYS, type FormatFlags, spellFlag, withFormatOptions } from "../../data/formatOptions.ts";
+import {
+	ACCEPT_OPTION,
+	FILE_FLAG_KEYS,
+	type FormatFlags,
+	spellFlag,
+	withFormatOptions,
+} from "../../data/formatOptions.ts";
 import { GROUNDS, type Grounds, withGroundsFlags } from "../../data/statement/flags.ts";
 
 export interface FileFlags extends FormatFlags, Grounds {
@@ -21,10 +27,9 @@ const KEYS = [
 	"mapping",
 	"acceptMapping",
 	"answer",
-	"sheet",
 	"stream",
 	"review",
-	...FORMAT_KEYS,
+	...FILE_FLAG_KEYS,
 	...GROUNDS,
 ] as const;
 
@@ -46,6 +51,7 @@ export const NO_PERSON_OPTION = [
 export function withFileFlags(command: Command): Command {
 	return withFormatOptions(withGroundsFlags(command))
 		.option("--mapping <file>", "YAML file that maps your column names, units and codes to the job's schema")
+		.option(...ACCEPT_OPTION)
 		.option(...ACCEPT_MAPPING_OPTION)
 		.option(...ANSWER_OPTION, repeated)
 		.option(

@@ -28,7 +28,7 @@ export async function nameFile(
 	isApproving = false,
 ): Promise<NamedFileResult> {
 	const node = await client();
-	const { sheet, stream, review } = flags;
+	const { sheet, stream, review, accept } = flags;
 	const person = flags.person === false ? false : undefined;
 	const statement = givenGrounds(flags);
 	const { id, spec, dataset = "job", state, decision } = await node.call("job.show", { job });
@@ -52,7 +52,7 @@ export async function nameFile(
 		: describeLateRemedy(id.slice(0, 12));
 	const offer = { node, out, request, name: dataset, flags, toleratesDoubts: true, lateRemedy };
 	const named = await offerMapping(offer, (choices) =>
-		node.call("job.file", { ...request, ...choices, stream, statement, review, person }, READING),
+		node.call("job.file", { ...request, ...choices, stream, statement, review, person, accept }, READING),
 	);
 
 	if (named.delivery !== undefined) out.note(describeDelivery(named.dataset, named.delivery));

@@ -6,11 +6,12 @@ import { fileSchema } from "#src/data/mapping/fileSchema.ts";
 import { MAX_DISTINCT } from "#src/data/occurrenceCounter.ts";
 import { type Splitter, splitterOf } from "#src/data/split/split.ts";
 import { DIGEST_RANGE, SplitSurvey } from "#src/data/split/splitSurvey.ts";
-import { RecordSurvey } from "#src/data/survey/recordSurvey.ts";
+import type { RecordSurvey } from "#src/data/survey/recordSurvey.ts";
 import { hashesOfKeys, KeyTally } from "#src/data/survey/repeatedKeys.ts";
 import { FileSamples } from "#src/data/survey/repeatedRecords.ts";
 import { IdScreen } from "../../describing/repeatedIds.ts";
 import { SketchBuilder } from "../../overlap/sketch.ts";
+import { createRecordSurvey } from "../../report.ts";
 import type { FolderFile } from "../../sources/location.ts";
 import { wholeColumns } from "../../splitWarnings.ts";
 import { splitIn } from "../jobRecords.ts";
@@ -45,7 +46,7 @@ export class SurveyTotals {
 		this.#set = set;
 		this.#source = source;
 		this.#rawSplitter = kind === "raw" ? splitterOf(split, source, set.description) : undefined;
-		this.records = new RecordSurvey(set.description);
+		this.records = createRecordSurvey(set.description);
 		this.split = new SplitSurvey({ ...split, rows, isShard: set.shardRows !== undefined });
 		this.keys = KeyTally.forRows(folderRows);
 		if (checksRepeats(set)) {

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from .connection import Node
 
 # `job.file` takes these, and `data.match` does not.
-REGISTRATION_KEYS = ("review", "statement", "stream", "person")
+REGISTRATION_KEYS = ("review", "statement", "stream", "person", "accept")
 
 
 def approve_training(

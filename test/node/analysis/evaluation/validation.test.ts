@@ -425,6 +425,7 @@ it("measures a study's fits as they predict, on a file and on a dataset", { time
 		{ kind: "glm", family: "gaussian", formula: "log(dtime) ~ age + nodes" },
 		{ kind: "cox", formula: "Surv(dtime, death) ~ age + size + log1p(nodes)" },
 		{ kind: "cox", formula: "Surv(entry, dtime, death) ~ age + strata(meno)" },
+		{ kind: "cox", formula: "Surv(dtime, hormon == 1) ~ age" },
 	]);
 	const detail = { id: "s", history: [], createdAt: "2999" };
 	const fits = fitted.map((fit) => ({ ...fit, id: "s-a1", detail }) as unknown as FoundFit);
@@ -463,6 +464,12 @@ it("measures a study's fits as they predict, on a file and on a dataset", { time
 	const apparent = await evaluateFit(fits[2]!, { job: "s" }, as("privacy_officer"), parts);
 	expect(apparent).toMatchObject({ apparent: true, records: 745 });
 	expect(apparent.measures.concordance!.value).toBe(cox.measures.concordance!.value);
+
+	const unknown = await write("unknown.csv", rows.with(0, { ...rows[0], hormon: "9" }));
+	await expect(run(4, { path: unknown })).rejects.toThrow(
+		'"hormon" is unknown to the model in 1 of the rows',
+	);
+	expect(await run(4, { path: unknown, missingValues: ["9"] })).toMatchObject({ records: 744 });
 
 	const paired = (await run(2, { path, horizons: [1825], against: "fit2" })).comparison!;
 	expect(paired.measures.concordance).toMatchObject({

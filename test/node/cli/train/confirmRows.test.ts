@@ -17,15 +17,16 @@ async function notesOn(kind: string, answer?: string) {
 	return notes;
 }
 
-it.each(["totals", "repeatedRecords"])(
-	"warns of %s before training, and asks at a terminal",
+it("warns of repeated records before training, and asks at a terminal", async () => {
+	const kind = "repeatedRecords";
+	expect(await notesOn(kind)).toEqual(["warning: Look."]);
+	expect(await notesOn(kind, "y")).toEqual(["warning: Look."]);
+	await expect(notesOn(kind, "")).rejects.toMatchObject({ code: "train.cancelled" });
+});
+
+it.each(["totals", "notes"])(
+	"does not ask again about %s, which the registration has accepted",
 	async (kind) => {
-		expect(await notesOn(kind)).toEqual(["warning: Look."]);
-		expect(await notesOn(kind, "y")).toEqual(["warning: Look."]);
-		await expect(notesOn(kind, "")).rejects.toMatchObject({ code: "train.cancelled" });
+		expect(await notesOn(kind, "")).toEqual([]);
 	},
 );
-
-it("does not ask about a footnote", async () => {
-	expect(await notesOn("notes", "")).toEqual([]);
-});

@@ -80,7 +80,7 @@ test("a file for a positional schema is read by position", { tags: "slow" }, asy
 	const expected = { codes: [3, 1, 6, 4], outsideCohort: 1 };
 	const text = "a,y,b,c\n1,0,2,3\n4,1,5,6\n";
 	expect(await read(text, schema)).toEqual(expected);
-	expect(await read("1,2,3\n4,5,6\n", schema)).toEqual(expected);
+	expect(await read("1,1.5,3\n4,5,6\n", schema)).toEqual(expected);
 	const source = await (await tableOpener(fileWith(text), folder, schema, {}))();
 	const [chunk] = await Array.fromAsync(source.chunks());
 	await source.close();
@@ -113,6 +113,7 @@ test("the commands print inputs, features and the cohort's count", { tags: "slow
 	const predicted = await printed((request) => printPredictions(request, { personal: false }), text);
 	expect(JSON.parse(predicted.text)).toEqual({
 		outputs: [[1]],
+		rows: [{ row: 1 }],
 		outsideCohort: 1,
 		inputGaps: [{ column: "sex", unknown: 1, unreadable: 0, missing: 0 }],
 	});

@@ -1,5 +1,7 @@
+import { Readable } from "node:stream";
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
+import type { SourceTexts } from "#src/data/columns.ts";
 import { datasetSchemaShape } from "#src/data/schema.ts";
 import { RecordSurvey } from "#src/data/survey/recordSurvey.ts";
 
@@ -22,11 +24,19 @@ function surveyOf(files: readonly (readonly Row[])[], chunkRows = 2048): RecordS
 	return survey;
 }
 
-const findingsOf = async (survey: RecordSurvey) => (await survey.summary([], undefined)).nonRecords ?? [];
+/** Writes a row without a value as a note, and any other with an ID. */
+function textsOf(files: readonly (readonly Row[])[]): SourceTexts {
+	const cells = files.flat().map((row, at) => (row === NOTE ? "Source: registry" : `P${at}`));
+	return { columns: [{ name: "id", holds: "texts" }], chunks: () => Readable.from([[cells]]) };
+}
+
+async function findingsOf(survey: RecordSurvey, files: readonly (readonly Row[])[]) {
+	return (await survey.summary([], textsOf(files))).nonRecords ?? [];
+}
 
 /** Returns what is reported, such as `totals (record 61)`. */
 async function reported(...files: (readonly Row[])[]): Promise<string> {
-	const findings = await findingsOf(surveyOf(files));
+	const findings = await findingsOf(surveyOf(files), files);
 	return findings.map(({ kind, where }) => `${kind} (${where})`).join("; ");
 }
 
@@ -100,7 +110,10 @@ it("says how many totals and files it does not name", async () => {
 
 	const placeOf = (record: number) =>
 		({ file: record > 10 ? "2.csv" : "1.csv", unit: "line", number: record }) as const;
-	const { nonRecords } = await surveyOf(files).summary([], async (records) => records.map(placeOf));
+	const { nonRecords } = await surveyOf(files).summary([], {
+		...textsOf(files),
+		linesOf: async (records) => records.map(placeOf),
+	});
 	expect(nonRecords?.[0]?.where).toBe("line 10 of 1.csv; lines 20, 30 of 2.csv; and 9 more; 12 files in all");
 });
 
@@ -109,17 +122,12 @@ it("does not name a record that only repeats a small value of the one above", as
 	expect(await reported(withTotal(rows))).toBe("totals (record 153)");
 });
 
-it("reports notes at either end, unless records without values are common", async () => {
+it("reports notes at either end, but no record that has only its ID", async () => {
 	expect(await reported([...withTotal(ROWS), NOTE, NOTE])).toBe("totals (record 61); notes (records 62, 63)");
 	expect(await reported([NOTE, ...ROWS])).toBe("notes (record 1)");
-	const amongRecords = (count: number) => [
-		ROWS[0]!,
-		...Array(count).fill(NOTE),
-		...ROWS.slice(count + 1),
-		NOTE,
-	];
-	expect(await reported(amongRecords(3))).toBe("notes (record 61)");
-	expect(await reported(amongRecords(4))).toBe("");
+	const empty: Row = [...NOTE];
+	expect(await reported([empty, ...ROWS, empty])).toBe("");
+	expect(await reported([...ROWS, ...Array(100).fill(empty), NOTE])).toBe("notes (record 161)");
 });
 
 it.each<[string, () => number]>([
@@ -148,7 +156,9 @@ it("warns alike for any chunks and any shards", async () => {
 	const isSame = async (shards: Row[][][], chunkRows: number) => {
 		const merged = new RecordSurvey(schema);
 		for (const files of shards) merged.merge(structuredClone(surveyOf(files, chunkRows).part()));
-		expect(await findingsOf(merged)).toEqual(await findingsOf(surveyOf(shards.flat())));
+		expect(await findingsOf(merged, shards.flat())).toEqual(
+			await findingsOf(surveyOf(shards.flat()), shards.flat()),
+		);
 	};
 	const shards = fc.array(fc.array(file, { maxLength: 2 }), { maxLength: 3 });
 	await fc.assert(fc.property(shards, fc.integer({ min: 1, max: 9 }), isSame), {

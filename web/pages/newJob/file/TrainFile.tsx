@@ -5,6 +5,7 @@ import { Confirm, Empty, Notice, Section, Sentence, Warnings } from "#web/compon
 import { formatNumber } from "#web/format.ts";
 import type { RpcError } from "#web/rpc/error.ts";
 import { useLatest, useLive, useQuery } from "#web/rpc/hooks.ts";
+import { AcceptField, isAcceptable } from "../../files/AcceptField.tsx";
 import { ColumnTable } from "../../files/ColumnTable.tsx";
 import type { Answers } from "../../files/declarations.ts";
 import { FileChoice, FileFailure } from "../../files/FileChoice.tsx";
@@ -79,7 +80,9 @@ function Training({ file }: { readonly file: GivenFile }) {
 							kind="primary"
 							title="Train on this file?"
 							disabled={request === undefined}
-							onConfirm={() => start(request!)}
+							onConfirm={({ accept }) =>
+								start({ ...request!, file: { ...request!.file!, accept: accept !== undefined } })
+							}
 						>
 							<p>
 								The file will be registered as a dataset.{" "}
@@ -88,6 +91,7 @@ function Training({ file }: { readonly file: GivenFile }) {
 									: `The training spends an epsilon of at most ${formatNumber(request?.epsilon)} from the dataset’s budget, and this cannot be recovered.`}{" "}
 								{request?.federation && "You can review the proposal before it is sent."}
 							</p>
+							{isAcceptable(error) && <AcceptField />}
 						</Confirm>
 						{request === undefined && <span class="muted">Choose what to predict first.</span>}
 					</div>
