@@ -137,7 +137,7 @@ nobs.althing_fit <- function(object, ...) number_in(object, if (object$kind == "
 logLik.althing_fit <- function(object, ...) {
   if (!has_likelihood(object)) {
     stop(refusal(
-      "This fit has no log likelihood. Private fits, ridge fits, quasi-likelihood fits, estimating equations and GLMs with propensity weights have none. For Wald tests of its terms, use anova(fit).",
+      "This fit has no log likelihood. Private fits, rounded fits, ridge fits, quasi-likelihood fits, estimating equations and GLMs with propensity weights have none. For Wald tests of its terms, use anova(fit).",
       "study.no_likelihood"
     ))
   }

@@ -120,7 +120,13 @@ export function listCurveSets<Spec extends CurveKeys>(
 	return [{ columns, quantities, inputs: [by, ...strata].flatMap(listGroupInputs), isCurve: revealTimes }];
 }
 
+/** Whether the inverse of a fit's covariance has the totals of its terms, or of their products with the outcome. */
+export function givesTotals({ family = "" }: { readonly family?: string | undefined }): boolean {
+	return ["gaussian", "poisson", "quasipoisson", "gamma"].includes(family);
+}
+
 interface ModelKeys extends Imputing {
+	readonly family?: string | undefined;
 	readonly horizon?: number | undefined;
 	/** A common baseline counts the events in each interval of `step`, or in bins that it narrows down. */
 	readonly baseline?: string | undefined;
@@ -147,7 +153,7 @@ export function listModelSets(
 	const quantities = complete.quantities.map(ofFilled);
 	return [
 		{ ...complete, subject: { table: "complete" }, isFallback: true },
-		{ ...complete, subject: { table: "imputed" }, quantities },
+		{ ...complete, subject: { table: "imputed" }, quantities, gives: undefined },
 		...imputed.map((name) => summedColumn(columnOf(setting, name))),
 	];
 }
@@ -168,7 +174,10 @@ function withGapsFilled(table: StudyTable, columns: readonly string[]): StudyTab
 	return { ...table, values: (name) => filled.get(name) ?? table.values(name) };
 }
 
-export function summedModel(design: Design, { horizon, baseline, step, revealTimes }: ModelKeys): Summed {
+export function summedModel(
+	design: Design,
+	{ family, horizon, baseline, step, revealTimes }: ModelKeys,
+): Summed {
 	const { terms, response, time, start, offset, weights, strata, columns, inputs } = design;
 	const quantity = (name: string, valueAt: (frame: Frame, row: number) => number, groups: number[] = []) => ({
 		name,
@@ -239,7 +248,7 @@ export function summedModel(design: Design, { horizon, baseline, step, revealTim
 			};
 		}),
 	];
-	return { columns, quantities, inputs };
+	return { columns, quantities, inputs, gives: givesTotals({ family }) ? "totals" : "coefficients" };
 }
 
 /** Whether a part of a formula is a column, or a factor of its levels. */

@@ -126,6 +126,8 @@ const FIT_FACTS = {
 	"study.withheld/perfect_fit": {},
 	"study.withheld/zero_variance": {},
 	"study.imprecise": {},
+	/** The gate adds it. `other` is the number of an analysis, from 1. */
+	"study.rounded_fit": { other: number },
 	"study.ridge": {},
 	"study.model_errors/glm": {},
 	"study.known_weights": {},

@@ -13,6 +13,8 @@ import { type BoundedTotals, boundTotals } from "../presentation/printedTotals.t
 import { boundOnExcluded, hasFewDropped, isFewDropped, shownEvents } from "../presentation/smallCells.ts";
 import { restoreSetting } from "../recoding/computedColumns.ts";
 import { coarsenParts } from "./coarseParts.ts";
+import { findNearFits } from "./nearFits.ts";
+import { roundFit } from "./roundedFit.ts";
 
 /**
  * Returns the analyses without their small counts, and without the counts and means from which one could be subtracted.
@@ -30,6 +32,7 @@ export function gateAnalyses(
 		(one, at) => one && kindOf(one).smallCells.listCounts(one, { ...common, setting: settings[at]! }),
 	);
 	const totals = boundTotals(analyses, job.analyses, counts, earlier, common);
+	const nearFits = findNearFits(results, job.analyses, earlier, common);
 
 	// A Table 1 that is still held may hide anything.
 	const isEarly =
@@ -56,7 +59,9 @@ export function gateAnalyses(
 			setting: settings[at]!,
 			externalRecords: counts[at]!.externalRecords,
 		};
-		return { ...gateResult(result, rules, middles), bounds: { ...bounds, ...(bounds.size && { sample }) } };
+		const gated = gateResult(result, rules, middles);
+		const shown = nearFits.has(at) ? roundFit(gated, nearFits.get(at)!) : gated;
+		return { ...shown, bounds: { ...bounds, ...(bounds.size && { sample }) } };
 	}) as AnalysisAnswer[];
 }
 

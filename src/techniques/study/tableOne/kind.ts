@@ -86,9 +86,10 @@ export const tableOneKind: AnalysisKind<TableOneSpec, TableOne> = {
 		},
 	},
 	summed: ({ columns, by }, setting) =>
-		columns.map((name) =>
-			summedColumn(columnOf(setting, name), by === undefined ? by : groupsBy(setting, by)),
-		),
+		columns.map((name) => ({
+			...summedColumn(columnOf(setting, name), by === undefined ? by : groupsBy(setting, by)),
+			gives: "means",
+		})),
 	smallCells: tableOneCells,
 	presentation: tableOnePresentation,
 	loadReport: async () => (await import("./report.ts")).tableOneReport,

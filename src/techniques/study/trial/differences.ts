@@ -1,6 +1,7 @@
 /** Tells the differences that a study would reveal from those that accepted jobs already reveal among themselves. */
 
 import { sumOf } from "#src/statistics/sumOf.ts";
+import type { Census } from "./census.ts";
 import type { Part } from "./parts.ts";
 
 /** A few units that remain when some sums are subtracted from others. */
@@ -22,10 +23,63 @@ export function isAlreadyRevealed(one: Difference, all: readonly Difference[]): 
 				subject === one.subject && units <= one.units && chosen.length === one.chosen.length,
 		)
 		.filter(({ chosen }) => sumOf(chosen) === sumOf(one.chosen))
-		.map(({ sides }) => sides.map((parts) => parts.filter(({ isAccepted }) => isAccepted)))
+		.map(({ sides }) => sides.map((parts) => parts.filter(isAccepted)))
 		.filter((sides) => sides.every((parts) => parts.length > 0));
 	const revealed = new Set(same.flatMap((sides) => [...sharedColumns(sides)]));
 	return same.length > 0 && sharedColumns(one.sides).isSubsetOf(revealed);
+}
+
+/**
+ * Returns a part of the job on trial and one of another job, one with each set of rows, whose results subtract exactly.
+ * Returns nothing if accepted jobs already allow that subtraction for the same columns.
+ */
+export function findSubtraction(one: Part, other: Part, census: Census): [Part, Part] | undefined {
+	const listExact = (own: Part, near: Part) =>
+		census.partsLike(own).filter((part) => part.gives && !isRounded(part, near, census));
+	const [ones, others] = [listExact(one, other), listExact(other, one)];
+	const listPairs = (isFirst: (part: Part) => boolean, isSecond: (part: Part) => boolean) =>
+		[...ones, ...others].filter(isFirst).flatMap((part) => {
+			census.requireTime();
+			const opposite = (ones.includes(part) ? others : ones).filter(isSecond);
+			return opposite.filter((its) => canSubtract(part, its)).map((its): [Part, Part] => [part, its]);
+		});
+	const fresh = listPairs(isNew, (part) => !isNew(part));
+	if (fresh.length === 0) return undefined;
+
+	const listShared = (pair: readonly Part[]) => [...sharedColumns(pair.map((part) => [part]))];
+	const known = new Set(listPairs(isAccepted, isAccepted).flatMap(listShared));
+	return fresh.find((pair) => listShared(pair).some((name) => !known.has(name)));
+}
+
+const isNew = (part: Part) => part.isNew;
+const isAccepted = (part: Part) => part.isAccepted;
+
+function canSubtract(one: Part, other: Part): boolean {
+	if (one.gives !== "coefficients" && other.gives !== "coefficients")
+		return !one.summarized.isDisjointFrom(other.summarized);
+	return one.gives === other.gives && isSameModel(one, other);
+}
+
+function isSameModel({ values }: Part, other: Part): boolean {
+	return (
+		values.length === other.values.length && values.every(({ key }, at) => key === other.values[at]!.key)
+	);
+}
+
+/** Whether the gate rounds a part's result, because another analysis of its study has the rows of `near`. */
+function isRounded(part: Part, near: Part, census: Census): boolean {
+	const siblings = census
+		.partsLike(near)
+		.filter((one) => one.readJob === part.readJob && one.place !== part.place);
+	if (part.gives === "means") return siblings.length > 0;
+	const isLarger = census.sizeOf(part).units > census.sizeOf(near).units;
+	const findOutcome = ({ values }: Part) => values.find(({ role }) => role === "outcome")?.key;
+	return (
+		isLarger &&
+		siblings.some(
+			(one) => one.gives === part.gives && (one.gives === "totals" || findOutcome(one) === findOutcome(part)),
+		)
+	);
 }
 
 /** A subtraction reveals only the registered columns that every side reads. */

@@ -43,6 +43,8 @@ interface FactsByCode {
 		/** The number of units for which no missing value accounts. */
 		chosen: number;
 	};
+	/** Parts of two jobs, whose rows differ only because of missing values. */
+	near_jobs: { one: PartName; other: PartName };
 	overlapping_sets: { parts: readonly PartName[] };
 	near_copy: { one: ValueName; other: ValueName };
 	near_constant: { value: ValueName };

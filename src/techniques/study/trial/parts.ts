@@ -47,6 +47,7 @@ export interface Part {
 	/** See {@link Summed}. */
 	readonly isCurve: boolean;
 	readonly isFallback: boolean;
+	readonly gives: Summed["gives"];
 	readonly values: readonly Value[];
 	/** The registered columns that its values are computed from. */
 	readonly sources: ReadonlySet<string>;
@@ -258,7 +259,16 @@ function selectedRows(rows: Uint32Array, places: Uint32Array): Uint32Array {
 }
 
 function partOf(
-	{ columns, by = [], quantities, inputs = [], isCurve = false, isFallback = false, scenarios }: Summed,
+	{
+		columns,
+		by = [],
+		quantities,
+		inputs = [],
+		isCurve = false,
+		isFallback = false,
+		gives,
+		scenarios,
+	}: Summed,
 	shared: Pick<
 		Part,
 		"key" | "place" | "readJob" | "name" | "isNew" | "isAccepted" | "conditions" | "codings"
@@ -280,6 +290,7 @@ function partOf(
 		...shared,
 		isCurve,
 		isFallback,
+		gives,
 		values,
 		sources: sourcesOf(columns),
 		summarized,

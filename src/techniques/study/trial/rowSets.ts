@@ -1,6 +1,6 @@
-/** Finds sets of rows that are small, or that differ by a few units for another reason than missing values. */
+/** Finds sets of rows that are small, or that differ by a few units. Missing values excuse a difference that the gate hides. */
 import type { Census } from "./census.ts";
-import { type Difference, isAlreadyRevealed } from "./differences.ts";
+import { type Difference, findSubtraction, isAlreadyRevealed } from "./differences.ts";
 import { digestOf } from "./digest.ts";
 import type { Finding } from "./findings.ts";
 import type { Part, Value } from "./parts.ts";
@@ -22,7 +22,7 @@ interface Pair {
 	readonly differing: number[];
 }
 
-type RowDifference = Difference & Pick<Pair, "one" | "other">;
+type RowDifference = Difference & Pair;
 
 export function* findSmallSets(census: Census): Passes<Finding[]> {
 	const small = census.sets
@@ -81,9 +81,27 @@ export function* findNearSets(
 				origin: [census.originOf([one, other.part]), other.group?.value.key, other.group?.level].join(),
 			}),
 		);
+	const ordinary = own.filter(({ other, chosen }) => !other.group && chosen.length === 0);
 	return {
-		findings,
-		hasOrdinaryDifferences: own.some(({ other, chosen }) => !other.group && chosen.length === 0),
+		findings: [...findings, ...ordinary.flatMap((pair) => judgeMissing(pair, census))],
+		hasOrdinaryDifferences: ordinary.length > 0,
+	};
+}
+
+/** The gate compares only the analyses of one study, so it cannot hide what missing values leave between two jobs. */
+function judgeMissing({ one, other, differing, units }: RowDifference, census: Census): Finding | [] {
+	// Sets that small are findings of their own.
+	if ([one, other.part].every((part) => census.isFew(census.sizeOf(part).units))) return [];
+	const parts = findSubtraction(one, other.part, census);
+	if (parts === undefined) return [];
+	const [own, its] = parts;
+	return {
+		sides: [[own], [its]],
+		units,
+		chosen: differing,
+		facts: { code: "near_jobs", units: census.countUnits(units), one: own.name, other: its.name },
+		topic: digestOf(own.name.analysis) + digestOf(its.name.analysis),
+		origin: `${census.originOf(parts)} ${[...differing].sort()}`,
 	};
 }
 
@@ -166,7 +184,7 @@ function* differencesOf(census: Census, candidates: () => Generator<Pair>): Pass
 		const isPicked = !other.group && (adds(one, other.part) || adds(other.part, one));
 		const others = other.group ? census.partsWith(other.group.value) : census.partsLike(other.part);
 		const sides = [census.partsLike(one), others];
-		return { one, other, sides, units: differing.length, chosen: isPicked ? differing : chosen };
+		return { one, other, differing, sides, units: differing.length, chosen: isPicked ? differing : chosen };
 	});
 }
 

@@ -24,10 +24,13 @@ export function listSummarySets(job: Summary, setting: StudySetting): { columns:
 	const grouped = read
 		.filter(({ name, kind }) => derived.has(name) && kind === "number")
 		.flatMap((column) => factors.map(({ name }) => summedColumn(column, groupsBy(setting, name))));
-	return {
-		columns: read.map(({ name }) => name),
-		sets: [...read.map((column) => summedColumn(column)), ...grouped],
-	};
+	const columns = read.map(({ name }) => name);
+	const summaries = read.map((column) => summedColumn(column));
+	// A program gives totals over the rows that have all of its columns.
+	const quantities = summaries.flatMap((one) => one.quantities);
+	const inputs = summaries.flatMap((one) => one.inputs!);
+	const complete: Summed[] = job.columns ? [{ columns, quantities, inputs, gives: "means" }] : [];
+	return { columns, sets: [...summaries, ...grouped, ...complete] };
 }
 
 /** Writes a condition of an MPC program in SQL. Returns none for a dimension that SQL cannot state. */

@@ -3,13 +3,17 @@
  * fetch. `PROPERTY_SEED` changes the other patients.
  */
 import { describe, expect, it } from "vitest";
-import type { AnalysisAnswer, AnalysisResult } from "#src/techniques/study/contract/answer.ts";
+import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
+import { asProposed, traitsOf } from "#src/catalog/techniques.ts";
+import { cholesky, identity, invertLower, multiplyVector, sandwich } from "#src/statistics/matrices.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import type { AnalysisAnswer, AnalysisResult, GlmFit } from "#src/techniques/study/contract/answer.ts";
 import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
-import { jobOf, schemaOf } from "../trial/trying.ts";
+import { jobOf, schemaOf, siteOf, type Table, tryOn } from "../trial/trying.ts";
 import { certify, fetchAsEachRole } from "./fetching.ts";
-import { generateCohort, PLANTED, type Planting } from "./patients.ts";
-import { listNumbers, subtractResults } from "./subtraction.ts";
+import { generateCohort, PLANTED, type Planting, SITES } from "./patients.ts";
+import { listNumbers, subtractCovariances, subtractEstimates, subtractResults } from "./subtraction.ts";
 
 const SEED = Number(process.env.PROPERTY_SEED ?? 1);
 const ONE = generateCohort(SEED, { count: 1, died: 1 });
@@ -139,5 +143,191 @@ describe("a fit whose covariance gives its columns' totals", () => {
 	it("gives nothing away beside a Table 1 or a Cox model", () => {
 		const [table, cox, linear] = runStudy([TABLE, PAIRS["Cox model"]![0], LINEAR[1]]).shown;
 		expect([table, cox].flatMap((one) => subtractResults(one!, linear!, RECORDS))).toEqual([]);
+	});
+});
+
+describe("two fits whose records differ by the patient", () => {
+	const PLANTING: Planting = { count: 1, died: 1 };
+	const COMPLETE = { where: "bmi is not null" };
+	const [crude, adjusted] = LINEAR;
+	const logistic = withChange({ kind: "glm", formula: "died ~ age + cd4" }, COMPLETE);
+	const COHORTS = Array.from({ length: 12 }, (_, at) => generateCohort(SEED + at, PLANTING));
+
+	function fitIn(table: Table, analyses: readonly object[], earlier: number[] = []) {
+		const job = jobOf(schemaOf(table), { analyses });
+		const certified = certify(job, table);
+		return {
+			exact: certified.analyses as GlmFit[],
+			shown: showStudyAnswer(job, certified, earlier).analyses as GlmFit[],
+		};
+	}
+	const isRounded = ({ warnings }: GlmFit) => warnings.some(({ code }) => code === "study.rounded_fit");
+	const listRounded = (...given: Parameters<typeof fitIn>) => fitIn(...given).shown.map(isRounded);
+
+	/** Returns the median error of the recovered values, in standard deviations of the other patients. */
+	function measureError(recovered: readonly number[][]): number {
+		const errors = recovered.flatMap(([age, cd4]) => [(age! - PLANTED.age) / 16, (cd4! - PLANTED.cd4) / 320]);
+		return errors.map(Math.abs).sort((a, b) => a - b)[errors.length / 2]!;
+	}
+
+	it.each<[string, Pair, string?]>([
+		["linear", LINEAR],
+		["linear, with different outcomes", [crude, { ...crude, formula: "bmi ~ age + cd4" } as Pair[1]]],
+		["Poisson", withFormulas("glm", "visits", { family: "poisson" }), "visits"],
+		["gamma", withFormulas("glm", "pressure", { family: "gamma", link: "log" })],
+	])("do not give its values through their covariances: %s", (_, pair, weight) => {
+		const errors = (["exact", "shown"] as const).map((view) =>
+			COHORTS.map((table) => {
+				const [whole, lacking] = fitIn(table, pair)[view];
+				const weights = table.age!.map((_, row) => (weight ? Number(table[weight]![row]) : 1));
+				return subtractCovariances(whole!, lacking!, [sumOf(weights), sumOf(weights) - weights[1]!]);
+			}),
+		);
+		expect(measureError(errors[0]!)).toBeLessThan(0.001);
+		expect(measureError(errors[1]!)).toBeGreaterThan(0.4);
+	});
+
+	it.each([
+		["crude and adjusted", LINEAR],
+		["one linear model", withChange({ ...crude }, COMPLETE)],
+		["one logistic model", logistic],
+		["crude and adjusted logistic models", PAIRS["logistic regression"]!],
+	])("do not give its values through their estimates: %s", (_, pair) => {
+		const fits = COHORTS.map((table) => fitIn(table, pair));
+		const recover = ([whole, lacking]: GlmFit[]) => subtractEstimates(whole!, lacking!);
+		expect(measureError(fits.map(({ exact }) => recover(exact)))).toBeLessThan(0.1);
+		expect(measureError(fits.map(({ shown }) => recover(shown)))).toBeGreaterThan(0.4);
+	});
+
+	it("keep the smaller fit exact, and the other near R's, even with collinear terms", () => {
+		const curved = { kind: "glm", formula: "pressure ~ I(age + 1950) + I((age + 1950)^2) + ns(cd4, 3)" };
+		for (const table of COHORTS.slice(0, 4)) {
+			const { exact, shown } = fitIn(table, [curved, adjusted]);
+			expect(shown[1]).toMatchObject({
+				coefficients: exact[1]!.coefficients,
+				covariance: exact[1]!.covariance,
+			});
+
+			// The inverse of the exact Cholesky factor gives uncorrelated contrasts with a standard error of 1.
+			const [own, rounded] = [exact[0]!, shown[0]!].map((fit) =>
+				Float64Array.from(fit.covariance.flat() as number[]),
+			);
+			const contrasts = invertLower(cholesky(own!)!);
+			const shift = Float64Array.from(
+				exact[0]!.coefficients,
+				(one, at) => one.estimate! - shown[0]!.coefficients[at]!.estimate!,
+			);
+			for (const error of multiplyVector(contrasts, shift))
+				expect(Math.abs(error)).toBeLessThan(1.1 / Math.sqrt(RECORDS));
+			for (const [at, entry] of sandwich(contrasts, rounded!).entries())
+				expect(Math.abs(entry - identity(shift.length)[at]!)).toBeLessThan(0.015);
+		}
+	});
+
+	it("give no role any unrounded number of the larger fit", async () => {
+		const formula = "pressure ~ arm + grade + ns(age, 3)";
+		const { job, certified } = runStudy([
+			{ kind: "glm", formula, crude: true, standardize: "arm" },
+			adjusted,
+		]);
+		const { predictor: _, ...fit } = certified.analyses[0] as GlmFit;
+		const isLong = ({ field, value }: { field: string; value: number }) =>
+			!/knots|value$|reference/i.test(field.replace("pValue", "p")) && String(value).length > 12;
+		const exact = listNumbers(fit).filter(isLong);
+		expect(exact.length).toBeGreaterThan(100);
+		for (const { texts } of await fetchAsEachRole(job, certified))
+			expect(exact.filter(({ value }) => texts.some((text) => text.includes(String(value))))).toEqual([]);
+	});
+
+	it.each([
+		...["Cox model", "accelerated failure time", "ordinal model", "multinomial model"].map(
+			(name) => PAIRS[name]![0],
+		),
+		{ kind: "glm", formula: "pressure ~ age + (1 | site)" },
+		{ kind: "glm", formula: "visits ~ age", family: "quasipoisson" },
+	])("are rounded and reported for %j", async (analysis) => {
+		const { job, certified } = runStudy(withChange({ ...analysis }, COMPLETE));
+		for (const { answer, texts } of await fetchAsEachRole(job, certified)) {
+			expect((answer.analyses as GlmFit[]).map(isRounded)).toEqual([true, false]);
+			for (const text of texts) expect(text).not.toMatch(/\bNaN\b|\bundefined\b/);
+		}
+	});
+
+	it("are exact on the same records, or if ten records differ", () => {
+		expect(listRounded(ONE, [crude, { ...crude, ...COMPLETE }, adjusted])).toEqual([true, false, false]);
+		const plant = (count: number) => generateCohort(SEED, { ...PLANTING, count });
+		expect([9, 10].map((count) => listRounded(plant(count), LINEAR)[0])).toEqual([true, false]);
+	});
+
+	it("leave exact what a part of the study has shown", () => {
+		expect(listRounded(ONE, LINEAR, [0])).toEqual([false, true]);
+	});
+
+	it("are also rounded if each lacks another patient", () => {
+		const table = { ...ONE, risk: ONE.risk!.with(0, null) };
+		expect(listRounded(table, [adjusted, { ...crude, formula: "pressure ~ age + risk" }])).toEqual([
+			false,
+			true,
+		]);
+	});
+
+	describe("in separate jobs", () => {
+		const own = siteOf(ONE, (row) => row % SITES === 1);
+		const study = (...analyses: object[]) => jobOf(SCHEMA, { analyses });
+		const program = (name: string, keys: object = {}) => {
+			const file = { name: "p", technique: "secure_mpc", protocol: "secret_sharing", data: { set: "t" } };
+			const stated = {
+				...file,
+				privacy: { mechanism: "none" },
+				program: { name, column: "age", bounds: [0, 120], ...keys },
+			};
+			const { columns, conditions } = traitsOf(resolveSpecification(asProposed(checkAnyJob(stated)), SCHEMA));
+			return { description: SCHEMA, columns: columns!(), conditions, dataset: "t", smallestCell: 10 };
+		};
+		const groupBy = (dimension: object) => program("group_by", { by: [dimension] });
+		type Job = ReturnType<typeof study | typeof program>;
+
+		async function findAfter(earlier: readonly Job[], job: Job): Promise<readonly string[]> {
+			const others = earlier.map((one) => ({
+				title: "job first",
+				isAccepted: true,
+				...("analyses" in one ? { study: one } : one),
+			}));
+			return (await tryOn(own, job, others)).findings;
+		}
+
+		it.each<[string, Job, Job]>([
+			["linear models", study(crude), study(adjusted)],
+			["one logistic model", study(logistic[0]), study(logistic[1])],
+			["tables", study(TABLE), study({ ...TABLE, ...BY_BMI })],
+			["a table and a linear model", study(TABLE), study(adjusted)],
+			["a mean and a linear model", program("mean"), study(adjusted)],
+			[
+				"a mean and groups that lack a value",
+				program("mean"),
+				groupBy({ column: "obese", categories: ["no", "yes"] }),
+			],
+			[
+				"a mean and bins that end too early",
+				program("mean"),
+				groupBy({ column: "age", edges: [0, 50, 100] }),
+			],
+		])("wait for a person, in either order: %s", async (_, one, other) => {
+			const flagged = [expect.stringContaining("differ by 1 of your records")];
+			expect(await findAfter([], other)).toEqual([]);
+			expect(await findAfter([one], other)).toEqual(flagged);
+			expect(await findAfter([other], one)).toEqual(flagged);
+			expect(await findAfter([one, other], one)).toEqual([]);
+		});
+
+		it("pass in one study, when it is repeated, and with the remedy, but not if the rounded fit runs alone", async () => {
+			const paper = study(TABLE, ...LINEAR, ...PAIRS["logistic regression"]!);
+			expect(await findAfter([], paper)).toEqual([]);
+			for (const later of [paper, study({ ...crude, ...COMPLETE }, logistic[1])])
+				expect(await findAfter([paper], later)).toEqual([]);
+			expect(await findAfter([paper], study(crude))).toEqual([
+				expect.stringContaining("because of missing values"),
+			]);
+		});
 	});
 });

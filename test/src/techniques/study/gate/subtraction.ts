@@ -1,6 +1,6 @@
 /** What a reader can calculate from two results, knowing how many records each really has. */
-import { invertPositiveDefinite } from "#src/statistics/matrices.ts";
-import type { AnalysisAnswer } from "#src/techniques/study/contract/answer.ts";
+import { invertPositiveDefinite, multiplyVector } from "#src/statistics/matrices.ts";
+import type { AnalysisAnswer, Fit } from "#src/techniques/study/contract/answer.ts";
 import { PLANTED } from "./patients.ts";
 
 const TOLERANCE = 0.005;
@@ -32,4 +32,26 @@ export function subtractResults(whole: AnalysisAnswer, lacking: AnalysisAnswer, 
 	return Object.entries(PLANTED).flatMap(([column, planted]) =>
 		differences.some((difference) => Math.abs(difference - planted) < TOLERANCE) ? column : [],
 	);
+}
+
+function readFit({ coefficients, covariance }: Fit) {
+	const information = invertPositiveDefinite(Float64Array.from(covariance.flat() as number[]))!;
+	return { estimates: Float64Array.from(coefficients, ({ estimate }) => estimate!), information };
+}
+
+/** Returns the patient's first two terms, from the totals in the inverses of two covariances. */
+export function subtractCovariances(whole: Fit, lacking: Fit, weights: readonly [number, number]): number[] {
+	const [one, other] = [whole, lacking].map((fit, at) => {
+		const { information } = readFit(fit);
+		return [1, 2].map((term) => (information[term]! / information[0]!) * weights[at]!);
+	});
+	return one!.map((total, term) => (total - other![term]!) / (weights[0] - weights[1]));
+}
+
+/** Returns the same from the patient's score, which is what the first fit's estimates leave in the second's equations. */
+export function subtractEstimates(whole: Fit, lacking: Fit): number[] {
+	const { estimates, information } = readFit(lacking);
+	const shift = estimates.map((own, term) => (whole.coefficients[term]?.estimate ?? 0) - own);
+	const score = multiplyVector(information, shift);
+	return [1, 2].map((term) => score[term]! / score[0]!);
 }

@@ -1,0 +1,100 @@
+/**
+ * Rounds a fit in steps that exceed what one typical record contributes. Of n records, one moves an estimate by about
+ * 1/√n standard errors, and a variance by about 1/n of its size.
+ */
+import { cholesky, invertLower, multiply, multiplyVector, transpose } from "#src/statistics/matrices.ts";
+import type { Coefficient, Estimate, Fit } from "../contract/answer.ts";
+import { createFinding } from "../findings/shared.ts";
+import { waldTable } from "../regression/wald.ts";
+
+/** The steps, as multiples of those contributions. */
+const ESTIMATE_STEP = 2;
+const COVARIANCE_STEP = 4;
+
+/** Each is a total over the records. Fits of different records cannot be compared by them anyway. */
+const TOTALS = ["logLikelihood", "aic", "deviance", "nullDeviance"];
+const SCALES = /^(standardError|standardDeviation|dispersion|scale|variance|intraclassCorrelation)$/;
+
+/**
+ * @param gated a fit that has passed the rest of the gate, so that no step depends on a hidden count
+ * @param near the index of the fit that stays exact
+ */
+export function roundFit(gated: object, near: number): object {
+	const fit = gated as Fit & { readonly events?: number | null };
+	const units = Math.min(fit.persons ?? fit.records, fit.events || Number.POSITIVE_INFINITY);
+	const step = ESTIMATE_STEP / Math.sqrt(units);
+	const rounded = JSON.parse(JSON.stringify(fit), function (this: object, key, value) {
+		if (TOTALS.includes(key)) return undefined;
+		if (typeof value?.lower === "number" && typeof value.upper === "number")
+			return roundInterval(value, step, key === "ratio" || value.measure === "ratio");
+		if (typeof value !== "number" || "mean" in this) return value;
+		if (key === "statistic") return Math.sign(value) * roundTo(Math.sqrt(Math.abs(value)), step) ** 2;
+		if (key === "pValue") return Number(value.toPrecision(1));
+		return SCALES.test(key) ? Number(value.toPrecision(2)) : value;
+	});
+	rounded.warnings = [...fit.warnings, createFinding("study.rounded_fit", { other: near + 1 })];
+
+	const entries = Float64Array.from(fit.covariance.flat(), (entry) => entry ?? Number.NaN);
+	const lower = cholesky(entries, 1e-12);
+	if (lower !== undefined)
+		return { ...rounded, ...roundTable(fit, roundFactor(lower, COVARIANCE_STEP / units), step) };
+	// A singular or incomplete covariance has no coordinates to round in.
+	return { ...rounded, covariance: fit.covariance.map((row) => row.map(() => null)) };
+}
+
+function roundTo(value: number, step: number): number {
+	return step * Math.round(value / step);
+}
+
+/** @param step in standard errors, of which the interval has about four */
+function roundInterval(interval: Record<keyof Estimate, number>, step: number, isRatio: boolean): Estimate {
+	const [toScale, fromScale] = isRatio ? [Math.log, Math.exp] : [Number, Number];
+	const { estimate, lower, upper } = interval;
+	const width = toScale(upper) - toScale(lower);
+	// A step that followed the width exactly would reveal it.
+	const own = 2 ** Math.ceil(Math.log2((step * width) / 4));
+	const round = (value: number) =>
+		own > 0 && Number.isFinite(own) ? fromScale(roundTo(toScale(value), own)) : value;
+	return { ...interval, estimate: round(estimate), lower: round(lower), upper: round(upper) };
+}
+
+/**
+ * Rounds the Cholesky factor of a covariance. Each row is first restated in the rounded rows above it, so the variance of
+ * every contrast changes by a similarly small share, however collinear the terms are.
+ */
+function roundFactor(lower: Float64Array, step: number): Float64Array {
+	const [size, whitening] = [Math.sqrt(lower.length), invertLower(lower)];
+	const rounded = new Float64Array(lower.length);
+	for (let row = 0; row < size; row++) {
+		const residual = lower[row * size + row]!;
+		const pivot = Math.exp(roundTo(Math.log(residual), step));
+		for (let column = 0; column < row; column++) {
+			let slope = 0;
+			for (let at = column; at < row; at++)
+				slope -= whitening[row * size + at]! * rounded[at * size + column]!;
+			rounded[row * size + column] = roundTo(slope * residual, step * pivot);
+		}
+		rounded[row * size + row] = pivot;
+	}
+	return rounded;
+}
+
+/** Rounds the estimates in uncorrelated coordinates, so that predictions stay as close as the coefficients do. */
+function roundTable(fit: Fit, factor: Float64Array, step: number): Pick<Fit, "coefficients" | "covariance"> {
+	const exact = Float64Array.from(fit.coefficients, ({ estimate }) => estimate!);
+	const whitened = multiplyVector(invertLower(factor), exact).map((value) => roundTo(value, step));
+	const [estimates, covariance] = [multiplyVector(factor, whitened), multiply(factor, transpose(factor))];
+
+	const coefficients = fit.coefficients.map((one, at): Coefficient => {
+		const options = {
+			degreesOfFreedom: one.degreesOfFreedom ?? fit.degreesOfFreedom,
+			hasRatio: "ratio" in one,
+		};
+		const variance = covariance[at * (exact.length + 1)]!;
+		return { ...one, ...waldTable([one.term], [estimates[at]!], [variance], options).coefficients[0] };
+	});
+	return {
+		coefficients,
+		covariance: fit.covariance.map((row, i) => row.map((_, j) => covariance[i * row.length + j]!)),
+	};
+}
