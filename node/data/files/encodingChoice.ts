@@ -2,6 +2,7 @@
 import { isAscii, isUtf8 } from "node:buffer";
 import { AlthingError } from "#crypto/error.ts";
 import { type Encoding, encodingTitle, hidesAscii, isCodePage } from "#src/data/encodingNames.ts";
+import { caseless } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { detectEncoding, readByteOrderMark } from "#src/data/textEncoding.ts";
 import { CHUNK_BYTES } from "./fileCalls.ts";
@@ -48,11 +49,13 @@ export function requireLetters(path: string, encoding: Encoding, schema: Dataset
 	if (hidesAscii(encoding)) return;
 	const known = new TextDecoder(encoding).decode(Uint8Array.from({ length: 256 }, (_, byte) => byte));
 	const words = JSON.stringify({ ...schema, name: "" }, (key, value) => (key === "description" ? "" : value));
-	const letter = words.match(/\p{L}/gu)?.find((one) => !known.includes(one));
+	// Names are matched without case, which also makes the micro sign a Greek mu.
+	const folded = new Set([...known].map(caseless));
+	const letter = words.match(/\p{L}/gu)?.find((one) => !folded.has(caseless(one)));
 	if (letter === undefined) return;
 	throw new AlthingError(
 		"data.malformed",
-		`Data file ${path} is not in UTF-8. It looks like ${encodingTitle(encoding)}, which lacks the letter "${letter}" of the schema's names or categories. Specify its encoding with --encoding, such as windows-1250 (Central European), windows-1254 (Turkish) or windows-1257 (Baltic), or save it in UTF-8.`,
+		`Data file ${path} is not in UTF-8. It looks like ${encodingTitle(encoding)}, which lacks the letter "${letter}" of the schema's names or categories. If the file does not use that letter, pass --encoding ${encoding}. Otherwise, pass its encoding, such as windows-1250 (Central European), windows-1254 (Turkish) or windows-1257 (Baltic), or save it in UTF-8.`,
 		{ path },
 	);
 }

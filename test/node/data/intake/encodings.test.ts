@@ -93,6 +93,21 @@ describe("a code page", () => {
 		expect((await textFormat(file, { description: listing("Pädiatrie ≥2") })).encoding).toBe("windows-1252");
 	});
 
+	it("is offered as the remedy, because a file need not use every category", async () => {
+		const columns = { ward: { kind: "category", values: ["Köln", "Łódź"] } };
+		const description = datasetSchemaShape.parse({ name: "wards", features: { scale: "none", columns } });
+		const file = wardsIn(toHex("Köln"));
+		await expect(textFormat(file, { description })).rejects.toThrow("pass --encoding windows-1252.");
+		expect((await textFormat(file, { description, encoding: "windows-1252" })).records).toBe(200);
+	});
+
+	it("is assumed if its micro sign matches the Greek mu of a column's name", async () => {
+		const columns = { "creatinine \u03bcmol/l": { kind: "number", bounds: [0, 900] } };
+		const description = datasetSchemaShape.parse({ name: "labs", features: { scale: "none", columns } });
+		const path = saved(Buffer.from("age,creatinine \xb5mol/l\n20,80\n21,95\n", "latin1"));
+		expect((await textFormat({ path, gzip: false }, { description })).encoding).toBe("windows-1252");
+	});
+
 	it("is detected after many lines of ASCII", async () => {
 		const file = wardsIn("f2e5f0e0efe8ff", { asciiRows: LATE });
 		expect(await textFormat(file)).toMatchObject({ encoding: "windows-1251", isEncodingAssumed: true });
