@@ -175,6 +175,15 @@ it("leaves streaming to the operator, and counts persons against the capacity", 
 	expect([50, 60]).toContain(trainingRows + heldOutRows);
 });
 
+it("tells how to add other persons whose ids occur under two budgets", { tags: "slow" }, async () => {
+	await add("firstTrial", visits(range(8000, 50)));
+	await add("secondTrial", visits(range(8050, 50)));
+	const lines = visits(range(8000, 100));
+	await expect(add("thirdTrial", lines)).rejects.toThrow("`--budget-of thirdTrial --reason TEXT`");
+	await add("thirdTrial", lines, { budgetOf: "thirdTrial", reason: "Other persons" });
+	expect(identityOf("thirdTrial")[0]).toBe("thirdTrial");
+});
+
 it("shares the budget if there are too many persons to compare all ids", { tags: "slow" }, async () => {
 	const registry = { stream: true, budgetOf: "registry", reason: "Other persons" };
 	await add("registry", visits(range(100_000, MAX_PERSONS + 1)), registry);
