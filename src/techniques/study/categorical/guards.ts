@@ -58,7 +58,7 @@ export function* guardLevels(
 	const levels = listOccupied(outcome, guarded.extra);
 	const parameters = countParameters(levels.length, guarded.terms.length);
 	const units = levels.map((level) => guarded.extra[byLevel.parts + level]!).sort((a, b) => b - a);
-	refuseFewEvents(outcome, parameters, unitsTogether(units.slice(1), setting.hasPersons));
+	refuseFewEvents(outcome, parameters, unitsTogether(units.slice(1), guarded.units < guarded.records));
 
 	const data = yield* guardErrorClusters(guarded, options, undefined, parameters);
 	const levelRecords = levels.map((level) => data.extra[level]!);

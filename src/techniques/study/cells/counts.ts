@@ -48,11 +48,13 @@ export function countUnitsByGroup(frame: Frame, groups: number): Float64Array {
  * the total less the shown groups covers at least two groups and is not small.
  * @param totals as {@link countUnitsByGroup} returns them
  * @param isBinary whether the records without an event follow from the events
+ * @param hasRepeats whether a person has several records, and so may be in several groups
  */
 export function chooseHiddenGroups(
 	totals: Float64Array,
 	isBinary: boolean,
-	{ smallestCell, hasPersons }: StudySetting,
+	{ smallestCell }: StudySetting,
+	hasRepeats: boolean,
 ): boolean[] {
 	const units = Array.from(
 		{ length: totals.length / 2 },
@@ -64,7 +66,7 @@ export function chooseHiddenGroups(
 			isSmall(
 				unitsTogether(
 					groups.map((one) => one[side]),
-					hasPersons,
+					hasRepeats,
 				),
 				smallestCell,
 			),

@@ -72,7 +72,7 @@ export function estimateEventRates(
 			const { names, ...cohort } = describeCohort(guarded, formula, setting);
 			// A column of counts can hold only 0 and 1.
 			const isBinary = events.every((count, g) => count <= records[g]!);
-			const hidden = chooseHiddenGroups(units, isBinary, setting);
+			const hidden = chooseHiddenGroups(units, isBinary, setting, guarded.units < guarded.records);
 			const exposed = names.map((_, g): Exposed => ({ events: events[g]!, time: times[g]! / per }));
 
 			const groups = names.map((group, g): RateGroup => {

@@ -52,7 +52,7 @@ export function tabulate(formula: string, design: Design, setting: StudySetting)
 			const guarded = yield* guardCells(design, setting);
 			const { cells, units } = yield* countOutcomes(guarded);
 			const { names, ...cohort } = describeCohort(guarded, formula, setting);
-			const hidden = chooseHiddenGroups(units, true, setting);
+			const hidden = chooseHiddenGroups(units, true, setting, guarded.units < guarded.records);
 			const totals = cells.map((own): Cell => [sumOf(own.map(([a]) => a)), sumOf(own.map(([, b]) => b))]);
 
 			const groups = names.map((group, g): ExposureGroup => {

@@ -2,9 +2,11 @@
 import { expect, test } from "vitest";
 import { kindOf } from "#src/techniques/study/job/analyses.ts";
 import { KINDS } from "#src/techniques/study/job/kinds.ts";
-import { runExact, type Split } from "./harness.ts";
-import { periods, SITE } from "./siteFits/tables.ts";
+import { type FilledColumn, runExact, type Split } from "./harness.ts";
+import { periods, SITE, sizes } from "./siteFits/tables.ts";
+import { numeric } from "./survival/tables.ts";
 
+const ROWS = [...SITE.keys()];
 const LOGISTIC = "death ~ age + size";
 const SURVIVAL = "Surv(dtime, death) ~ age + chemo";
 const TIMES = { time: "dtime", event: "death", by: "size" };
@@ -32,15 +34,35 @@ const ANALYSES = [
 	{ kind: "validation", formula: LOGISTIC },
 ];
 
-function run(stated: { kind: string }, split: Split): unknown {
-	const { setting, tables } = periods(split);
+function run(stated: { kind: string }, split: Split, ...columns: FilledColumn[]): unknown {
+	const { setting, tables } = periods(split, ...columns);
 	const kind = kindOf(stated as never);
 	const result = runExact(kind.exact(kind.keys.parse(stated) as never, setting), tables);
 	return JSON.parse(JSON.stringify(result, (key, value) => (key === "persons" ? undefined : value)));
 }
 
 test.each(ANALYSES)("%j is the same with a unique id", { tags: "slow" }, (spec) => {
-	expect(run(spec, { persons: [...SITE.keys()] })).toEqual(run(spec, {}));
+	expect(run(spec, { persons: ROWS })).toEqual(run(spec, {}));
+});
+
+const LEVELS = ["a", "b", "c", "d", "e"];
+/** Gives each level but the first so many records. */
+const fillLevels = (each: number) =>
+	sizes((_, __, row) => LEVELS[row < 4 * each ? 1 + (row % 4) : 0]!, LEVELS);
+/** Two levels have seven deaths each. */
+const DEATHS = numeric(
+	"death",
+	1,
+	ROWS.map((row) => Number(row < 28 || (row >= 80 && row % 4 > 1))),
+);
+
+test.each([
+	[{ kind: "table_one", columns: ["size"] }, [fillLevels(7)]],
+	[{ kind: "multinomial", formula: "size ~ age" }, [fillLevels(20)]],
+	[{ kind: "two_by_two", formula: "death ~ size" }, [fillLevels(50), DEATHS]],
+	[{ kind: "event_rates", formula: "death ~ size", personTime: "dtime" }, [fillLevels(50), DEATHS]],
+])("%j is the same if only several cells together are large enough", (spec, columns) => {
+	expect(run(spec, { persons: ROWS }, ...columns)).toEqual(run(spec, {}, ...columns));
 });
 
 test("these are all kinds", () => {

@@ -166,17 +166,19 @@ function* steps(stated: Layout, setting: StudySetting): Steps<ExactSum, TableOne
 	const [sizes, records] = [counts.groups, sumOf(counts.groups)];
 	const shown = layout.by === undefined ? [] : [...sizes.keys()].filter((group) => sizes[group]! > 0);
 	const warnings = outsideWarnings(counts.outside, setting);
+	// A person with one record is in one cell, so no more cells need hiding than without persons.
+	const rules = { ...setting, hasPersons: counts.units < records };
 	const rows = layout.columns.map((column, c): TableOneRow => {
 		const own = counts.columns[c]!;
 		if (own.withheld !== undefined) return { column: column.name, kind: "withheld", reason: own.withheld };
 		if (column.kind !== "category") {
 			const summaries = measured.filter((one) => one.column === column);
 			return withheldIfBlank(
-				numberRow(column, summaries, own, { shown, sizes }, setting),
+				numberRow(column, summaries, own, { shown, sizes }, rules),
 				rareValueReason(layout),
 			);
 		}
-		const { row, isSparse, isTooLarge } = categoryRow(column, cellsOf(column, own, sizes), shown, setting);
+		const { row, isSparse, isTooLarge } = categoryRow(column, cellsOf(column, own, sizes), shown, rules);
 		if (isTooLarge) warnings.push(createFinding("study.fisher_too_large", { column: column.name }));
 		if (isSparse)
 			warnings.push(

@@ -184,10 +184,10 @@ describe("small cells", () => {
 	});
 
 	it("never follow from the total", async () => {
-		const setting = { smallestCell: 10, hasPersons: false } as StudySetting;
+		const setting = { smallestCell: 10 } as StudySetting;
 		const groups = fc.array(fc.tuple(fc.nat(25), fc.nat(25)), { minLength: 2, maxLength: 6 });
 		const property = fc.property(groups, (units) => {
-			const hidden = chooseHiddenGroups(Float64Array.from(units.flat()), true, setting);
+			const hidden = chooseHiddenGroups(Float64Array.from(units.flat()), true, setting, false);
 			const isSafe = (count: number) => count === 0 || count >= 10;
 			const rest = units.filter((_, g) => hidden[g]);
 			expect(
