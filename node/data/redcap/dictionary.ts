@@ -27,6 +27,8 @@ export interface DictionaryColumn {
 	readonly bounds?: readonly [number, number] | readonly [string, string] | undefined;
 	readonly hasDecimalComma?: boolean;
 	readonly choices?: readonly Choice[];
+	/** The checkbox field of which it is one choice. */
+	readonly checkbox?: Pick<DictionaryColumn, "name" | "heading">;
 	/** Says why its field is ignored, or how its doubtful choices are read. */
 	readonly warning?: string | undefined;
 }
@@ -133,6 +135,7 @@ function columnsOf(field: Field): DictionaryColumn[] {
 		heading: `${heading} (choice=${shown})`,
 		description: asDescription(heading === "" ? shown : `${heading.replace(/:$/, "")}: ${shown}`),
 		warning,
+		checkbox: { name, heading },
 		...answers("Checked", "Unchecked"),
 	}));
 }

@@ -26,6 +26,8 @@ export interface ExportForm {
 }
 
 const SEVERAL_ROWS = /^(?:redcap_event_name|redcap_repeat_instrument|Event Name|Repeat Instrument)$/i;
+/** The missing data codes that REDCap offers, and the label of the usual one. */
+const STANDARD_GAPS = /^(?:ni|inv|unk|unknown|nask|asku|nav|msk|na|navu|np|qs|qi|trc|unc|der|pinf|ninf|oth)$/;
 
 /** Exports change the quotes of a label. */
 function comparable(name: string): string {
@@ -63,7 +65,8 @@ export async function formOf(texts: SourceTexts, columns: readonly DictionaryCol
  * @param schema any schema whose columns have the names of the dictionary's fields
  * @param stated the missing-value codes of the flags, by the schema's or the export's column names
  * @returns no mapping if the export needs none, and warnings for the operator
- * @throws AlthingError `data.bad_mapping` if the export does not tell two fields or two numbers apart
+ * @throws AlthingError `data.bad_mapping` if the export does not tell two fields or two numbers apart, or has an
+ *   unknown choice of a checkbox
  */
 export function exportMapping(
 	columns: readonly DictionaryColumn[],
@@ -76,7 +79,10 @@ export function exportMapping(
 	const headings = Map.groupBy(columns, ({ heading }) => comparable(heading));
 	const headingOf = (field: DictionaryColumn) => comparable(hasLabelledHeader ? field.heading : field.name);
 
+	const known = new Set(columns.map(headingOf));
+	const unlisted = header.filter((name) => !known.has(comparable(name)));
 	const read = new Set<string>();
+	const flags = new Set<string>();
 	const withGaps: string[] = [];
 	const entries = columnsNamed(schema).flatMap((name): [string, ColumnMapping][] => {
 		const field = fields.get(caseless(name));
@@ -87,7 +93,11 @@ export function exportMapping(
 		read.add(key);
 		const named = new NamedCodes(name, { schema, stated: withSchemaName(stated, column ?? name, name) });
 		if (field?.choices?.some(({ code, shown }) => named.isMissing([code, shown]))) withGaps.push(name);
+		const kind = findColumn(schema, name)?.kind;
+		const missingIf = field?.checkbox && kind ? findGapFlags(field.checkbox, unlisted, named) : [];
+		for (const flag of missingIf) flags.add(flag);
 		const entry = {
+			...(missingIf.length > 0 && { missingIf }),
 			...(column !== undefined && column !== name && { column }),
 			...(field && cellsOf(field, findColumn(schema, name), named, hasLabelledCells)),
 		};
@@ -98,8 +108,7 @@ export function exportMapping(
 	const ignore = [...new Set(header)].filter(
 		(name) => !read.has(comparable(name)) && !ignored.has(caseless(name)),
 	);
-	const known = new Set(columns.map(headingOf));
-	const unknown = ignore.filter((name) => !known.has(comparable(name)));
+	const unknown = ignore.filter((name) => !known.has(comparable(name)) && !flags.has(name));
 	const warnings = [
 		withGaps.length > 0 &&
 			`Choices that are listed as missing-value codes are treated as missing in these fields: ${shortList(withGaps)}.`,
@@ -110,6 +119,30 @@ export function exportMapping(
 	].filter((warning) => typeof warning === "string");
 	const mapping = { ...Object.fromEntries(entries), ...(ignore.length > 0 && { ignore }) };
 	return { mapping: Object.keys(mapping).length === 0 ? undefined : mapping, warnings };
+}
+
+/**
+ * Returns the columns in which an export marks a checkbox field with a missing data code. No dictionary lists them.
+ * @throws AlthingError `data.bad_mapping` for another column of the field, which could be a code or a new choice
+ */
+function findGapFlags(
+	field: NonNullable<DictionaryColumn["checkbox"]>,
+	unlisted: readonly string[],
+	named: NamedCodes,
+): string[] {
+	const prefixes = [`${field.name}___`, `${field.heading} (choice=`].map(comparable);
+	return unlisted.filter((name) => {
+		const prefix = prefixes.find((one) => comparable(name).startsWith(one));
+		if (prefix === undefined) return false;
+		// A column's name has an underscore for the sign of a code such as -99.
+		const code = comparable(name).slice(prefix.length).replace(/\)$/, "").replace(/^_/, "-");
+		if (STANDARD_GAPS.test(code) || named.isMissing([code, code])) return true;
+		throw new AlthingError(
+			"data.bad_mapping",
+			`The dictionary lacks the choice "${code}" of field "${field.name}". If it is a missing data code, add --missing-values=${code}. Otherwise, download the dictionary again.`,
+			{ column: name },
+		);
+	});
 }
 
 /** Moves the format that is stated under a column's heading to its name in the schema. */

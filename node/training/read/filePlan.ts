@@ -47,6 +47,21 @@ export interface Planned {
 }
 
 /**
+ * Refuses a file with too many columns to measure, before the engine allocates buffers for each.
+ * @throws AlthingError `data.past_limit`, `train.*`
+ */
+export function requireFewColumns(options: TrainOptions, header: readonly string[]): void {
+	if (header.length <= MAX_DESCRIBED_COLUMNS) return;
+	const toMeasure = undeclaredFeatures({
+		header: options.features === undefined ? header : [...namedColumns(header, options)],
+		label: fileLabel(options),
+		person: options.person,
+		declared: declarationsOf(options, header),
+	}).length;
+	if (toMeasure > MAX_DESCRIBED_COLUMNS) throw tooManyToDescribe("The file", toMeasure);
+}
+
+/**
  * Returns the measuring plan. Charges nothing.
  * @param smallestCell without noise, the fewest records or persons that hold a named value
  * @param beforeTally called once the flags fit the header
@@ -113,9 +128,6 @@ export async function planFile(
 		planned().size === "large";
 	if (options.features !== undefined && !measuresAll())
 		for (const column of unused) declared.set(column, { kind: "ignored" });
-
-	const toMeasure = undeclaredFeatures(columns).length;
-	if (toMeasure > MAX_DESCRIBED_COLUMNS) throw tooManyToDescribe("The file", toMeasure);
 
 	const plan = planned();
 	await beforeTally?.({ plan, hidden });

@@ -35,7 +35,7 @@ import type { Caller, FileRequest, Run } from "../run.ts";
 import { confirmRows, rowWarnings } from "../warnings.ts";
 import { listSchemaLosses } from "./describedLosses.ts";
 import { confirmHeader, hiddenKeysWarning, inheritanceFrom, showFormat } from "./fileFormat.ts";
-import { type Planned, planFile } from "./filePlan.ts";
+import { type Planned, planFile, requireFewColumns } from "./filePlan.ts";
 import { requireImages } from "./imageCheck.ts";
 import { describeOpening } from "./opening.ts";
 import { findOwnReading, type Opened, openIfReusable } from "./reusable.ts";
@@ -196,19 +196,21 @@ async function countCells(
 ): Promise<CountedFile> {
 	const { options, request } = run;
 	if (found === undefined) await requireImages(run);
-
-	const counted = await withUndescribedFile(
-		{ ...nameFile(run), found, ...inheritanceFrom(registration) },
+	const named = { ...nameFile(run), ...inheritanceFrom(registration) };
+	const opened = found ?? (await undescribed({ ...named, stated: options }, UNDESCRIBED_READING));
+	requireFewColumns(
 		options,
-		async (file) => {
-			if (request.outline === undefined) await confirmHeader(run, file);
-			const { fileFormats } = file;
-			// The node's own pass over the file runs beside the tally.
-			const beforeTally = (planned: Pick<Planned, "plan" | "hidden">) =>
-				run.node.readAhead(dataset, describeOpening(run, { ...planned, fileFormats }).file);
-			return { ...(await planFile(options, dataset, file, smallestCell, beforeTally)), fileFormats };
-		},
+		opened.columns.map(({ name }) => name),
 	);
+
+	const counted = await withUndescribedFile({ ...named, found: opened }, options, async (file) => {
+		if (request.outline === undefined) await confirmHeader(run, file);
+		const { fileFormats } = file;
+		// The node's own pass over the file runs beside the tally.
+		const beforeTally = (planned: Pick<Planned, "plan" | "hidden">) =>
+			run.node.readAhead(dataset, describeOpening(run, { ...planned, fileFormats }).file);
+		return { ...(await planFile(options, dataset, file, smallestCell, beforeTally)), fileFormats };
+	});
 
 	await showFormat(run, counted.fileFormats, counted.plan.header);
 	if (counted.hidden.length > 0) run.warnings.push(hiddenKeysWarning(counted.hidden, options.person));

@@ -36,8 +36,8 @@ const KEYS = {
 	number: ["values", "factor", "offset", "missingValues", "decimal"],
 	date: ["missingValues", "dateFormat"],
 	timestamp: ["missingValues", "dateFormat"],
-	category: ["values", "missingValues"],
-	"yes-no": ["values", "missingValues"],
+	category: ["values", "missingValues", "missingIf"],
+	"yes-no": ["values", "missingValues", "missingIf"],
 } as const;
 const MAX_MAPPED_CODES = 100_000;
 const MAX_NAMED = 20;
@@ -76,6 +76,7 @@ function problemsOf(mapping: Mapping, schema: DatasetSchema): Problem[] {
 			return problems.map(({ path, message }) => ({ path: [name, ...path], message }));
 		}),
 		...sharedColumns(mapping, schema),
+		...checkFlags(mapping, schema),
 	];
 }
 
@@ -185,6 +186,18 @@ function sharedColumns(mapping: Mapping, schema: DatasetSchema): Problem[] {
 		return name === undefined ? [] : [{ path: ["ignore", index], message }];
 	});
 	return [...twice, ...ignored];
+}
+
+function checkFlags(mapping: Mapping, { ignore = [] }: DatasetSchema): Problem[] {
+	const ignored = new Set([...ignoredBy(mapping), ...ignore.map(fileNamer(mapping))]);
+	return [...entriesOf(mapping)].flatMap(([name, { missingIf = [] }]) =>
+		missingIf
+			.filter((flag) => !ignored.has(flag))
+			.map((flag) => ({
+				path: [name, "missingIf"],
+				message: `"${flag}" must also be listed under \`ignore\``,
+			})),
+	);
 }
 
 /** The texts that equal an earlier one after normalization. */

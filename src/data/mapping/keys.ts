@@ -33,6 +33,12 @@ export const columnMappingShape = z.strictObject({
 	missingValues: missingValuesSchema
 		.optional()
 		.describe("Codes in the file that denote a missing value. They are matched before any conversion."),
+	missingIf: z
+		.array(text)
+		.optional()
+		.describe(
+			"Ignored columns of the file. The value is missing where one of them is `1` or `Checked`, as in REDCap's `field___unk`.",
+		),
 	decimal: decimalSchema.optional(),
 	dateFormat: dateFormatSchema.optional(),
 	absent: z

@@ -8,6 +8,7 @@ import { type ColumnChunk, delegatingTo, type PassHints, type RecordSource } fro
 import { type ColumnMismatch, wrongColumns } from "../features/sourceColumns.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { type Conversion, restated } from "./fileSchema.ts";
+import { openWithFlaggedGaps } from "./flaggedGaps.ts";
 import { listAbsentColumns, type Mapping } from "./keys.ts";
 
 /**
@@ -22,7 +23,7 @@ export async function mappedSource(
 	if (mapping === undefined) return open(schema);
 	const { local, features, label } = restated(schema, mapping);
 	const absent = listAbsentColumns(mapping);
-	const source = await open(local).catch((error: unknown) => {
+	const source = await openWithFlaggedGaps(local, mapping, open).catch((error: unknown) => {
 		throw hasCode(error, "data.wrong_columns") ? withMappingAdvice(error as AlthingError, absent) : error;
 	});
 	const named = "columns" in schema.features ? schema.features.columns : [];

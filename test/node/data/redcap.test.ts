@@ -335,6 +335,30 @@ describe("an export", () => {
 		});
 	});
 
+	describe("with a checkbox that has a missing data code", () => {
+		const withCode = (header: string, cells: string, column: string, [first, second]: string[]) =>
+			`${header},${column}\n${cells.replace("\n", `,${first}\n`)},${second}`;
+		const codes = EXPECTED.with(12, Number.NaN).with(13, Number.NaN);
+
+		it.each([
+			["signs___unk", NAMES, CODES, ["0", "1"], []],
+			["signs____99", NAMES, CODES, ["0", "1"], ["-99"]],
+			["Signs (choice=Unknown)", HEADINGS, LABELS, ["Unchecked", "Checked"], []],
+		])("misses every choice where %s is checked", async (column, header, cells, marks, missingValues) => {
+			const text = withCode(header, cells, column, marks);
+			expect(await read(dictionaryWith(), text, undefined, { missingValues })).toEqual({
+				codes,
+				warnings: [],
+			});
+		});
+
+		it("is refused if the column could also be a new choice", async () => {
+			await expect(
+				read(dictionaryWith(), withCode(NAMES, CODES, "signs____99", ["0", "1"])),
+			).rejects.toMatchObject(refusal("data.bad_mapping", /--missing-values=-99/));
+		});
+	});
+
 	it("is refused if two fields have its heading", async () => {
 		const path = dictionaryWith("ward2,visit,,yesno,Ward,,,,,,");
 		await expect(read(path, `${HEADINGS}\n${LABELS}`)).rejects.toMatchObject(

@@ -17,7 +17,7 @@ import { buildOpenSchema } from "#node/training/agree/openSchema.ts";
 import { explainFixedSchema } from "#node/training/agree/validatedFile.ts";
 import { matchGivenFile } from "#node/training/member/fileCheck.ts";
 import { prepareRegistration, registerFile } from "#node/training/member/ownFile.ts";
-import { isForAdditive, planFile } from "#node/training/read/filePlan.ts";
+import { isForAdditive, planFile, requireFewColumns } from "#node/training/read/filePlan.ts";
 import type { FileRequest } from "#node/training/run.ts";
 import { TASKS } from "#node/training/runs/tasks.ts";
 import { confirmRows } from "#node/training/warnings.ts";
@@ -169,7 +169,10 @@ describe("training on a file", () => {
 			const file = { header, publicRows, partial: [], rare: [], tally };
 			const plan = (flags = {}) =>
 				planFile({ label: "ill", epsilon: 4, delta: 1e-6, ...flags } as never, "genes", file as never);
-			(await provoke("data.past_limit", plan)).find("--features");
+			const check = async (flags = {}) => requireFewColumns({ label: "ill", ...flags } as never, header);
+			(await provoke("data.past_limit", check)).find("--features");
+			await check({ features: ["g1", "g2"] });
+			await check({ ignore: ["g0"] });
 			await provoke("test.planned", () => plan({ features: ["g1", "g2"] }));
 		});
 	});

@@ -1,6 +1,14 @@
 /** SPSS, Stata and SAS files. fixtures/make.py shows what each holds. */
 import { execFileSync } from "node:child_process";
-import { appendFileSync, copyFileSync, mkdtempSync, readdirSync, readFileSync, statSync } from "node:fs";
+import {
+	appendFileSync,
+	copyFileSync,
+	mkdtempSync,
+	readdirSync,
+	readFileSync,
+	statSync,
+	writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -85,6 +93,36 @@ describe("a file", () => {
 		appendFileSync(join(into, "FORMATS.sas7bcat"), "\0");
 		await expect(textAt(location)).rejects.toMatchObject({ code: "data.changed" });
 	});
+
+	// Byte 70 of a header names the encoding: 0 for none, 20 for UTF-8, 60 for Windows-1250 and 62 for Windows-1252.
+	it.each([
+		["the table's UTF-8", 20, 0, "c3817265612d3034", "Área-04"],
+		["the table's code page", 60, 0, "a3f3649f2d303034", "Łódź-004"],
+		["its own encoding", 20, 62, "6de9646963696e65", "médicine"],
+	])("reads a SAS catalog in %s", async (_, tableEncoding, catalogEncoding, hex, label) => {
+		const into = copied({});
+		const [table, catalog] = [readFileSync(fixture("ward.sas7bdat")), readFileSync(fixture("ward.sas7bcat"))];
+		catalog.write(hex, catalog.indexOf("medicine"), "hex");
+		table[70] = tableEncoding;
+		catalog[70] = catalogEncoding;
+		writeFileSync(join(into, "a.sas7bdat"), table);
+		writeFileSync(join(into, "a.sas7bcat"), catalog);
+		expect((await tableIn(join(into, "a.sas7bdat"))).rows[1]![0]).toBe(label);
+	});
+
+	itWithPython.each(["sas7bdat", "dta", "sav"])(
+		"drops a letter that is cut off in a %s file",
+		async (kind) => {
+			const path = join(folder, `cut.${kind}`);
+			const write = `import sys, pandas, pyreadstat
+pyreadstat.write_${kind}(pandas.DataFrame({"note": ["abcde\\u00fc"] * 2}), sys.argv[1])`;
+			execFileSync("python3", ["-c", write, path]);
+			const bytes = readFileSync(path);
+			bytes.write("abcdef\xc3", bytes.indexOf("abcdeü"), "latin1");
+			writeFileSync(path, bytes);
+			expect((await tableIn(path)).rows).toEqual([["abcdef"], ["abcdeü"]]);
+		},
+	);
 
 	it("says when SAS's labels are not at hand", async () => {
 		const { rows, warnings } = await tableIn(join(copied({ a: "ward.sas7bdat" }), "a"));

@@ -32,7 +32,7 @@ export function findDecoder(charset: string): Decoder | undefined {
 
 const UTF8 = new TextDecoder("utf-8", { ignoreBOM: true });
 
-function decodeUtf8(bytes: Uint8Array): ReturnType<Decoder> {
+export function decodeUtf8(bytes: Uint8Array): ReturnType<Decoder> {
 	return isUtf8(bytes) ? { text: UTF8.decode(bytes), isValid: true } : decodeBuiltIn(bytes, "utf-8");
 }
 

@@ -2,11 +2,10 @@
  * Runs ReadStat (https://github.com/WizardMac/ReadStat), the C library behind R's haven and Python's pyreadstat, as
  * WebAssembly. scripts/readstat builds it, and its glue.c is the other side of this file.
  */
-import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { inflateSync } from "node:zlib";
 import { ConversionFault } from "../conversion.ts";
-import { type Decoder, findDecoder } from "./charsets.ts";
+import { type Decoder, decodeUtf8, findDecoder } from "./charsets.ts";
 import type { InputFile } from "./inputFile.ts";
 
 /** A system-missing value is NaN or an empty text. Among numbers, a letter stands for Stata's .a or SAS's .A. */
@@ -34,6 +33,8 @@ export interface Handlers {
 	onCell?(value: Value, column: number): void;
 	/** Gets the size of each piece that is read or inflated. */
 	onBytes?(sizeBytes: number): void;
+	/** Gets the character set from which the texts are converted. A SAS file in UTF-8 has none. */
+	onCharset?(name: string): void;
 }
 
 export interface Input {
@@ -75,7 +76,7 @@ export function parseFile(input: Input, handlers: Handlers): void {
 	const heap = new Heap(maxMemoryBytes);
 	const host = {
 		...serveFile(heap, file, handlers),
-		...serveCharsets(heap),
+		...serveCharsets(heap, handlers),
 		...serveHandlers(heap, handlers),
 	};
 	const library = new WebAssembly.Instance(compiled, { env: { memory: heap.memory }, host })
@@ -122,10 +123,9 @@ class Heap {
 		const start = address >>> 0;
 		let end = start;
 		while (bytes[end]) end++;
-		const text = bytes.toString("utf8", start, end);
 		// ReadStat does not check the text of a file that claims to be in UTF-8.
-		if (text.includes("\ufffd") && !isUtf8(bytes.subarray(start, end)))
-			throw new ConversionFault("otherEncoding");
+		const { text, isValid } = decodeUtf8(bytes.subarray(start, end));
+		if (!isValid) throw new ConversionFault("otherEncoding");
 		return text;
 	}
 }
@@ -157,12 +157,14 @@ function serveFile(heap: Heap, file: InputFile, { onBytes }: Handlers) {
 	};
 }
 
-function serveCharsets(heap: Heap) {
+function serveCharsets(heap: Heap, { onCharset }: Handlers) {
 	// ReadStat takes 0 for no conversion.
 	const decoders = new Map<number, Decoder>();
 	return {
-		openCharset(name: number): number {
-			const decoder = findDecoder(heap.readText(name));
+		openCharset(address: number): number {
+			const name = heap.readText(address);
+			onCharset?.(name);
+			const decoder = findDecoder(name);
 			return decoder === undefined ? -1 : decoders.set(decoders.size + 1, decoder).size;
 		},
 		convert(charset: number, input: number, length: number, output: number, capacity: number, count: number) {

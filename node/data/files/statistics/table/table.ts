@@ -7,6 +7,8 @@ import { stripWidth } from "./displayFormats.ts";
 import { type LabelSets, Variable } from "./variable.ts";
 
 const XPORT_RECORD_BYTES = 80;
+/** The byte of a SAS header that names the encoding. It is 0 in the catalogs that SAS writes. */
+const SAS_ENCODING_OFFSET = 70;
 
 export interface Table {
 	readonly variables: readonly Variable[];
@@ -28,10 +30,10 @@ export function openTable({ path, format, encoding, catalog }: Conversion): Tabl
 	const input = { file: openFile(path), format, encoding };
 	if (format === "dta") requireWholeStata(input.file);
 	if (format === "xport") requireOneWholeTable(input.file);
-	const { stored, labelSets } = readDictionary(input);
+	const { stored, labelSets, charset } = readDictionary(input);
 	if (format === "xport") requireWholeRecords(input.file, stored);
 
-	const formats = catalog === undefined ? new Map() : readCatalog(catalog);
+	const formats = catalog === undefined ? new Map() : readCatalog(catalog, charset);
 	const variables = renameDuplicates(stored).map(
 		(one) => new Variable(one, PROGRAMS[format], labelSets, formats),
 	);
@@ -53,20 +55,28 @@ export function openTable({ path, format, encoding, catalog }: Conversion): Tabl
 	};
 }
 
-function readDictionary(input: Input): { stored: StoredVariable[]; labelSets: LabelSets } {
+function readDictionary(input: Input): { stored: StoredVariable[]; labelSets: LabelSets; charset: string } {
 	const stored: StoredVariable[] = [];
 	const labelSets = new Map<string, Map<Value, string>>();
+	let charset = "UTF-8";
 	parseFile(input, {
+		onCharset(name) {
+			charset = name;
+		},
 		onVariable: (variable) => stored.push(variable),
 		onLabel: (name, value, label) =>
 			labelSets.set(name, (labelSets.get(name) ?? new Map()).set(value, label)),
 	});
-	return { stored, labelSets };
+	return { stored, labelSets, charset };
 }
 
-function readCatalog(path: string): LabelSets {
+function readCatalog(path: string, tableCharset: string): LabelSets {
 	try {
-		const { labelSets } = readDictionary({ file: openFile(path), format: "sas7bcat" });
+		const file = openFile(path);
+		const named = Buffer.alloc(1);
+		file.read(named, SAS_ENCODING_OFFSET);
+		const encoding = named[0] === 0 ? tableCharset : undefined;
+		const { labelSets } = readDictionary({ file, format: "sas7bcat", encoding });
 		return new Map([...labelSets].map(([format, labels]) => [stripWidth(format), labels]));
 	} catch (error) {
 		throw error instanceof ConversionFault ? new ConversionFault("badCatalog") : error;
