@@ -21,7 +21,6 @@ import type {
 	ImportedModel,
 	ModelDetail,
 	ModelFile,
-	ModelFormat,
 	ModelService,
 	ModelSummary,
 	Predictions,
@@ -137,7 +136,7 @@ export class Models implements ModelService {
 		this.#kept = new KeptModels(this.#recorded);
 		this.evaluated = new EvaluatedModels(this.#recorded);
 		this.stored = new StoredModels(this.#recorded, this.starting, (jobId) => {
-			this.#exports.forget((exported) => exported.jobId === jobId);
+			this.#exports.forgetJob(jobId);
 		});
 		this.costs = new ModelCosts(options, this.#recorded, this.starting);
 	}
@@ -191,9 +190,9 @@ export class Models implements ModelService {
 		const { facts, cost, known, validations } = await this.#collectFacts(loaded, "card");
 		if (await this.#hasCompletedSince(loaded, known)) return await this.show({ job }, asker);
 
-		// Every export starts here, so drop cached files that predate the signature, an evaluation or a better model.
+		// Every export starts here, so stop listing files that predate the signature, an evaluation or a better model.
 		const changing = changingFacts(loaded, signed, validations, cost);
-		this.#exports.forget(
+		this.#exports.outdate(
 			(exported) => exported.key.startsWith(`${record.id}/`) && exported.facts !== changing,
 		);
 		const unfinishedWarning = unfinishedWarningOf(record, known);
@@ -268,7 +267,7 @@ export class Models implements ModelService {
 	 *   `model.removed`, `job.not_disclosed`, `rpc.forbidden`
 	 */
 	async artifacts(
-		params: { model: string; format: ModelFormat },
+		params: Parameters<ModelService["artifacts"]>[0],
 		asker = LEAST,
 	): Promise<readonly ModelFile[]> {
 		const { format } = params;
@@ -280,7 +279,7 @@ export class Models implements ModelService {
 		const asked = model.endsWith(PERSONAL_SUFFIX);
 		// A personal model is cached only for the role that it was disclosed to.
 		const variant = asked ? `${format}/${role}` : `${format}/${horizons ?? ""}/${hasOwnNames}`;
-		const listed = this.#exports.find(`${model}/${variant}`);
+		const listed = this.#exports.find(`${model}/${variant}`, params.sha256);
 		if (listed !== undefined) {
 			await this.#recorded.refuseRemoved(listed.jobId);
 			return listed.artifacts;

@@ -3,6 +3,7 @@
  * must get the same bytes even if the job advances or another client exports in between.
  */
 import type { ModelFile } from "../api/jobs/models.ts";
+import { hashesOf } from "./exportedFiles.ts";
 
 const KEPT_MS = 10 * 60_000;
 const MAX_EARLIER_EXPORTS = 256;
@@ -15,47 +16,60 @@ interface Export {
 	/** What can change about the model while its id stays the same. */
 	readonly facts: string;
 	readonly artifacts: readonly ModelFile[];
-	/** Whether to keep it after the next export. The card of an unfinished job can differ each time it is written. */
+	/** Whether it stays current after the next export. The card of an unfinished job can differ each time it is written. */
 	readonly outlastsNext: boolean;
 }
 
-export class RecentExports {
-	#latest: Export | undefined;
-	/** By key, the oldest first. */
-	readonly #earlier = new Map<string, Export & { readonly expiry: NodeJS.Timeout }>();
+interface Kept extends Export {
+	readonly hashes: readonly string[];
+	readonly expiry: NodeJS.Timeout;
+	/** If not, it is served only to clients that have listed it. */
+	isCurrent: boolean;
+}
 
-	find(key: string): Export | undefined {
-		return this.#latest?.key === key ? this.#latest : this.#earlier.get(key);
+export class RecentExports {
+	/** The oldest first. */
+	readonly #kept = new Set<Kept>();
+
+	/** @param sha256 the hash of a listed file. Without it, only a current export is found */
+	find(key: string, sha256?: string): Export | undefined {
+		const fits = (one: Kept) => (sha256 === undefined ? one.isCurrent : one.hashes.includes(sha256));
+		const found = this.#kept.values().find((one) => one.key === key && fits(one));
+		found?.expiry.refresh();
+		return found;
 	}
 
 	keep(exported: Export): void {
-		this.forget(({ key }) => key === exported.key);
-		if (this.#latest?.outlastsNext) this.#keepEarlier(this.#latest);
-		this.#latest = exported;
-	}
-
-	forget(matches: (exported: Export) => boolean): void {
-		if (this.#latest !== undefined && matches(this.#latest)) this.#latest = undefined;
-		for (const one of this.#earlier.values()) if (matches(one)) this.#forgetEarlier(one.key);
-	}
-
-	#keepEarlier(exported: Export): void {
-		const { key } = exported;
-		this.#earlier.set(key, {
+		this.outdate((one) => one.key === exported.key || !one.outlastsNext);
+		this.#dropOldest();
+		const kept: Kept = {
 			...exported,
-			expiry: setTimeout(() => this.#forgetEarlier(key), KEPT_MS).unref(),
-		});
+			hashes: Object.values(hashesOf(exported.artifacts)),
+			expiry: setTimeout(() => this.#drop(kept), KEPT_MS).unref(),
+			isCurrent: true,
+		};
+		this.#kept.add(kept);
+	}
 
-		for (const oldest of this.#earlier.keys()) {
-			const files = [...this.#earlier.values()].flatMap(({ artifacts }) => artifacts);
+	outdate(matches: (exported: Export) => boolean): void {
+		for (const one of this.#kept) if (matches(one)) one.isCurrent = false;
+	}
+
+	forgetJob(jobId: string): void {
+		for (const one of this.#kept) if (one.jobId === jobId) this.#drop(one);
+	}
+
+	#dropOldest(): void {
+		for (const oldest of this.#kept) {
+			const files = [...this.#kept].flatMap(({ artifacts }) => artifacts);
 			const sizeBytes = files.reduce((sum, { bytes }) => sum + bytes.byteLength, 0);
-			if (this.#earlier.size <= MAX_EARLIER_EXPORTS && sizeBytes <= MAX_EARLIER_BYTES) return;
-			this.#forgetEarlier(oldest);
+			if (this.#kept.size <= MAX_EARLIER_EXPORTS && sizeBytes <= MAX_EARLIER_BYTES) return;
+			this.#drop(oldest);
 		}
 	}
 
-	#forgetEarlier(key: string): void {
-		clearTimeout(this.#earlier.get(key)?.expiry);
-		this.#earlier.delete(key);
+	#drop(kept: Kept): void {
+		clearTimeout(kept.expiry);
+		this.#kept.delete(kept);
 	}
 }

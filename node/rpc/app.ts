@@ -8,7 +8,9 @@
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
+import { sha256 } from "../../crypto/primitives/hash.ts";
 import { explainIssues, type Issue, issueText, keyOf } from "../../src/yaml/issues.ts";
 import type { CallContext, Caller } from "../api/call.ts";
 import type { Role } from "../api/common.ts";
@@ -197,21 +199,26 @@ export class RpcApp {
 
 	async #modelFile(
 		exchange: Authenticated,
-		model: string,
+		listed: string,
 		formatName: string,
 		file?: string,
 	): Promise<Reply> {
 		const { services, calls, limits } = this.#options;
 		enter(exchange, { name: "models", roles: ["data_scientist"] });
+		const [model = "", hash] = listed.split("~");
 		const format = modelFormat.safeParse(formatName);
 		const artifacts = format.success
 			? await this.#withinTime(exchange, limits.callTimeoutMs, (call) =>
-					services.models.artifacts({ model, format: format.data }, call),
+					services.models.artifacts({ model, format: format.data, sha256: hash }, call),
 				)
 			: [];
 		const artifact = file === undefined ? artifacts[0] : artifacts.find(({ name }) => name === file);
 		if (artifact === undefined) {
 			const message = `There is no such file of model "${model}". See model.export.`;
+			throw new AlthingError("model.not_found", message, { model });
+		}
+		if (hash !== undefined && hash !== toHex(sha256(artifact.bytes))) {
+			const message = `The listed file of model "${model}" is no longer kept. Export the model again.`;
 			throw new AlthingError("model.not_found", message, { model });
 		}
 		await calls?.logExport(exchange.caller, formatName, artifact);

@@ -82,7 +82,7 @@ export function openApiDocument(methods: Iterable<Method>, version: string): Rec
 		},
 	};
 	const modelParameters = [
-		text("model", "path", true, "Model ID"),
+		text("model", "path", true, "Model ID, optionally followed by `~` and the file's SHA-256"),
 		text("format", "path", true, "File format", { enum: [...modelFormats] }),
 	];
 	const file = {

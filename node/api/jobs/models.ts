@@ -264,9 +264,10 @@ export interface ModelService {
 	/**
 	 * Returns all files of a format, main file first (for tfjs: model.json, then weights.bin). `model` is a
 	 * model ID, optionally followed by `-personal` or `-own-names`, or by horizons as in `-at-365_1825`.
+	 * With `sha256`, it returns the recent export that has this file, if there is one.
 	 */
 	artifacts(
-		params: { model: string; format: ModelFormat },
+		params: { model: string; format: ModelFormat; sha256?: string | undefined },
 		context: CallContext,
 	): Promise<readonly ModelFile[]>;
 	/**

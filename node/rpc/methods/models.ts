@@ -148,13 +148,11 @@ export const modelMethods = [
 			const hasOwnNames = ownNames && !personal && shown.analysis === undefined;
 			const served = appendHorizons(hasOwnNames ? `${id}${OWN_NAMES_SUFFIX}` : id, horizons);
 			const artifacts = await context.services.models.artifacts({ model: served, format }, context);
-			const files = artifacts.map(({ name, mediaType, bytes }, index) => ({
-				name,
-				mediaType,
-				sizeBytes: bytes.byteLength,
-				sha256: toHex(sha256(bytes)),
-				path: modelFilePath(served, format, name, index === 0),
-			}));
+			const files = artifacts.map(({ name, mediaType, bytes }, index) => {
+				const hash = toHex(sha256(bytes));
+				const path = modelFilePath(`${served}~${hash}`, format, name, index === 0);
+				return { name, mediaType, sizeBytes: bytes.byteLength, sha256: hash, path };
+			});
 			return { model: id, format, files, ...warnings };
 		},
 	}),

@@ -273,6 +273,20 @@ test("an export has the federation's signature, though the last one came before 
 	expect(await exported()).toContain("signed.txt");
 });
 
+test("a listed card keeps its bytes after the model is signed", async () => {
+	const signatures: { statement: string; signature: string; publicKey: string }[] = [];
+	models = new Models({ ...noTrees, store, predict, own, signature: async () => signatures[0] });
+	await finish(19);
+	const fetchHashes = async (sha256?: string) => {
+		const { id } = await models.show({ job: jobId });
+		return hashesOf(await models.artifacts({ model: id, format: "onnx", sha256 }));
+	};
+	const unsigned = await fetchHashes();
+	signatures.push({ statement: "signed", signature: "00".repeat(64), publicKey: "58".padEnd(64, "6") });
+	expect((await fetchHashes())["model-card.json"]).not.toBe(unsigned["model-card.json"]);
+	expect(await fetchHashes(unsigned["model-card.json"])).toEqual(unsigned);
+});
+
 describe("the export of a running job's model", () => {
 	let rounds: number;
 	const list = async () => {
@@ -309,15 +323,15 @@ describe("the export of a running job's model", () => {
 		expect(listed).toEqual([await download(id), await download(id)]);
 	});
 
-	test("is written again ten minutes after another export has replaced it", async () => {
-		const first = await list();
-		await finish(3);
+	test("is written again ten minutes after its last use", async () => {
 		vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
 		onTestFinished(() => void vi.useRealTimers());
+		const first = await list();
+		await finish(3);
 		await list();
 		vi.advanceTimersByTime(9 * 60_000);
-		await models.show({ job: first.id });
-		vi.advanceTimersByTime(60_000);
+		expect(await download(first.id)).toEqual(first.hashes);
+		vi.advanceTimersByTime(10 * 60_000);
 
 		const again = await download(first.id);
 		expect(again["model.onnx"]).toBe(first.hashes["model.onnx"]);

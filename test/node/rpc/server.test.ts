@@ -331,12 +331,14 @@ describe("model files", () => {
 		const { files } = (
 			await post(one, "model.export", { job: "job-0001", format: "tfjs" }, token)
 		).json() as never as {
-			files: { name: string; path: string; sizeBytes: number }[];
+			files: { name: string; path: string; sha256: string }[];
 		};
 		expect(files.map(({ name, path }) => [name, path])).toEqual([
-			["model.tfjs", "/models/model-1/tfjs"],
-			["weights.bin", "/models/model-1/tfjs/weights.bin"],
+			["model.tfjs", `/models/model-1~${files[0]!.sha256}/tfjs`],
+			["weights.bin", `/models/model-1~${files[1]!.sha256}/tfjs/weights.bin`],
 		]);
+		const outdated = `/models/model-1~${files[1]!.sha256}/tfjs`;
+		expect((await send({ socketPath: one.socketPath }, outdated, { token })).status).toBe(404);
 		const main = await send({ socketPath: one.socketPath }, files[0]?.path ?? "", { token });
 		expect([...main.body]).toEqual([1, 2, 3, 250]);
 		const weights = await send({ socketPath: one.socketPath }, files[1]?.path ?? "", { token });
