@@ -21,9 +21,8 @@ import type {
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { isStoreFailure } from "../store/index.ts";
 import { createWorkerPool } from "../workers/workerPool.ts";
-import { abandon, publish } from "./agree/proposing.ts";
+import { abandon, type NamedPublication, publish } from "./agree/proposing.ts";
 import { describeFileRemedy } from "./member/closedJob.ts";
-import type { Publication } from "./run.ts";
 import type { JointParts } from "./runs/parts.ts";
 import { isUnderWay, type JointRun } from "./runs/runs.ts";
 import type { RunTask, Task } from "./runs/tasks.ts";
@@ -81,7 +80,7 @@ export class JointTrainings implements JointTrainingService {
 	}
 
 	/** Proposes a training to the members. @throws AlthingError as {@link publish}, and the refusals of a training without noise */
-	async publish(publication: Publication, context: CallContext): Promise<Proposed> {
+	async publish(publication: NamedPublication, context: CallContext): Promise<Proposed> {
 		const { parts } = this;
 		const made = await this.inTurn(async () => {
 			const published = await publish(parts, publication, context);

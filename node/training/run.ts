@@ -52,7 +52,7 @@ export interface NodeSteps {
 	findReading(dataset: string): Promise<FileReading | undefined>;
 	saveReading(reading: FileReading): Promise<void>;
 	/** Returns the name of a job that trains on a dataset at this organization alone, with any warning about it. */
-	chooseLocalName(dataset: string, exact: boolean | undefined): Promise<{ name: string; warnings: string[] }>;
+	chooseLocalName(dataset: string, exact: boolean | undefined): Promise<string>;
 	/** Registers the members' dataset here, and proposes the job that they approve. */
 	publish(publication: Publication): Promise<Proposed>;
 	/** Plans the job of one model from public values, without checking it. */

@@ -29,6 +29,7 @@ import { EarlierTrainings } from "./again/earlierTrainings.ts";
 import { requireAllowed } from "./agree/allowed.ts";
 import { findEarlierRun } from "./agree/earlierRun.ts";
 import { buildOutline, isPlaceholder, toFileRequest } from "./agree/outline.ts";
+import { deriveJobName } from "./agree/proposing.ts";
 import { balanceOf } from "./balance.ts";
 import { findPredicted, omittedLabelWarnings, trainedSchema } from "./cohort.ts";
 import { FILE_READINGS } from "./fileReadings.ts";
@@ -38,12 +39,17 @@ import { MIN_NAMED_UNITS } from "./options.ts";
 import { misuse, refuseWithoutLabel, requireConsistent, requireConsistentFile } from "./requests.ts";
 import type { FileRequest, NodeSteps, Publication } from "./run.ts";
 import { charging, nothingSpent, withCost } from "./spending.ts";
-import { findPublishedSchemaCost, findSchemaCost, type SchemaCost } from "./train/schemaCost.ts";
+import {
+	findPublishedSchemaCost,
+	findSchemaCost,
+	requireMeasuredSites,
+	type SchemaCost,
+} from "./train/schemaCost.ts";
 import { planTraining } from "./train/trainingJob.ts";
 import { findTrainedSchema, type SchemaFinder } from "./trainedData.ts";
 
 export interface TrainingsOptions {
-	readonly store: Pick<Store, "collection">;
+	readonly store: Pick<Store, "collection" | "jobs" | "mechanismExecutions">;
 	readonly accounts: Pick<TrainAccounts, "startThreads" | "readAhead" | "planModel">;
 	readonly joint: Pick<JointTrainings, "parts" | "publish" | "describe" | "inTurn">;
 	readonly offers: SchemaFinder;
@@ -144,21 +150,10 @@ export class Trainings implements TrainingService {
 	}
 
 	async #publish(publication: Publication, context: CallContext): Promise<Proposed> {
-		const proposed = await this.#options.joint.publish(publication, context);
-		const request = { ...publication.request, federation: true };
-		const taken = await this.#warnOfTakenName(proposed.name, request, context, proposed.dataset);
-		return { ...proposed, notices: [...proposed.notices, ...taken] };
-	}
-
-	async #warnOfTakenName(
-		name: string,
-		request: Pick<TrainPlanRequest, "name" | "federation" | "exact">,
-		context: CallContext,
-		proposed?: string,
-	): Promise<string[]> {
-		if (request.name !== undefined) return [];
-		const listJobs = async () => (await this.#clientFor(context).call("job.list", {})).jobs;
-		return this.#earlier.warnOfTakenName(name, request, listJobs, proposed);
+		const { name, event, exact } = publication.request;
+		const usual = deriveJobName(event ?? findPredicted(publication.request)!);
+		const jobName = name ?? (await this.#earlier.chooseDefaultName(usual, { federation: true, exact }));
+		return this.#options.joint.publish({ ...publication, jobName }, context);
 	}
 
 	async #startAgain(
@@ -259,12 +254,11 @@ export class Trainings implements TrainingService {
 		const options = { ...request, name, ...(shares !== undefined && this.#findLimit(request)) };
 		const training = { dataset, schema, options, waitFor, shares };
 		const plan = await planTraining(this.#stepsFor(context).planJob, training);
-		const taken = await this.#warnOfTakenName(name, request, context);
 		return {
 			...plan,
 			reasons: [...(found.source === "own" ? [] : [describeSchemaSource(dataset, found)]), ...plan.reasons],
 			schema: schema as unknown as JsonObject,
-			warnings: [...omittedLabelWarnings(schema, request), ...(cost?.warnings ?? []), ...taken],
+			warnings: [...omittedLabelWarnings(schema, request), ...(cost?.warnings ?? [])],
 		};
 	}
 
@@ -286,6 +280,7 @@ export class Trainings implements TrainingService {
 		if (source !== "own") return findPublishedSchemaCost(schema);
 
 		const sources = await datasets.findSources(request.data);
+		await requireMeasuredSites(this.#options.store, sources, request.sitesPerPerson);
 		return findSchemaCost(ledger, sources, limit, runs.get(request.data)?.measurement);
 	}
 
@@ -325,10 +320,7 @@ export class Trainings implements TrainingService {
 			findReading: (dataset) => readings.get(dataset),
 			// The store takes no undefined values.
 			saveReading: (reading) => readings.put(reading.dataset, JSON.parse(JSON.stringify(reading))),
-			chooseLocalName: async (dataset, exact) => {
-				const name = await this.#earlier.chooseDefaultName(dataset, { exact });
-				return { name, warnings: await this.#warnOfTakenName(name, { exact }, context) };
-			},
+			chooseLocalName: (data, exact) => this.#earlier.chooseDefaultName(data, { data, exact }),
 			publish: (publication) => this.#publish(publication, context),
 			planJob: (job, wishes) => parts.jobs.planTraining(job, wishes, context.caller),
 			recordTerms: (training) => fileTrainings.record(training),

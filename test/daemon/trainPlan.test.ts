@@ -275,21 +275,20 @@ describe("a training on a file", () => {
 	});
 });
 
-it("warns if a default name takes over the name given to a local training", TEST, async () => {
+it("never takes over the name given to a local training", TEST, async () => {
 	const wards = await written("wards.csv", table("age,ill", 31));
 	await addDataset(node.client, { name: "wards", path: wards, description: SCHEMA });
 	const startNamed = async (name: string) => {
 		const { job } = (await node.call("train.start", { data: "wards", epsilon: 1, name })).started!;
 		await node.untilCompleted(job);
-		return expect.stringContaining(`pass its job ID, ${job.slice(0, 12)}, instead`);
 	};
 
-	const ofDataset = await startNamed("visits");
-	expect((await node.call("train.plan", { ...ALONE, federation: true })).warnings).toContainEqual(ofDataset);
-	const named = await node.call("train.plan", { ...ALONE, federation: true, name: "visits" });
-	expect(named.warnings).not.toContainEqual(ofDataset);
+	await startNamed("visits");
+	const plan = async (flags = {}) => (await node.call("train.plan", { ...ALONE, federation: true, ...flags })).job;
+	expect((await plan()).name).toBe("visits-federated");
+	expect((await plan({ name: "visits" })).name).toBe("visits");
 
-	const ofLabel = await startNamed("relapse");
+	await startNamed("relapse");
 	const file = {
 		path: await written("relapses.csv", table("age,relapse", 32)),
 		bounds: ["age=0,110"],
@@ -301,6 +300,6 @@ it("warns if a default name takes over the name given to a local training", TEST
 		epsilon: 2,
 		federation: true,
 	});
-	expect(proposed!.notices).toContainEqual(ofLabel);
+	expect(proposed!.name).toBe("relapse-federated");
 	await node.call("job.abort", { job: proposed!.measurement! });
 });

@@ -2,7 +2,6 @@
 import { z } from "zod";
 import { AlthingError } from "#crypto/error.ts";
 import { shortList } from "#src/data/shortList.ts";
-import type { JobSummary } from "../../api/jobs/jobs.ts";
 import { type StartedTraining, type TrainPlanRequest, trainPlanRequest } from "../../api/jobs/trainings.ts";
 import { type Collection, defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
@@ -74,54 +73,34 @@ export class EarlierTrainings {
 	}
 
 	/**
-	 * Returns the name of a job for which none was given. It is the dataset's name, unless a user gave that name to
-	 * another kind of training and one of the two is exact, because commands read a name as the newest job that has it.
+	 * Returns the name of a job for which none was given. Commands read a name as the newest job that has it, so it gets a
+	 * suffix if a user gave `usual` to a training of another kind or dataset.
+	 * @param wanted without `data` for a proposal, whose dataset is new
 	 */
-	async chooseDefaultName(dataset: string, wanted: TrainingKind): Promise<string> {
+	async chooseDefaultName(
+		usual: string,
+		wanted: TrainingKind & { readonly data?: string | undefined },
+	): Promise<string> {
+		const { runs } = this.#parts;
 		// A proposal's dataset has the name of its job only if that name was given.
-		const proposed = this.#parts.runs
+		const proposed = runs
 			.all()
-			.filter((run) => run.name === run.dataset)
-			.map(({ name, isExact }) => ({ name, federation: true, exact: isExact }));
-		const named = (await this.#listLatestFirst()).filter(({ name, data }) => name !== data);
-		const others = [...proposed, ...named].filter((one) => describeDifference(wanted, one) !== undefined);
+			.filter((run) => run.name === run.dataset && !run.isValidation)
+			.map(({ name, isExact }) => ({ name, data: name, federation: true, exact: isExact }));
+		const named = (await this.#listLatestFirst()).filter(
+			({ name, data }) => name !== data && name !== runs.get(data)?.name,
+		);
+		const others = [...proposed, ...named].filter(
+			(one) => one.data !== wanted.data || describeDifference(wanted, one) !== undefined,
+		);
 
-		const namesake = others.find(({ name }) => name === dataset);
-		if (namesake === undefined || !(wanted.exact || namesake.exact)) return dataset;
-		const base = `${dataset.slice(0, 48)}-${describeDifference(wanted, namesake)}`;
+		const namesake = others.find(({ name }) => name === usual);
+		if (namesake === undefined) return usual;
+		const base = `${usual.slice(0, 48)}-${describeDifference(wanted, namesake) ?? "new"}`;
 		for (let number = 1; ; number++) {
 			const name = number === 1 ? base : `${base}-${number}`;
 			if (!others.some((one) => one.name === name)) return name;
 		}
-	}
-
-	/**
-	 * Returns a warning if a job's default name takes over the name of another kind of training, which this node has started
-	 * or approved with a file. There is none if that training was only named after its dataset.
-	 * @param listJobs returns the jobs, newest first
-	 * @param proposed the dataset of the new training, if it is already stored as a proposal
-	 */
-	async warnOfTakenName(
-		name: string,
-		wanted: TrainingKind,
-		listJobs: () => Promise<readonly Pick<JobSummary, "id" | "name" | "dataset">[]>,
-		proposed?: string,
-	): Promise<string[]> {
-		const approved = this.#parts.runs
-			.all()
-			.filter(({ proposal, isValidation }) => proposal === undefined && !isValidation)
-			.map((run) => ({ name: run.name, data: run.dataset, federation: true, exact: run.isExact }));
-		const known = [...(await this.#listLatestFirst()), ...approved];
-		const earlier = known.find((one) => one.name === name && one.data !== proposed);
-		if (earlier === undefined || describeDifference(wanted, earlier) === undefined) return [];
-		if (earlier.data === name && this.#parts.runs.get(name)?.name !== name) return [];
-		const job = (await listJobs()).find((one) => one.name === name && one.dataset === earlier.data);
-		if (job === undefined) return [];
-
-		const kind = `${earlier.federation ? "federated" : "local"} training ${earlier.exact ? "without" : "with"} differential privacy`;
-		return [
-			`This job has the default name ${name}, which is also the name of an earlier ${kind}. Commands such as \`althing model predict ${name}\` use the newest model with that name. To use the earlier model, pass its job ID, ${job.id.slice(0, 12)}, instead of the name.`,
-		];
 	}
 
 	/** Returns the choices of the latest training that this node has started on a dataset. */

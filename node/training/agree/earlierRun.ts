@@ -52,7 +52,10 @@ export async function findEarlierRun(
 		.all()
 		.flatMap((run) => {
 			const dataset = datasets.get(run.dataset);
-			const isAlike = dataset?.path === request.file.path && run.proposal?.columnFlags === columnFlags;
+			const isAlike =
+				dataset?.path === request.file.path &&
+				run.proposal?.columnFlags === columnFlags &&
+				run.proposal.choices.sitesPerPerson === choices.sitesPerPerson;
 			return isAlike && run.measurement !== undefined ? { run, dataset } : [];
 		})
 		.sort((a, b) => b.dataset.addedAt.localeCompare(a.dataset.addedAt));
@@ -66,7 +69,8 @@ export async function findEarlierRun(
 		if (earlierVersion !== undefined) continue;
 
 		const isAlive = run.problem === undefined && (state === "completed" || !isFinal(state));
-		if (isAlive && isSameValue({ format: "onnx", ...run.proposal!.choices }, choices))
+		const hasName = (request.name ?? run.name) === run.name;
+		if (isAlive && hasName && isSameValue({ format: "onnx", ...run.proposal!.choices }, choices))
 			return { dataset: dataset.name, earlier: "same" };
 		if (run.isMeasured && !run.isExact) return { dataset: dataset.name, earlier: "measured" };
 	}

@@ -26,6 +26,8 @@ import { isOpen } from "./openSchema.ts";
 /** The records per standard error of a count from which the range of a number is reliably found. */
 const UNITS_PER_SIGMA = 20;
 
+export type NamedPublication = Publication & { readonly jobName: string };
+
 /**
  * Stores the run, and returns its dataset with notices for the operator. A training without noise is left for the step
  * "train" to submit. Spends nothing. After a refusal, the dataset is not registered.
@@ -33,13 +35,12 @@ const UNITS_PER_SIGMA = 20;
  */
 export async function publish(
 	parts: JointParts,
-	publication: Publication,
+	publication: NamedPublication,
 	context: CallContext,
 ): Promise<{ dataset: string; notices: string[] }> {
 	const { runs } = parts;
-	const { request, ranges, measurements } = publication;
+	const { request, ranges, measurements, jobName: name } = publication;
 	const choices = buildChoices(request);
-	const name = request.name ?? deriveJobName(choices.event ?? choices.label);
 	const dataset = chooseDatasetName(parts, name, request.name !== undefined);
 	const schema = { ...publication.schema, name: dataset };
 

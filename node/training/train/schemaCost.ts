@@ -10,6 +10,8 @@ import {
 	listOwnReleases,
 } from "../../data/measuring/schemaMeasurements.ts";
 import type { TrainingLimit } from "../../models/cost/fileTrainings.ts";
+import { type ReleaseStore, readReleases } from "../../models/cost/releases.ts";
+import { misuse } from "../requests.ts";
 import type { Shares } from "../shares.ts";
 
 export interface SchemaCost {
@@ -41,6 +43,24 @@ export function findSchemaCost(
 
 	const tooCostly = `The dataset's schema was measured for a larger epsilon or delta, so the model card will state a privacy cost of more than epsilon ${limit.epsilon}. To stay within that epsilon, train on the file instead of the dataset, so that the schema is measured again.`;
 	return { isWithinLimit: false, warnings: [...warnings, tooCostly] };
+}
+
+/**
+ * Refuses a training that protects persons at more sites than the members' measurement of its schema did.
+ * @throws AlthingError `usage.invalid`
+ */
+export async function requireMeasuredSites(
+	store: ReleaseStore,
+	sources: SchemaSources | undefined,
+	sitesPerPerson = 1,
+): Promise<void> {
+	if (sitesPerPerson === 1) return;
+	const releases = listOwnReleases(sources);
+	const { columnsQueries } = await readReleases(store);
+	if (columnsQueries.some((one) => releases.includes(one.id) && one.sitesPerPerson < sitesPerPerson))
+		throw misuse(
+			`The dataset's schema was estimated for persons with rows at fewer than ${sitesPerPerson} sites, so epsilon would not cover it. Pass --sites-per-person ${sitesPerPerson} with your file instead of --data, so that the members estimate it again.`,
+		);
 }
 
 /** This node cannot know what other members have spent on their schema. It can only recognize the form of a measured one. */

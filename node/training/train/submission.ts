@@ -19,8 +19,7 @@ export async function trainAlone(
 ): Promise<StartedTraining> {
 	const { client, node, options, warnings } = run;
 	const { dataset, schema, countedRows, cohortSize } = unnamed;
-	const { name, warnings: nameWarnings } = await node.chooseLocalName(dataset, options.exact);
-	warnings.push(...nameWarnings);
+	const name = await node.chooseLocalName(dataset, options.exact);
 	const training = { ...unnamed, options: { ...unnamed.options, name } };
 	const planned = await planTraining(node.planJob, training).catch((error: unknown) => {
 		// One person's rows can decide a refusal for memory, which other settings would publish.

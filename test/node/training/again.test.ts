@@ -68,6 +68,7 @@ it("does not give a default name that a user gave to another kind of training", 
 	const runs = [
 		{ dataset: "joint", name: "joint", isExact: true },
 		{ dataset: "died-0a1b2c", name: "died" },
+		{ dataset: "checked", name: "checked", isValidation: true },
 	];
 	const stored = [
 		{ data: "visits", name: "visits", epsilon: 1 },
@@ -77,16 +78,24 @@ it("does not give a default name that a user gave to another kind of training", 
 	const put = async (_: string, training: (typeof stored)[number]) => stored.push(training);
 	const earlier = new EarlierTrainings(
 		{ collection: () => ({ list: async () => stored, put }) } as never,
-		{ runs: { all: () => runs }, datasets: { get: () => ({}) } } as never,
+		{
+			runs: { all: () => runs, get: (name: string) => runs.find((run) => run.dataset === name) },
+			datasets: { get: () => ({}) },
+		} as never,
 	);
-	const choose = earlier.chooseDefaultName.bind(earlier);
+	const choose = (data: string, kind: object) => earlier.chooseDefaultName(data, { data, ...kind });
 
 	expect(await choose("joint", { exact: true })).toBe("joint-local");
 	expect(await choose("joint", { federation: true })).toBe("joint-private");
 	expect(await choose("joint", { federation: true, exact: true })).toBe("joint");
 	expect(await choose("wards", { federation: true, exact: true })).toBe("wards-federated");
-	// Version 0.4.0 gave a private training the dataset's name, also beside another private one.
-	expect(await choose("wards", { federation: true })).toBe("wards");
+	expect(await choose("wards", { federation: true })).toBe("wards-federated");
+	expect(await choose("wards", {})).toBe("wards-new");
+	// A proposal is named after its label, and has a new dataset.
+	expect(await earlier.chooseDefaultName("joint", { federation: true, exact: true })).toBe("joint-new");
+	expect(await earlier.chooseDefaultName("died", { federation: true })).toBe("died");
+	// A validation leaves no model.
+	expect(await choose("checked", {})).toBe("checked");
 	expect(await choose("wards", { exact: true })).toBe("wards-exact-2");
 	// Nobody gave these names to a training.
 	expect(await choose("visits", { exact: true })).toBe("visits");
@@ -98,56 +107,4 @@ it("does not give a default name that a user gave to another kind of training", 
 	} as never);
 	expect(await earlier.find("joint-local")).toMatchObject({ data: "joint", exact: true });
 	expect(await choose("joint", { exact: true })).toBe("joint-local");
-});
-
-it("warns if a default name takes over the name of a training that another member proposed", async () => {
-	const runs = new Map([
-		["deaths", { name: "deaths", dataset: "deaths" }],
-		["checked", { name: "checked", dataset: "checked", isValidation: true }],
-	]);
-	const earlier = new EarlierTrainings(
-		{ collection: () => ({ list: async () => [] }) } as never,
-		{
-			runs: { all: () => [...runs.values()], get: runs.get.bind(runs) },
-			datasets: { get: () => ({}) },
-		} as never,
-	);
-	const listJobs = async () => [...runs.values()].map((run) => ({ ...run, id: "7".repeat(32) }));
-
-	expect(await earlier.warnOfTakenName("deaths", {}, listJobs)).toEqual([
-		expect.stringMatching(/earlier federated training with differential privacy.* 777777777777, instead/),
-	]);
-	expect(await earlier.warnOfTakenName("deaths", { federation: true }, listJobs)).toEqual([]);
-	// A validation leaves no model.
-	expect(await earlier.warnOfTakenName("checked", {}, listJobs)).toEqual([]);
-});
-
-it("warns if a default name takes over the name of another kind of training", async () => {
-	const stored = [
-		{ data: "joint", name: "joint", federation: true, epsilon: 1 },
-		{ data: "visits", name: "visits", epsilon: 1 },
-		{ data: "visits", name: "died", exact: true },
-		{ data: "died-0a1b2c", name: "died", federation: true, exact: true },
-	].map((choices, index) => ({ startedAt: String(index), choices }));
-	const runs = new Map([["joint", { name: "joint" }]]);
-	const earlier = new EarlierTrainings(
-		{ collection: () => ({ list: async () => stored }) } as never,
-		{ runs: { all: () => [], get: runs.get.bind(runs) }, datasets: { get: () => ({}) } } as never,
-	);
-	const listJobs = async () =>
-		stored
-			.map(({ choices: { name, data } }, index) => ({ id: String(index).repeat(32), name, dataset: data }))
-			.reverse();
-
-	expect(await earlier.warnOfTakenName("joint", {}, listJobs)).toEqual([
-		expect.stringMatching(/earlier federated training with differential privacy.* 000000000000, instead/),
-	]);
-	// A proposal from a file is already stored, and is named after its label.
-	const proposal = { federation: true, exact: true };
-	expect(await earlier.warnOfTakenName("died", proposal, listJobs, "died-0a1b2c")).toEqual([
-		expect.stringMatching(/earlier local training without differential privacy.* 222222222222, instead/),
-	]);
-	expect(await earlier.warnOfTakenName("joint", { federation: true }, listJobs)).toEqual([]);
-	// Nobody gave this name to a training.
-	expect(await earlier.warnOfTakenName("visits", { federation: true }, listJobs)).toEqual([]);
 });

@@ -5,6 +5,7 @@ import { digestColumnFlags, findEarlierRun } from "#node/training/agree/earlierR
 import { measureTogether } from "#node/training/measure/jointMeasurement.ts";
 import type { FileRequest } from "#node/training/run.ts";
 import type { JointParts } from "#node/training/runs/parts.ts";
+import { requireMeasuredSites } from "#node/training/train/schemaCost.ts";
 
 const request = { label: "died", epsilon: 1, delta: 1e-6, file: { path: "/visits.csv" } } as FileRequest;
 
@@ -15,7 +16,7 @@ interface Earlier {
 
 function buildParts(status: Earlier): JointParts {
 	const proposal = { choices: buildChoices(request), columnFlags: digestColumnFlags(request) };
-	const run = { dataset: "died", measurement: "m", training: "t", isMeasured: true, proposal };
+	const run = { dataset: "died", name: "died", measurement: "m", training: "t", isMeasured: true, proposal };
 	return {
 		runs: { all: () => [run] },
 		datasets: { get: () => ({ name: "died", path: request.file.path }), requireUnchanged: async () => {} },
@@ -39,6 +40,33 @@ it.each<[string, Earlier, string | undefined]>([
 	],
 ])("%s", async (_, earlier, expected) => {
 	expect((await findEarlierRun(buildParts(earlier), request))?.earlier).toBe(expected);
+});
+
+it.each([
+	[{ name: "died" }, "same"],
+	[{ name: "second" }, "measured"],
+	[{ epsilon: 2 }, "measured"],
+	[{ sitesPerPerson: 2 }, undefined],
+])("with %o, takes a completed training as %s", async (flags, expected) => {
+	const found = await findEarlierRun(buildParts({ state: "completed" }), { ...request, ...flags });
+	expect(found?.earlier).toBe(expected);
+});
+
+it("refuses more sites for a person than the dataset's measurement allowed for", async () => {
+	const privacyParameters = { epsilon: 1, delta: 1e-6, sitesPerPerson: 2 };
+	const query = {
+		id: "m",
+		technique: "query",
+		dataSet: {},
+		modelConfig: { kind: "columns" },
+		privacyParameters,
+	};
+	const store = { jobs: { list: async () => [query] }, mechanismExecutions: { entries: () => [] } } as never;
+	const sources = [{ source: { kind: "measured", release: "m" } }] as never;
+	await requireMeasuredSites(store, sources, 2);
+	await expect(requireMeasuredSites(store, sources, 3)).rejects.toThrow(
+		"--sites-per-person 3 with your file",
+	);
 });
 
 it("settles no schema from a measurement of another protocol version", async () => {

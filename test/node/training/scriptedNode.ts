@@ -75,7 +75,7 @@ export class ScriptedNode {
 			findReading: async (dataset) => this.#readings.get(dataset),
 			saveReading: async (reading) => void this.#readings.set(reading.dataset, reading),
 			publish: async (publication) => ({ dataset: String(this.published.push(publication)) }) as never,
-			chooseLocalName: async (name) => ({ name, warnings: [] }),
+			chooseLocalName: async (name) => name,
 			recordTerms: async () => {},
 			recordLimit: async () => {},
 			planJob: async (job, wishes) => {
