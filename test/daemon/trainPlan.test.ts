@@ -284,7 +284,8 @@ it("never takes over the name given to a local training", TEST, async () => {
 	};
 
 	await startNamed("visits");
-	const plan = async (flags = {}) => (await node.call("train.plan", { ...ALONE, federation: true, ...flags })).job;
+	const plan = async (flags = {}) =>
+		(await node.call("train.plan", { ...ALONE, federation: true, ...flags })).job;
 	expect((await plan()).name).toBe("visits-federated");
 	expect((await plan({ name: "visits" })).name).toBe("visits");
 

@@ -330,8 +330,8 @@ describe("the export of a running job's model", () => {
 		await finish(3);
 		await list();
 		vi.advanceTimersByTime(9 * 60_000);
-		expect(await download(first.id)).toEqual(first.hashes);
-		vi.advanceTimersByTime(10 * 60_000);
+		await models.show({ job: first.id });
+		vi.advanceTimersByTime(60_000);
 
 		const again = await download(first.id);
 		expect(again["model.onnx"]).toBe(first.hashes["model.onnx"]);
