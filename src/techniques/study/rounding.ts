@@ -10,3 +10,20 @@ export function roundedAt(value: number, place: number): number {
 	const multiple = Math.round(value / Number(`1e${place}`));
 	return Number.isSafeInteger(multiple) ? Number(`${multiple}e${place}`) : value;
 }
+
+/** Returns the least step of 1, 2 or 5 times a power of ten that is at least `least`. */
+function chooseStep(least: number): { multiple: number; place: number } {
+	const place = placeOfDigit(least, 1);
+	return { multiple: [1, 2, 5].find((one) => Number(`${one}e${place}`) >= least) ?? 10, place };
+}
+
+/**
+ * Rounds a summary in steps of at least twice what one typical record moves it by.
+ * @param shift that amount, such as the standard deviation over the count for a mean
+ * @param finest the place at which it is rounded anyway
+ */
+export function roundBeyondOne(value: number, shift: number, finest: number): number {
+	if (!(2 * shift > Number(`1e${finest}`))) return roundedAt(value, finest);
+	const { multiple, place } = chooseStep(2 * shift);
+	return Number(`${multiple * Math.round(value / Number(`${multiple}e${place}`))}e${place}`);
+}

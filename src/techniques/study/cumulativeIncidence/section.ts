@@ -5,6 +5,7 @@ import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import {
 	type Curves,
 	describeIntervals,
+	explainNoValue,
 	gridText,
 	groupLabel,
 	timeTables,
@@ -20,7 +21,7 @@ import {
 } from "../presentation/context.ts";
 import { hideCurveCounts } from "../presentation/curveCounts.ts";
 import { listCurveCounts } from "../presentation/groupCounts.ts";
-import { NO_VALUE, testText } from "../presentation/numbers.ts";
+import { testText } from "../presentation/numbers.ts";
 import { sortGroups } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
 import { cellText, hiddenNotes, type Rules, shownParts } from "../presentation/smallCells.ts";
@@ -93,7 +94,7 @@ function incidenceSection(result: CumulativeIncidence, context: Context): Sectio
 		],
 		tables: [events, timeTables(all, context).atRisk, ...incidences].filter(({ rows }) => rows.length > 0),
 		notes: [
-			`${NO_VALUE}: follow-up has ended.`,
+			explainNoValue(result, context),
 			describeIntervals(result, context),
 			...hiddenNotes(events.rows, context),
 			...weightNotes(context),

@@ -224,6 +224,8 @@ const TABLE_ONE_FACTS = {
 	"study.withheld/few_values": { smallestCell, guardsMissing: z.literal(true) },
 	"study.withheld/rare_value": { smallestCell },
 	"study.withheld/small_level": { smallestCell },
+	/** The gate adds it. */
+	"study.rounded_table": {},
 	"study.fisher_too_large": { column },
 	"study.small_expected_counts": { column, minExpected: number },
 	"study.sites_joined": { smallestCell },

@@ -146,6 +146,12 @@ export function describeIntervals(
 	return `${scale} Times are grouped into steps of at least ${setting.smallestCell} events or censored records. Estimates and numbers at risk are rounded, the latter can be too high, and a value is omitted where grouping makes it inaccurate.`;
 }
 
+export function explainNoValue({ isGrouped }: CurveAnalysis, { isPrivate }: Context): string {
+	if (isPrivate) return `${NO_VALUE}: the noise hides the number at risk, or the grid has ended.`;
+	if (isGrouped) return `${NO_VALUE}: too few records leave around or after that time to give a value.`;
+	return `${NO_VALUE}: follow-up has ended.`;
+}
+
 function describeStrata({ strata }: KaplanMeier): string {
 	if (strata === undefined) return "";
 	return `, stratified by ${listText(strata.map((name) => (name === SITE ? "organization" : name)))}`;
@@ -181,7 +187,7 @@ function survivalSection(result: KaplanMeier, context: Context): SectionBody {
 			...listContrastTables(result, context),
 		].filter(({ rows }) => rows.length > 0),
 		notes: [
-			`${NOT_REACHED}: not reached. ${NO_VALUE}: ${context.isPrivate ? "the noise hides the number at risk, or the grid has ended" : "follow-up has ended"}.`,
+			`${NOT_REACHED}: not reached. ${explainNoValue(result, context)}`,
 			describeIntervals(result, context),
 			...hiddenNotes(medians.rows, context),
 			...totalNotes(result, context),

@@ -6,7 +6,7 @@ import type { AnalysisResult, Pearson } from "../contract/answer.ts";
 import type { ColumnMean } from "../contract/modelTerms.ts";
 import type { Rules } from "../contract/printedCounts.ts";
 import { hidesDegrees, roundPart, SIZE_FIELDS } from "../presentation/sizes.ts";
-import { placeOfDigit, roundedAt } from "../rounding.ts";
+import { placeOfDigit, roundBeyondOne } from "../rounding.ts";
 
 type Warnings = AnalysisResult["warnings"];
 
@@ -17,13 +17,14 @@ interface Totals {
 	hideWarnings(warnings: Warnings): Warnings;
 }
 
-/** As in a Table 1, a mean ends at this significant digit of its standard deviation. */
+/** As in a Table 1, a mean ends at this significant digit of its standard deviation, or earlier. */
 const MEAN_DIGITS = 3;
 
 export function coarsenParts(result: Pick<AnalysisResult, "records">, rules: Rules, totals: Totals): object {
 	return JSON.parse(JSON.stringify(result), function (this: object, key, value) {
 		if (key === "warnings") return totals.hideWarnings(value);
-		if (key === "means" && "coefficients" in this) return value.map(roundMean);
+		if (key === "means" && "coefficients" in this)
+			return value.map((one: ColumnMean) => roundMean(one, totals.records));
 		if (key === "dropped" && totals.hidesDropped) return null;
 		if (key === "events" && rules.events && typeof value === "number") return null;
 		if (key === "missing" && "column" in this && rules.hiddenMissing?.includes(String(this.column)))
@@ -50,9 +51,10 @@ function hidePearson({ dispersion, degreesOfFreedom }: Pearson, isOfSite: boolea
 }
 
 /** With all its digits, a mean gives the column's total, from which that of any other fit could be subtracted. */
-function roundMean({ column, mean, standardDeviation: deviation }: ColumnMean): ColumnMean {
+function roundMean({ column, mean, standardDeviation: deviation }: ColumnMean, records: number): ColumnMean {
 	const place = placeOfDigit(deviation || mean, MEAN_DIGITS);
-	const rounded = roundedAt(mean, place);
+	const round = (value: number) => roundBeyondOne(value, Math.abs(deviation ?? mean) / records, place);
+	const rounded = round(mean);
 	if (deviation === undefined) return { column, mean: rounded };
 
 	// Clients recognize a column of two adjacent integers by this relation, so it must survive the rounding.
@@ -62,6 +64,6 @@ function roundMean({ column, mean, standardDeviation: deviation }: ColumnMean): 
 	return {
 		column,
 		mean: rounded,
-		standardDeviation: hasTwoValues ? deviateTwoValues(rounded) : roundedAt(deviation, place),
+		standardDeviation: hasTwoValues ? deviateTwoValues(rounded) : round(deviation),
 	};
 }

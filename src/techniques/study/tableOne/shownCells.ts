@@ -3,18 +3,25 @@
 import type { NumberSummary, TableOne, TableOneRow } from "../contract/answer.ts";
 import type { SmallCells } from "../contract/presentation.ts";
 import type { EventTotal, PrintedCounts, Range } from "../contract/printedCounts.ts";
+import { createFinding } from "../findings/shared.ts";
 import { fewRecords } from "../presentation/flowTotals.ts";
 import { decimalsOf } from "../presentation/numbers.ts";
 import { exactly, minus } from "../presentation/ranges.ts";
 import type { Rules } from "../presentation/smallCells.ts";
-import { placeOfDigit, roundedAt } from "../rounding.ts";
+import { placeOfDigit, roundBeyondOne, roundedAt } from "../rounding.ts";
 import { withoutStoredMissing } from "./exact/fewMissing.ts";
 
 export type ShownRow = Exclude<TableOneRow, { kind: "withheld" }>;
+type NumberRow = Exclude<ShownRow, { kind: "category" }>;
 
 export const tableOneCells: SmallCells<TableOne> = {
 	listCounts: (table, rules) => listCounts(guardStored(table, rules), rules),
-	hideFields: (table, rules) => ({ rows: guardStored(table, rules).rows.map((row) => roundRow(row, rules)) }),
+	hideFields(table, rules) {
+		const rows = guardStored(table, rules).rows.map((row) => roundRow(row, table, rules));
+		if (!rules.hasNearSets || !rows.some((row) => row.kind !== "withheld" && row.kind !== "category"))
+			return { rows };
+		return { rows, warnings: [...table.warnings, createFinding("study.rounded_table", {})] };
+	},
 };
 
 /** A stored answer cannot change, so one that has small counts of missing values loses them when it is shown. */
@@ -31,22 +38,38 @@ export function chooseDecimals(summaries: readonly NumberSummary[], { kind, isSk
 	return kind === "date" ? 0 : decimalsOf(spread || mean, 3);
 }
 
-/**
- * Rounds a row to the digits that are printed, if more would give a bounded size, or totals from which those of nearly the
- * same records could be subtracted.
- */
-function roundRow(row: TableOneRow, { size, hasNearSets }: Rules): TableOneRow {
+/** Rounds a row whose digits would give a bounded size, or totals from which those of nearly the same records subtract. */
+function roundRow(row: TableOneRow, table: TableOne, { size, hasNearSets }: Rules): TableOneRow {
 	if (row.kind === "withheld" || !(row.kind === "category" ? size : hasNearSets)) return row;
-	const place = row.kind === "category" ? 0 : -chooseDecimals([row.overall, ...row.groups], row);
+	if (row.kind !== "category") return roundNumbers(row, table, size !== undefined);
 	return JSON.parse(JSON.stringify(row), (key, value) => {
-		// The last degrees of freedom of a test of means follow from the counts.
-		if (key === "degreesOfFreedom")
-			return size && row.kind !== "category" && !row.isSkewed ? value.slice(0, -1) : value;
 		if (typeof value !== "number") return value;
 		if (key === "proportion") return roundedAt(value, -2);
-		if (key === "mean" || key === "standardDeviation") return roundedAt(value, place);
 		if (key === "standardizedDifference") return roundedAt(value, -3);
 		return key === "statistic" || key === "pValue" ? roundedAt(value, placeOfDigit(value, 3)) : value;
+	});
+}
+
+/** Of n values, one moves a mean by about 1/n standard deviations, and the root of a test statistic by about 1/√n. */
+function roundNumbers(row: NumberRow, table: TableOne, hidesSize: boolean): TableOneRow {
+	const summaries = [row.overall, ...row.groups];
+	const counts = [table, ...table.groups].map(({ records }, at) => summaries[at]?.count || records);
+	const [place, fewest] = [-chooseDecimals(summaries, row), Math.min(...counts)];
+	const [overall, ...groups] = summaries.map((summary, at) => {
+		const shift = (summary.standardDeviation ?? 0) / counts[at]!;
+		const round = (value: number | null) => value && roundBeyondOne(value, shift, place);
+		return { ...summary, mean: round(summary.mean), standardDeviation: round(summary.standardDeviation) };
+	});
+	return JSON.parse(JSON.stringify({ ...row, overall, groups }), (key, value) => {
+		// The last degrees of freedom of a test of means follow from the counts and the variances.
+		if (key === "degreesOfFreedom")
+			return hidesSize && !row.isSkewed ? value.slice(0, -1) : value.map(Math.round);
+		if (typeof value !== "number") return value;
+		if (key === "standardizedDifference") return roundBeyondOne(value, 1 / fewest, -3);
+		if (key === "pValue") return roundedAt(value, placeOfDigit(value, 1));
+		if (key !== "statistic") return value;
+		// F and chi-square are squares, so a record moves them in proportion to their root.
+		return roundBeyondOne(value, Math.sqrt(Math.max(1, Math.abs(value)) / (2 * fewest)), -3);
 	});
 }
 
