@@ -3,6 +3,7 @@
  * guards of a regression and the local trial cover every cell.
  */
 import { needsOf } from "../cohort/needs.ts";
+import type { Summed } from "../contract/summed.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { designOf } from "../formula/design.ts";
 import { parseFormula } from "../formula/parse.ts";
@@ -73,6 +74,10 @@ export function describeDesignedKind<Spec>(
 		columns: (spec: Spec, setting: StudySetting) => build(spec, setting).columns,
 		needs: (spec: Spec, setting: StudySetting) => needsOf(build(spec, setting), setting, readOffset(spec)),
 		countTerms: (spec: Spec, setting: StudySetting) => build(spec, setting).terms.length,
-		summed: (spec: Spec, setting: StudySetting) => [summedModel(build(spec, setting), {})],
+		summed(spec: Spec, setting: StudySetting): Summed[] {
+			const design = build(spec, setting);
+			// Rates come with the total of the person-time.
+			return [{ ...summedModel(design, {}), ...(design.offset && { gives: "means" }) }];
+		},
 	};
 }

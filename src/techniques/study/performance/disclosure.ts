@@ -87,7 +87,7 @@ export function listSummedSets(spec: PerformanceSpec, setting: StudySetting): Su
 	const terms = source.design
 		? summedModel(source.design, {}).quantities.slice(source.design.time ? 2 : 1)
 		: [];
-	const all = { columns: source.columns, quantities: [...own, ...terms] };
+	const all = { columns: source.columns, quantities: [...own, ...terms], gives: "means" as const };
 	if (by === undefined) return [all];
 
 	const levels = summedColumn(columnOf(setting, by.name), {

@@ -301,6 +301,9 @@ describe("two fits whose records differ by the patient", () => {
 			["one logistic model", study(logistic[0]), study(logistic[1])],
 			["tables", study(TABLE), study({ ...TABLE, ...BY_BMI })],
 			["a table and a linear model", study(TABLE), study(adjusted)],
+			["rates", study(PAIRS.rates![0]), study(PAIRS.rates![1])],
+			["a table and rates", study({ ...TABLE, columns: ["days"] }), study(PAIRS.rates![1])],
+			["performance", study(PAIRS.performance![0]), study({ ...PAIRS.performance![0], ...COMPLETE })],
 			["a mean and a linear model", program("mean"), study(adjusted)],
 			[
 				"a mean and groups that lack a value",
