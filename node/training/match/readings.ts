@@ -7,15 +7,23 @@ import type { ProposedRange } from "#src/jobs/keys/proposedRanges.ts";
 import type { Proposal } from "#src/techniques/queries/proposal.ts";
 import { countFirstCells } from "../../data/describing/fileLook.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed } from "../../data/describing/undescribed.ts";
+import { requireLetters } from "../../data/files/encodingChoice.ts";
+import { textFormatsOf } from "../../data/sources/location.ts";
 import { listDecodedColumns, type Match, type MatchOptions, matchFile } from "./matchFile.ts";
 import { findCoarseRange, readNumbers } from "./ranges.ts";
 
 /** In a wider table, the other columns that the schema does not name are compared by their names alone. */
 const MAX_SPARE_COLUMNS = 1000;
 
-/** Returns the names of a file's columns, without that of its row names. */
-export async function readHeader(file: NamedFile): Promise<string[]> {
-	const { columns } = await undescribed(file, UNDESCRIBED_READING);
+/**
+ * Returns the names of a file's columns, without that of its row names.
+ * @param schema one whose names and categories the file's encoding must be able to spell
+ * @throws AlthingError `data.*`
+ */
+export async function readHeader(file: NamedFile, schema?: DatasetSchema): Promise<string[]> {
+	const { columns, location } = await undescribed(file, UNDESCRIBED_READING);
+	const guessed = textFormatsOf(location).find(({ isEncodingAssumed }) => isEncodingAssumed);
+	if (schema && guessed) requireLetters(file.path, guessed.encoding, schema);
 	return columns.flatMap(({ name, isRowNames }) => (isRowNames ? [] : name));
 }
 
@@ -26,7 +34,7 @@ export async function matchFileAt(input: {
 	readonly options: MatchOptions;
 }): Promise<Match & { header: string[] }> {
 	const { file, expected, options } = input;
-	const header = await readHeader(file);
+	const header = await readHeader(file, expected.schema);
 
 	const byName = matchFile(expected, { header, cells: new Map() }, options);
 	const spare = new Set(ignoredBy(byName.mapping));
