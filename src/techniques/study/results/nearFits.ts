@@ -28,9 +28,10 @@ export function findNearFits(
 	earlier: readonly number[],
 	rules: Rules,
 ): Map<number, number> {
-	const candidates = results.flatMap((fit, at): Candidate | [] => {
-		if (fit?.flow === undefined || !("covariance" in fit)) return [];
-		const total = flowTotals(fit.flow, specs[at]!, { ...rules, cohort: Number.NaN }).at(-1)!;
+	const candidates = results.flatMap((result, at): Candidate | [] => {
+		const fit = result && findFit(result);
+		if (fit === undefined || result?.flow === undefined) return [];
+		const total = flowTotals(result.flow, specs[at]!, { ...rules, cohort: Number.NaN }).at(-1)!;
 		const outcome = [fit.kind, fit.ratio, specs[at]!.weights, fit.formula.split("~")[0]!.trim()].join();
 		return { at, fit, total, outcome };
 	});
@@ -44,6 +45,12 @@ export function findNearFits(
 		if (near !== undefined) rounded.set(one.at, near.at);
 	}
 	return rounded;
+}
+
+/** Returns the result itself if it is a fit, or else the fit that a validation contains. */
+export function findFit(result: object): Fit | undefined {
+	const fit = "fit" in result ? (result.fit as object) : result;
+	return "covariance" in fit ? (fit as Fit) : undefined;
 }
 
 /**

@@ -6,6 +6,7 @@ import { cholesky, invertLower, multiply, multiplyVector, transpose } from "#src
 import type { Coefficient, Estimate, Fit } from "../contract/answer.ts";
 import { createFinding } from "../findings/shared.ts";
 import { waldTable } from "../regression/wald.ts";
+import { findFit } from "./nearFits.ts";
 
 /** The steps, as multiples of those contributions. */
 const ESTIMATE_STEP = 2;
@@ -13,17 +14,18 @@ const COVARIANCE_STEP = 4;
 
 /** Each is a total over the records. Fits of different records cannot be compared by them anyway. */
 const TOTALS = ["logLikelihood", "aic", "deviance", "nullDeviance"];
-const SCALES = /^(standardError|standardDeviation|dispersion|scale|variance|intraclassCorrelation)$/;
+const SCALES =
+	/^(standardError|standardDeviation|dispersion|scale|variance|intraclassCorrelation|predicted)$/;
 
 /**
- * @param gated a fit that has passed the rest of the gate, so that no step depends on a hidden count
+ * @param gated a fit, or a result that contains one. It has passed the rest of the gate, so that no step depends on a hidden count
  * @param near the index of the fit that stays exact
  */
 export function roundFit(gated: object, near: number): object {
-	const fit = gated as Fit & { readonly events?: number | null };
+	const fit = findFit(gated) as Fit & { readonly events?: number | null };
 	const units = Math.min(fit.persons ?? fit.records, fit.events || Number.POSITIVE_INFINITY);
 	const step = ESTIMATE_STEP / Math.sqrt(units);
-	const rounded = JSON.parse(JSON.stringify(fit), function (this: object, key, value) {
+	const rounded = JSON.parse(JSON.stringify(gated), function (this: object, key, value) {
 		if (TOTALS.includes(key)) return undefined;
 		if (typeof value?.lower === "number" && typeof value.upper === "number")
 			return roundInterval(value, step, key === "ratio" || value.measure === "ratio");
@@ -32,14 +34,16 @@ export function roundFit(gated: object, near: number): object {
 		if (key === "pValue") return Number(value.toPrecision(1));
 		return SCALES.test(key) ? Number(value.toPrecision(2)) : value;
 	});
-	rounded.warnings = [...fit.warnings, createFinding("study.rounded_fit", { other: near + 1 })];
+	rounded.warnings.push(createFinding("study.rounded_fit", { other: near + 1 }));
 
 	const entries = Float64Array.from(fit.covariance.flat(), (entry) => entry ?? Number.NaN);
 	const lower = cholesky(entries, 1e-12);
-	if (lower !== undefined)
-		return { ...rounded, ...roundTable(fit, roundFactor(lower, COVARIANCE_STEP / units), step) };
 	// A singular or incomplete covariance has no coordinates to round in.
-	return { ...rounded, covariance: fit.covariance.map((row) => row.map(() => null)) };
+	const table = lower
+		? roundTable(fit, roundFactor(lower, COVARIANCE_STEP / units), step)
+		: { covariance: fit.covariance.map((row) => row.map(() => null)) };
+	Object.assign(findFit(rounded)!, table);
+	return rounded;
 }
 
 function roundTo(value: number, step: number): number {

@@ -1,6 +1,8 @@
 /** In a cohort of a hundred, the usual three digits of two means would give the value of the patient that one lacks. */
 import { expect, it } from "vitest";
 import type { AnalysisResult, GlmFit, TableOne } from "#src/techniques/study/contract/answer.ts";
+import type { ModelPerformance } from "#src/techniques/study/performance/result.ts";
+import { findFit } from "#src/techniques/study/results/nearFits.ts";
 import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
 import { jobOf, schemaOf, type Table } from "../trial/trying.ts";
 import { certify } from "./fetching.ts";
@@ -61,4 +63,26 @@ it("rounds the means of fits in separate studies", () => {
 		(runStudy(table, [analysis]).shown[0] as GlmFit).means![0]!.mean;
 	const means = COHORTS.map((table) => [findMean(table, fit), findMean(table, { ...fit, ...COMPLETE })]);
 	expect(measureError(means)).toBeGreaterThan(0.4);
+});
+
+it("rounds a score's performance on all records and on the complete ones", () => {
+	const whole = { kind: "model_performance", score: "risk", outcome: "died" };
+	const errors = COHORTS.map((table) => {
+		const { exact, shown } = runStudy(table, [whole, { ...whole, ...COMPLETE }]);
+		const [real, all, complete] = [exact[0], ...shown].map((one) => (one as ModelPerformance).measures);
+		expect(Math.abs(all!.auc!.value - real!.auc!.value)).toBeLessThan(0.25 * real!.auc!.standardError);
+		const score = PATIENTS * all!.meanPredicted!.value - (PATIENTS - 1) * complete!.meanPredicted!.value;
+		return Math.abs(score - Number(table.risk![1]));
+	});
+	// The scores have a standard deviation of 0.23.
+	expect(errors.sort((a, b) => a - b)[7]).toBeGreaterThan(0.09);
+});
+
+it("rounds the larger of two validated models", () => {
+	const crude = { kind: "validation", formula: "died ~ age" };
+	const { exact, shown } = runStudy(COHORTS[0]!, [crude, { ...crude, formula: "died ~ age + bmi" }]);
+	const listTerms = (results: AnalysisResult[]) => results.map((one) => findFit(one)!.coefficients);
+	expect(listTerms(shown)[0]).not.toEqual(listTerms(exact)[0]);
+	expect(listTerms(shown)[1]).toEqual(listTerms(exact)[1]);
+	expect(shown[0]!.warnings.map(({ code }) => code)).toContain("study.rounded_fit");
 });
