@@ -1,8 +1,11 @@
 /** The commands that users type to get from raw files to a model, alone and in a federation. */
 import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { AlthingError } from "../../crypto/error.ts";
+import { rowsOf } from "../../node/data/files/separator.ts";
+import { recognizeEvent } from "../../src/data/derivation/eventClass.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import { until } from "../../testnet/deadline.ts";
 
@@ -71,8 +74,13 @@ export function predict(journey: Journey, { folder }: TableFiles, job: string): 
 	return althing(journey, 0, ["--json", "model", "predict", job, join(folder, "test.csv")]);
 }
 
-function listTargetFlags({ label, time }: TableFiles): string[] {
-	return time === undefined ? ["--label", label] : ["--time", time, "--event", label];
+/** The scores do not depend on which of two classes is the event. */
+function listTargetFlags({ label, time, folder }: TableFiles): string[] {
+	if (time !== undefined) return ["--time", time, "--event", label];
+	const [header = [], ...rows] = rowsOf(readFileSync(join(folder, "train.csv"), "utf8"), ",", true);
+	const classes = [...new Set(rows.map((row) => row[header.indexOf(label)] ?? ""))].filter(Boolean).sort();
+	const isUnclear = classes.length === 2 && recognizeEvent(classes) === undefined;
+	return ["--label", label, ...(isUnclear ? ["--event", classes[1]!] : [])];
 }
 
 async function train(journey: Journey, { name }: TableFiles, args: readonly string[]): Promise<string> {

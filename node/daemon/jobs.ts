@@ -6,6 +6,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { DEFAULT_TIMING } from "../../protocols/aggregation/index.ts";
 import type { CharterChain } from "../../protocols/federation/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import { entriesOf } from "../../src/data/mapping/keys.ts";
 import { protocolRounds } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
 import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
 import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
@@ -13,6 +14,7 @@ import { isForApp, keepsServerState } from "../../src/techniques/training/job/lo
 import { defineDataFile } from "../api/restoreRules.ts";
 import { logModel } from "../compliance/registers/descent.ts";
 import { jobPayloadBytes } from "../config/payloads.ts";
+import { mappingOf } from "../data/registered.ts";
 import { charterWithHash } from "../federation/storedChain.ts";
 import { AllJobs } from "../jobs/allJobs.ts";
 import { Jobs } from "../jobs/jobs.ts";
@@ -153,7 +155,7 @@ export function roundDrainer(
 
 function modelRecorder(
 	node: NodeContext,
-	{ store, trainers, data: { models, localStates } }: LocalParts,
+	{ store, trainers, data: { datasets, models, localStates } }: LocalParts,
 	scope: JobScope,
 ): JobsOptions["onRound"] {
 	return async (
@@ -167,6 +169,8 @@ function modelRecorder(
 		const isEvaluation = evaluatesFinalModel({ spec, round, metrics: commonMetrics });
 		if (isEvaluation ? isUncertified : model?.isFinalOnly) return;
 
+		const dataset = datasets.get(spec.data.set);
+		const isMapped = dataset !== undefined && entriesOf(mappingOf(dataset) ?? {}).size > 0;
 		const recorded = await models.record({
 			jobId: job.jobId,
 			name: spec.name,
@@ -180,6 +184,7 @@ function modelRecorder(
 			// Without a recorded spending, a model states its job's bound.
 			...(promise === undefined || job.isRecipient ? {} : { epsilonSpent, delta: promise.delta }),
 			participants: job.participants?.length ?? 0,
+			stated: isMapped ? undefined : dataset?.stated,
 			backend: "onnx",
 			isUncertified,
 		});

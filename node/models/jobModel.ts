@@ -10,6 +10,7 @@ import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.
 import type { PersonalEvaluation } from "../../src/techniques/training/local/localState.ts";
 import type { ResolvedTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../api/jobs/models.ts";
+import type { Usage } from "./records.ts";
 import type { ModelDescription } from "./report/description.ts";
 
 /** The model id suffix that selects the personal model. */
@@ -21,6 +22,7 @@ export type ModelSpec = ResolvedJobSpec | ResolvedTreeJob | ResolvedSplineJob;
 export interface ModelSource<Spec extends ModelSpec> {
 	readonly jobId: string;
 	readonly spec: Spec;
+	readonly usage?: Usage | undefined;
 	/**
 	 * Returns the encoded global state, in a buffer that the caller owns.
 	 * @throws AlthingError `model.missing_state`

@@ -56,6 +56,7 @@ import { outsideCohort } from "./rows.ts";
 import { StartingModels } from "./startingModels.ts";
 import { StoredModels } from "./storedModels.ts";
 import { buildReporting } from "./trainedReport/reporting.ts";
+import { applyUsage } from "./usage.ts";
 
 type KnownJob = JobMembers & Pick<JobDetail, "state" | "rounds"> & Partial<Pick<JobDetail, "participants">>;
 
@@ -324,7 +325,7 @@ export class Models implements ModelService {
 		const source = personal ? personalSource(loaded, asker) : loaded.model;
 		requireHorizons(source, horizons);
 		const predictions = await source.predict(rows, personal, horizons);
-		const { description } = loaded.spec.data;
+		const description = applyUsage({ spec: loaded.spec, usage: loaded.job.usage });
 		const outside = outsideCohort(rows, description);
 		const counted = new GapCounter(description).add(rows).gaps;
 		const gaps = counted && (await countLearnedCells(counted, rows, description, source));

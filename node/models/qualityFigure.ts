@@ -7,21 +7,21 @@ import {
 	type ShownMetrics,
 } from "../../src/techniques/training/evaluation/metricText.ts";
 import {
+	findPositiveClass,
 	hasManyClasses,
-	ofRarerClass,
 	type ShownLabel,
 } from "../../src/techniques/training/evaluation/qualityText.ts";
 
 /** @returns undefined if the evaluation has no curve, or is mostly noise */
 export function qualityFigure(metrics: ShownMetrics, label: ShownLabel | undefined): Figure | undefined {
-	const { roc, calibration, auc, aucInterval, className } = ofRarerClass(informative(metrics), label);
+	const { roc, calibration, auc, aucInterval } = informative(metrics);
 	if (roc === undefined && calibration === undefined) return undefined;
 
 	const isMany = hasManyClasses(label);
 	const titles = isMany
 		? { predictedTitle: "Probability of the predicted class", observedTitle: "Accuracy" }
 		: {
-				predictedTitle: `Predicted risk of "${className ?? "class 1"}"`,
+				predictedTitle: `Predicted risk of "${findPositiveClass(label) ?? "class 1"}"`,
 				observedTitle: "Observed rate",
 			};
 	const sentences = [

@@ -8,6 +8,7 @@
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { checkSignedJob, resolveSpecification } from "../../src/catalog/specification.ts";
+import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { isFinalEvaluation } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
 import { findJobVersion } from "../store/auditLog/jobVersion.ts";
@@ -28,6 +29,7 @@ import {
 import { modelRemoved, type Removal, removedJobs } from "./removedJobs.ts";
 import { ShownModels } from "./shownModels.ts";
 import { createUnfinishedError, type UnfinishedJob } from "./unfinishedJobs.ts";
+import { settleUsage } from "./usage.ts";
 
 const MODEL_JOBS = defineCollection("model-jobs", modelJobSchema, "keep");
 
@@ -51,6 +53,8 @@ export interface FinishedRound {
 	readonly federation: string;
 	/** The number of participants in the job. */
 	readonly participants: number;
+	/** The formats that were declared for the dataset, unless a mapping renames or converts its columns. */
+	readonly stated?: StatedFormats | undefined;
 	/** The compute backend, from `Trainer.backend`. */
 	readonly backend: string;
 	/** The epsilon that the job has spent at this organization. Absent without differential privacy. */
@@ -204,10 +208,15 @@ export class RecordedModels {
 			await this.#store.blobs.hold(holderOf(model.jobId), statesIn(model));
 	}
 
-	async #recordJob({ jobId, name, federation, backend, spec }: FinishedRound): Promise<void> {
+	async #recordJob(finished: FinishedRound): Promise<void> {
+		const { jobId, name, federation, backend, spec, participants, stated } = finished;
 		const known = await this.#jobs.get(jobId);
 		if (known !== undefined && known.federation === federation && known.backend === backend) return;
-		await this.#jobs.put(jobId, { jobId, name, federation, backend, spec: JSON.parse(JSON.stringify(spec)) });
+		const usage = known ? known.usage : settleUsage(spec, participants === 1 ? stated : undefined);
+		await this.#jobs.put(
+			jobId,
+			JSON.parse(JSON.stringify({ jobId, name, federation, backend, spec, usage })),
+		);
 	}
 
 	/**
@@ -298,7 +307,8 @@ export class RecordedModels {
 		record: Model,
 		state = () => this.state(record.parametersHash),
 	): LoadedModel {
-		return { record, job, spec, earlierVersion, model: this.#modelOf({ jobId: record.jobId, spec, state }) };
+		const model = this.#modelOf({ jobId: record.jobId, spec, usage: job.usage, state });
+		return { record, job, spec, earlierVersion, model };
 	}
 
 	/** Returns a copy of a newly written state, from memory if the job still has it. */

@@ -1,6 +1,8 @@
 /** Schemas of the stored metadata of a job's current model. The model state itself is stored as a blob. */
 
 import { z } from "zod";
+import { statedFormatsSchema } from "../../src/data/features/columnFormat.ts";
+import { boundsSchema } from "../../src/data/features/featureColumns.ts";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
 import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 import type { Model } from "../store/index.ts";
@@ -58,6 +60,16 @@ const modelFactsSchema = z.strictObject({
 	uncertified: z.array(hash).max(2).optional(),
 });
 
+/** See usage.ts. */
+const usageSchema = z.strictObject({
+	/** It is stored as text, because the federation signs the files that contain it. */
+	privacy: z.string(),
+	clampedTo: boundsSchema.optional(),
+	/** The formats of the training's file, whose missing-value codes the model takes too. */
+	stated: statedFormatsSchema.optional(),
+});
+export type Usage = z.infer<typeof usageSchema>;
+
 /** The facts that stay constant for a job, stored once. */
 export const modelJobSchema = z.strictObject({
 	jobId: z.string(),
@@ -66,6 +78,7 @@ export const modelJobSchema = z.strictObject({
 	backend: z.string(),
 	/** The resolved job specification. */
 	spec: z.record(z.string(), z.json()),
+	usage: usageSchema.optional(),
 });
 
 export type ModelFacts = z.infer<typeof modelFactsSchema>;

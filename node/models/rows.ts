@@ -13,8 +13,10 @@ import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { labelNamesOf } from "../../src/data/schema.ts";
 import { unitOf } from "../../src/learning/formats/describedRecords.ts";
+import { clampAll } from "../../src/statistics/clamp.ts";
 import type { PredictedRow, Predictions } from "../api/jobs/models.ts";
 import { type Cell, codeReader } from "./cells.ts";
+import type { UsedSchema } from "./usage.ts";
 
 /**
  * Encodes rows as a row-major [rows, inputs] matrix, in the same way as the training records. Input and
@@ -198,7 +200,7 @@ function badCell(
  * Like {@link namedPredictions}, but first converts a network's regression outputs from the training scale to
  * the label's unit.
  */
-export function predictionsOf(outputs: Float32Array, rows: number, description: DatasetSchema): Predictions {
+export function predictionsOf(outputs: Float32Array, rows: number, description: UsedSchema): Predictions {
 	const { factor, offset } = unitOf(description) ?? { factor: 1, offset: 0 };
 	const inUnit = Float64Array.from(outputs, (value) => factor * value + offset);
 	return namedPredictions(inUnit, rows, description);
@@ -209,11 +211,7 @@ export function predictionsOf(outputs: Float32Array, rows: number, description: 
  * @param outputs [rows, output units]: probabilities, or values in the label's unit
  * @throws AlthingError `model.not_finite` if the model has diverged
  */
-export function namedPredictions(
-	outputs: Float64Array,
-	rows: number,
-	description: DatasetSchema,
-): Predictions {
+export function namedPredictions(outputs: Float64Array, rows: number, description: UsedSchema): Predictions {
 	if (!outputs.every(Number.isFinite)) {
 		throw new AlthingError(
 			"model.not_finite",
@@ -222,8 +220,9 @@ export function namedPredictions(
 	}
 	const { label } = description;
 	const width = outputs.length / rows;
+	const bounded = clampAll(outputs, description.clampedTo);
 	const perRow = Array.from({ length: rows }, (_, row) => [
-		...outputs.subarray(row * width, (row + 1) * width),
+		...bounded.subarray(row * width, (row + 1) * width),
 	]);
 	if (label.kind === "number") return { names: [label.column], outputs: perRow };
 	const classes = labelNamesOf(label);

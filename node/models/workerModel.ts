@@ -21,6 +21,7 @@ import {
 import type { ModelDescription } from "./report/description.ts";
 import { buildRiskPredictions } from "./riskPredictions.ts";
 import { codesOf, namedPredictions } from "./rows.ts";
+import { applyUsage, type UsedSchema } from "./usage.ts";
 
 type ModelRequest =
 	| { readonly kind: "card"; readonly facts: ModelCardFacts }
@@ -51,6 +52,7 @@ export type ModelAnswer = ModelAnswers[keyof ModelAnswers];
 
 export interface ModelTask<Spec extends ModelSpec = ModelSpec> {
 	readonly spec: Spec;
+	readonly records: UsedSchema;
 	readonly state: Uint8Array;
 	/**
 	 * Column names for the explanation, used when the schema gives only a count. They never enter a signed
@@ -138,7 +140,8 @@ export class WorkerModel implements JobModel {
 	async portable(personal: boolean): Promise<PortableModel> {
 		if (personal) throw this.#noPersonal();
 		const { family } = this.#family;
-		return { family, spec: this.#source.spec, state: await this.#source.state() } as EncodedModel;
+		const { spec, usage } = this.#source;
+		return { family, spec, state: await this.#source.state(), clampedTo: usage?.clampedTo } as PortableModel;
 	}
 
 	async predict(
@@ -147,7 +150,7 @@ export class WorkerModel implements JobModel {
 		horizons?: readonly number[],
 	): Promise<Predictions> {
 		if (personal) throw this.#noPersonal();
-		const { description } = this.#source.spec.data;
+		const description = applyUsage(this.#source);
 		const outputs = await this.#ask({ kind: "predict", codes: codesOf(rows, description) });
 		if ("form" in outputs) return buildRiskPredictions(outputs.form, outputs.scores, horizons);
 		return namedPredictions(outputs, rows.length, description);
@@ -160,6 +163,7 @@ export class WorkerModel implements JobModel {
 		const { spec } = this.#source;
 		const task = {
 			spec,
+			records: applyUsage(this.#source),
 			state: await this.#source.state(),
 			header: this.#options.header(spec.data),
 			names,

@@ -3,6 +3,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { compileDerivation, readableColumns, withSources } from "../../src/data/derivation/compile.ts";
 import { derivedFeature } from "../../src/data/derivation/derivedFeature.ts";
 import { effectiveSchema, labelName, listLabelColumns } from "../../src/data/derivation/effectiveSchema.ts";
+import { recognizeEvent } from "../../src/data/derivation/eventClass.ts";
 import { tokensOf } from "../../src/data/expressions/tokens.ts";
 import { type DerivationKeys, derivationKeys } from "../../src/data/features/derivationKeys.ts";
 import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
@@ -26,8 +27,12 @@ export function hasCohortFlags({ where, derive, features, time }: CohortFlags): 
 }
 
 /** Returns the column that a request predicts: its label, or the column of `--event COLUMN=VALUE`. */
-export function findPredicted({ label, event }: Pick<CommonOptions, "label" | "event">): string | undefined {
-	return event === undefined ? label : normalText(event.split("=")[0]!);
+export function findPredicted({
+	label,
+	time,
+	event,
+}: Pick<CommonOptions, "label" | "time" | "event">): string | undefined {
+	return time === undefined ? label : normalText(event!.split("=")[0]!);
 }
 
 /** Returns the flag that names the predicted column. A survival model refuses `--label`. */
@@ -46,17 +51,35 @@ export function isCohortError(error: unknown): error is AlthingError {
 }
 
 /**
- * Returns the schema that the model is trained with. Without a cohort flag or another label, it is `registered`.
- * @throws AlthingError `usage.invalid`, `train.bad_declaration`, `data.bad_derivation`, `expression.*`
+ * Returns the schema that the model is trained with. Of two classes, its label has the event second.
+ * @throws AlthingError `usage.invalid`, `train.unclear_event`, `train.bad_declaration`, `data.bad_derivation`, `expression.*`
  */
 export function trainedSchema(registered: DatasetSchema, flags: CohortFlags): DatasetSchema {
+	const schema = applyFlags(registered, flags);
+	const { label } = schema;
+	if (label.kind !== "class" || label.classes.length > 2 || flags.event !== undefined) return schema;
+
+	const event = recognizeEvent(label.classes);
+	if (event === label.classes[0]) return applyFlags(registered, { ...flags, event });
+	// Whoever writes a schema's own label states the order of its classes.
+	if (event !== undefined || labelName(schema) === labelName(registered)) return schema;
+	const choices = label.classes.map((one) => formatOption("--event", one)).join(" or ");
+	throw new AlthingError(
+		"train.unclear_event",
+		`It is not clear which class of "${label.column}" is the event, whose risk the model predicts. Add ${choices}.`,
+		{ column: label.column },
+	);
+}
+
+/** Without a cohort flag, an event or another label, the result is `registered`. */
+function applyFlags(registered: DatasetSchema, flags: CohortFlags): DatasetSchema {
 	const label = normalText(flags.label) === labelName(registered) ? undefined : flags.label;
-	if (label === undefined && !hasCohortFlags(flags)) return registered;
+	if ((label ?? flags.event) === undefined && !hasCohortFlags(flags)) return registered;
 	try {
 		const columns = [...readableColumns(registered), ...derivedColumns(registered, flags)];
 		const where = flags.where?.map((text) => asExpression(text, columns));
 		const { time, event, horizons, features } = flags;
-		const target = time === undefined ? { label } : { time, event, horizons };
+		const target = time === undefined ? { label, event } : { time, event, horizons };
 		const keys = checked({ ...cohortKeysOf({ ...flags, where }), ...target, features });
 		return effectiveSchema(registered, keys, "model");
 	} catch (error) {

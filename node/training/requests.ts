@@ -22,7 +22,7 @@ export function requireConsistent(
 	const { federation, sitesPerPerson, waitFor, format, model, label, time, event, horizons } = options;
 	if (!federation && sitesPerPerson !== undefined) throw misuse("--sites-per-person needs --federation.");
 	if (!federation && waitFor !== undefined) throw misuse("--wait-for needs --federation.");
-	if ((time === undefined) !== (event === undefined))
+	if (time !== undefined && event === undefined)
 		throw misuse("A survival model needs both --time and --event.");
 	if (time !== undefined && label !== undefined) throw misuse("Give either --label, or --time and --event.");
 	if (time === undefined && horizons !== undefined) throw misuse("--horizons needs --time and --event.");
@@ -112,7 +112,8 @@ export function refuseWithoutLabel(
 	const problem = `Each training job on dataset ${dataset} must name the column to predict, because its schema has no label.`;
 	if ((label ?? time) === undefined) return misuse(`${problem} Add --label COLUMN.`);
 
-	const flags = time === undefined ? ["--label", label!] : ["--time", time, "--event", event!];
+	const target = time === undefined ? ["--label", label!] : ["--time", time];
+	const flags = event === undefined ? target : [...target, "--event", event];
 	return misuse(
 		`${problem} To predict the same as its last training, add \`${flags.map(quoteForShell).join(" ")}\`.`,
 	);

@@ -70,6 +70,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/compliance/registers/deadlines.ts",
 	"src/compliance/registers/wording.ts",
 	"src/data/derivation/effectiveSchema.ts",
+	"src/data/derivation/eventClass.ts",
 	"src/data/sourceText.ts",
 	"src/jobs/awaitedText.ts",
 	"src/jobs/codeLines.ts",

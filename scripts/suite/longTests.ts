@@ -35,6 +35,7 @@ export const LONG_TESTS = [
 	"node/jobs/state/roundHistory",
 	"node/federation/joining",
 	"node/lifecycle/{memoryOptions,startup}",
+	"node/models/oneModel",
 	"node/monitoring/{dataChecks,doctor}",
 	"node/network/{memberAddresses,payloadReceiver}",
 	"node/rpc/{events,names,registry}",

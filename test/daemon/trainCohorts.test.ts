@@ -43,7 +43,7 @@ const train = (file: string, ...flags: string[]) =>
 
 it("learns per person, and releases nothing of a person with 1,000 extreme rows", TEST, async () => {
 	const file = await written("visits.csv", visits("P", 1500));
-	const trained = await train(file, "--label", "trend");
+	const trained = await train(file, "--label", "trend", "--event", "up");
 	expect(trained).toMatchObject({
 		unit: "person",
 		rowsPerPerson: 8,
@@ -163,7 +163,7 @@ it("refuses what does not fit a person before any charge", { ...TEST, tags: "ext
 	const file = await written("few.csv", lines);
 	// One of a patient's 1,001 rows lacks its label, so a draw would almost never find it.
 	const unlabeled = await written("unlabeled.csv", [...lines, "QX,50,icu,"]);
-	const person = ["--label", "trend", "--person", "patient_id"];
+	const person = ["--label", "trend", "--event", "up", "--person", "patient_id"];
 	for (const [code, path, ...flags] of [
 		["usage.invalid", file, "--label", "trend", "--no-person", "--rows-per-person", "2"],
 		["usage.invalid", file, "--label", "trend", "--person", "trend"],

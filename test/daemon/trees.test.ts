@@ -165,7 +165,9 @@ it("althing train makes boosted trees of one organization's file", async () => {
 	// No linear model gets a band in the middle right.
 	const lines = doses.map((dose) => `${dose},${dose > 25 && dose < 75 ? "better" : "worse"}\n`);
 	await writeFile(file, `dose,outcome\n${lines.join("")}`);
-	const options = "--label outcome --epsilon 6 --model boosted_trees --format xgboost".split(" ");
+	const options = "--label outcome --event worse --epsilon 6 --model boosted_trees --format xgboost".split(
+		" ",
+	);
 	const { job: alone, files } = await answerOf("train", file, ...options, "--output", join(folder, "doses"));
 	expect(files[0].path).toMatch(/model\.xgboost\.json$/);
 	const { classes } = await fleet.node(1).call("model.predict", { job: alone, rows: [[10], [50], [90]] });
@@ -176,7 +178,7 @@ it("althing train chooses trees for a file if the format needs them", async () =
 	const file = join(folder, "ages.csv");
 	const lines = Array.from({ length: 2000 }, (_, i) => `${i / 20},${i > 1000 ? "old" : "young"}\n`);
 	await writeFile(file, `age,group\n${lines.join("")}`);
-	const options = "--label group --epsilon 6 --format xgboost".split(" ");
+	const options = "--label group --event old --epsilon 6 --format xgboost".split(" ");
 	const { files } = await answerOf("train", file, ...options, "--output", join(folder, "ages"));
 	expect(files[0].path).toMatch(/model\.xgboost\.json$/);
 });

@@ -5,6 +5,7 @@
 
 import { AlthingError } from "#crypto/error.ts";
 import type { Rival } from "#src/analysis/comparison/localComparison.ts";
+import { findFittedWeights } from "#src/analysis/validation/packedModel.ts";
 import { derivationKeysOf, describedColumns, effectiveSchema } from "#src/data/derivation/effectiveSchema.ts";
 import { evaluationKeys } from "#src/data/derivation/narrowing.ts";
 import { type DatasetSchema, labelNamesOf } from "#src/data/schema.ts";
@@ -91,7 +92,14 @@ export class Evaluations implements EvaluationService {
 				question: { model: models[0]!, rival, thresholds },
 				...split,
 			}));
-		const testMetrics = await datasets.streams.testMetrics(set, { models, by, thresholds, horizons });
+		const weights = request.weights ?? findFittedWeights({ trained: measured });
+		const testMetrics = await datasets.streams.testMetrics(set, {
+			models,
+			by,
+			thresholds,
+			horizons,
+			weights,
+		});
 		const isSameModel = reference?.record.id === measured.record.id && !request.personal;
 		return {
 			model: measured.record.id,

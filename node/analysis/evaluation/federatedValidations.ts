@@ -1,7 +1,7 @@
 /** Builds and proposes the study that validates a model at every member that agrees. */
 import { AlthingError } from "#crypto/error.ts";
 import { buildSourceKeys, requireOneModel } from "#src/analysis/validation/externalModel.ts";
-import { packModel, type StoredModel } from "#src/analysis/validation/packedModel.ts";
+import { findFittedWeights, packModel, type StoredModel } from "#src/analysis/validation/packedModel.ts";
 import { deriveSubgroups } from "#src/analysis/validation/subgroupColumn.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
 import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
@@ -70,6 +70,7 @@ interface Validated {
 	/** The model's own cohort. */
 	readonly where?: string | undefined;
 	readonly keys: SourceSpec;
+	readonly fittedWeights?: FederatedValidationRequest["weights"];
 	readonly predictions?: StudyPredictions;
 	/** Set if each member names a file. */
 	readonly expected?: Proposal | undefined;
@@ -105,6 +106,9 @@ export class FederatedValidations implements FederatedValidationService {
 		const { by, column } = deriveSubgroups(request.by);
 		const derive = [...validated.derive, ...(column ? [column] : [])];
 		const where = [validated.where, request.where].filter((condition) => condition !== undefined);
+		// Noise can hide a person only if all persons weigh the same.
+		const usual = request.exact && description.person !== undefined ? validated.fittedWeights : undefined;
+		const weightedBy = request.weights ?? usual;
 		const study = {
 			technique: "study",
 			data: { set, description, ...(derive.length > 0 && { derive }) },
@@ -112,7 +116,15 @@ export class FederatedValidations implements FederatedValidationService {
 			predictions,
 			takesFile: expected && { targets: expected.targets },
 			analyses: [
-				{ kind: "model_performance", ...keys, thresholds, by, sites, ...(where.length > 0 && { where }) },
+				{
+					kind: "model_performance",
+					...keys,
+					thresholds,
+					weightedBy,
+					by,
+					sites,
+					...(where.length > 0 && { where }),
+				},
 			],
 		};
 		const name = nameValidation({ subject, set, isExact: request.exact === true }, study);
@@ -230,6 +242,7 @@ export class FederatedValidations implements FederatedValidationService {
 			derive: schema.derivation?.columns ?? [],
 			where: schema.derivation?.where,
 			keys: {},
+			fittedWeights: findFittedWeights(model),
 			expected,
 			predictions: {
 				job: jobId,
@@ -280,7 +293,13 @@ function requireOnePrivacy({
 	delta,
 	rowsPerPerson,
 	sitesPerPerson,
+	weights,
 }: FederatedValidationRequest): void {
+	if (epsilon !== undefined && weights === "rows")
+		throw new AlthingError(
+			"rpc.invalid_params",
+			"With differential privacy, each person counts once. Leave out --weights, or replace --epsilon with --exact.",
+		);
 	if (exact === (epsilon !== undefined))
 		throw new AlthingError("rpc.invalid_params", "Give either `exact` or `epsilon`.");
 	if (exact && (delta ?? rowsPerPerson ?? sitesPerPerson) !== undefined)

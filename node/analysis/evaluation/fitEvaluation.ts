@@ -45,6 +45,7 @@ export async function evaluateFit(
 		model: validated.model,
 		where: request.where,
 		horizons: request.horizons,
+		weights: request.weights,
 		thresholds: sortThresholds(request.thresholds),
 	};
 	const { predicts, performance, notes } = await datasets.streams.validate(task, context.signal);

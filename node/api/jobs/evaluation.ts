@@ -48,6 +48,7 @@ export const localEvaluationRequest = question.extend({
 		),
 	horizons: validationRequest.shape.horizons,
 	thresholds: validationRequest.shape.thresholds,
+	weights: validationRequest.shape.weights,
 	personal: z
 		.boolean()
 		.optional()

@@ -66,6 +66,7 @@ export const federatedValidationRequest = z.strictObject({
 		.describe(
 			"For a classifier, the thresholds at which to report metrics, as probabilities or score points",
 		),
+	weights: validationRequest.shape.weights,
 	sites: z.boolean().optional().describe("Also reveal each organization's own metrics, by name"),
 });
 

@@ -75,6 +75,12 @@ export const trainingChoices = z.strictObject({
 export const proposeRequest = z.strictObject({
 	...registrationKeys,
 	...trainingChoices.shape,
+	event: z
+		.string()
+		.min(1)
+		.max(200)
+		.optional()
+		.describe("The class of the label whose risk the model predicts"),
 	schema: jsonObject.describe(
 		"The schema from train.outline. Columns that are not placeholders count as declared, and are published as they are",
 	),

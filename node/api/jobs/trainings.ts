@@ -75,7 +75,11 @@ const survival = {
 	time: column
 		.optional()
 		.describe("For a survival model, instead of `label`: the time to the event or to censoring"),
-	event: column.optional().describe("With `time`: the event column, or `COLUMN=VALUE`"),
+	event: column
+		.optional()
+		.describe(
+			"With `time`: the event column, or `COLUMN=VALUE`. Otherwise, the class of the label whose risk the model predicts",
+		),
 	horizons: horizonsKey
 		.optional()
 		.describe("With `time`: the ascending times at which the model predicts risks"),

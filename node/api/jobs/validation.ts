@@ -46,7 +46,7 @@ export const validationRequest = z.strictObject({
 		.enum(["persons", "rows"])
 		.optional()
 		.describe(
-			"If the schema names a person: whether each person counts once, which is the default, or every row counts equally. The intervals are clustered by person either way",
+			"If the schema names a person: whether each person counts once, or every row counts equally. The default is `rows` for a model that was fitted without noise, and otherwise `persons`. Metrics with noise need `persons`. The intervals are clustered by person either way",
 		),
 	against: z
 		.string()

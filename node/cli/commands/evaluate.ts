@@ -70,10 +70,8 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				.addOption(
 					new Option(
 						"--weights <unit>",
-						"with a file or --all-records, give equal weight to each person (default) or to each row",
-					)
-						.choices(["persons", "rows"])
-						.conflicts("federation"),
+						"give equal weight to each person or to each row; by default, as the model's training did",
+					).choices(["persons", "rows"]),
 				)
 				.option(
 					"--by <groups>",
@@ -180,7 +178,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 					isFile,
 				);
 			if (isFile || options.allRecords) return await onAllRows(session, job, options, isFile);
-			requireNone(options, ["out", "weights"], "applies only to a file in --data, or with --all-records");
+			requireNone(options, ["out"], "applies only to a file in --data, or with --all-records");
 			requireNone(options, [...FILE_FLAG_KEYS, "mapping"], "applies only to a file in --data");
 
 			return here(session, job, options);
@@ -259,7 +257,7 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	if ((options.rowsPerPerson ?? options.sitesPerPerson) !== undefined) {
 		throw new AlthingError(
 			"usage.invalid",
-			"--rows-per-person and --sites-per-person require --federation. Without it, each person counts once, with the mean of all their rows.",
+			"--rows-per-person and --sites-per-person require --federation. Without it, all rows of a person are used.",
 		);
 	}
 	const client = await session.client();
@@ -269,6 +267,7 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 		againstColumn: options.againstColumn,
 		thresholds: options.thresholds,
 		horizons: options.horizons,
+		weights: options.weights,
 	};
 	const asked = client
 		.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS })

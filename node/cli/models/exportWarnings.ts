@@ -5,12 +5,13 @@
 import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { columnsOf, hasRichColumns } from "#src/data/features/featureColumns.ts";
+import { withMissingCodes } from "#src/data/formats/statedFormats.ts";
 import { entriesOf, type Mapping } from "#src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import { shortList } from "#src/data/shortList.ts";
 import { needsDerivation } from "#src/learning/formats/derivationJson.ts";
 import { offsetsOf } from "#src/learning/formats/describedRecords.ts";
-import type { ModelFormat } from "../../api/jobs/models.ts";
+import type { ModelDetail, ModelFormat } from "../../api/jobs/models.ts";
 import { convertsFile } from "../../models/inputFormats.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { printable } from "../common/text.ts";
@@ -29,7 +30,7 @@ export async function exportWarnings(
 	return [
 		...(await fileWarningsOf(node, shown.job)),
 		...derivationWarnings(schema, format, shown.job),
-		...(await localFormatWarnings(node, shown.job)),
+		...(await localFormatWarnings(node, shown, schema)),
 		...(format === "tfjs" ? float32Warnings(schema) : []),
 		...signedFiles.flatMap((file) => signatureWarnings(file, shown.signature?.statement ?? "")),
 	].map(printable);
@@ -65,7 +66,11 @@ function derivationWarnings(schema: DatasetSchema, format: ModelFormat, job: str
 }
 
 /** An export is identical at every organization, so it cannot reflect one organization's file formats. */
-async function localFormatWarnings(node: RpcClient, job: string): Promise<string[]> {
+async function localFormatWarnings(
+	node: RpcClient,
+	{ job, versionWarning }: ModelDetail,
+	schema: DatasetSchema,
+): Promise<string[]> {
 	const { formats, stated, mapped, mapping } = (await datasetOf(node, job)) ?? {};
 	const advice = `Convert such a file first: althing model inputs ${job.slice(0, 12)} FILE`;
 	const entries = [...entriesOf((mapping ?? {}) as Mapping)];
@@ -83,8 +88,14 @@ async function localFormatWarnings(node: RpcClient, job: string): Promise<string
 			`The export takes the schema's names, units and codes, not those of this organization's file. ${advice}`,
 		];
 	const known = formats ?? [stated ?? {}, ...Object.values(stated?.formats ?? {})];
-	if (!known.some(({ decimal, missingValues = [] }) => decimal === "comma" || missingValues.length > 0))
-		return lacking;
+	const hasOwnCodes =
+		!isDeepStrictEqual(withMissingCodes(schema, stated ?? {}), schema) ||
+		("count" in schema.features && known.some(({ missingValues = [] }) => missingValues.length > 0));
+	// A model that this organization has trained alone holds them (node/models/usage.ts).
+	const mayHoldCodes = versionWarning === undefined && entries.length === 0 && "columns" in schema.features;
+	const lacksCodes =
+		hasOwnCodes && !(mayHoldCodes && (await node.call("job.show", { job })).participants.length === 1);
+	if (!lacksCodes && !known.some(({ decimal }) => decimal === "comma")) return lacking;
 	return [
 		...lacking,
 		`The export does not handle the decimal commas or missing-value codes of this organization's file. ${advice}`,

@@ -47,7 +47,8 @@ export async function acrossFederation(
 	isFile: boolean,
 ): Promise<Outcome> {
 	const { exact, delta, analysis, horizons, thresholds, allRecords, against, maximumRecords } = options;
-	const studyOption = options.fullValidation ?? exact ?? analysis ?? horizons ?? thresholds ?? allRecords;
+	const studyOption =
+		options.fullValidation ?? options.weights ?? exact ?? analysis ?? horizons ?? thresholds ?? allRecords;
 	const fitsOneRound = !isFile && studyOption === undefined;
 	const needsTestSets = (against ?? maximumRecords) !== undefined;
 	if (!fitsOneRound || (delta === undefined && !needsTestSets))
@@ -86,7 +87,7 @@ export async function inStudy(
 	requireNone(
 		options,
 		["against", "maximumRecords"],
-		"works across the federation only with --epsilon and --delta, and without a file, --horizons, --thresholds and --all-records",
+		"works across the federation only with --epsilon and --delta, and without a file, --horizons, --thresholds, --weights and --all-records",
 	);
 
 	// A file takes long to read, and the node checks the charter only afterward.
@@ -105,6 +106,7 @@ export async function inStudy(
 		horizons,
 		thresholds,
 		sites,
+		weights: options.weights,
 	};
 	const request = { ...question, ...privacy };
 	const proposed =

@@ -58,10 +58,11 @@ function presentReport(
 	performance: PerformanceReport,
 	counted: "records" | "persons",
 ): ResultView {
+	const once = performance.weights === "rows" ? ", in which each person counts once" : "";
 	const tabulateShort = (title: string, part: Parameters<typeof evaluationResult>[0]) =>
-		(evaluationResult(part, counted).tables ?? []).map((table) => ({ ...table, title }));
+		(evaluationResult(part, counted).tables ?? []).map((table) => ({ ...table, title: title + once }));
 	const { f1, calibrationError, meanAbsoluteError } = measures;
-	const isClamped = meanAbsoluteError?.value !== performance.measures.meanAbsoluteError?.value;
+	const isClamped = once === "" && meanAbsoluteError?.value !== performance.measures.meanAbsoluteError?.value;
 	return {
 		tables: [
 			...tabulatePerformance(performance),

@@ -151,10 +151,9 @@ function addSurvivalOptions(command: Command): void {
 				"column with the time until the event or until censoring; use it with --event instead of --label",
 			).conflicts("label"),
 		)
-		.addOption(
-			new Option("--event <column[=value]>", "column that says whether the event occurred").conflicts(
-				"label",
-			),
+		.option(
+			"--event <event>",
+			"class of the label whose risk is predicted; with --time, the column or column=value that marks the event",
 		)
 		.option(
 			"--horizons <times>",

@@ -3,6 +3,7 @@
  * record.
  */
 
+import { UNNAMED_CLASS } from "#src/data/derivation/eventClass.ts";
 import { DEFAULT_TIME_UNIT } from "#src/data/features/durations.ts";
 import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn, isLenient } from "#src/data/features/featureColumns.ts";
@@ -15,12 +16,12 @@ import { type Finding, type Findings, withoutCodes } from "./featureFinding.ts";
 import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";
 import { looksEstimated } from "./ranges.ts";
 
+export { UNNAMED_CLASS };
+
 /** The maximum number of selected categories per column that get their own input. */
 export const MAX_CATEGORIES = 1000;
 /** A column's codes cost a dozen inputs and many weights, so a schema that is cut to fewer categories than this has none. */
 const MIN_CATEGORIES_WITH_CODES = 100;
-/** The class of the records whose own class is too rare to be named. */
-export const UNNAMED_CLASS = "(other)";
 
 /**
  * Builds a schema that no single cell can violate: every column accepts missing and unreadable cells, and

@@ -3,6 +3,7 @@ import { AlthingError, hasCode } from "#crypto/error.ts";
 import { measureRanks, openExternalScorer } from "#src/analysis/validation/externalScorer.ts";
 import { openFitScorer } from "#src/analysis/validation/fitScorer.ts";
 import { measureRecords } from "#src/analysis/validation/measureRecords.ts";
+import { findFittedWeights } from "#src/analysis/validation/packedModel.ts";
 import {
 	type PairedRecords,
 	pairWithColumn,
@@ -94,6 +95,7 @@ async function validateWith(
 
 	const noComparison = paired && scored.rows.outcomes.length - paired.rows.outcomes.length;
 	const unused = describeUnused(own, other, scoreColumn);
+	const weights = task.weights ?? ("external" in task.model ? "persons" : findFittedWeights(task.model));
 	return {
 		predicts,
 		rows: scored.total,
@@ -101,7 +103,7 @@ async function validateWith(
 		gaps: scored.gaps,
 		performance: (scorer.ranksOnly ? measureRanks : measureRecords)(
 			paired ?? scored,
-			{ predicts, hasIntervals: scorer.hasIntervals, weights: task.weights },
+			{ predicts, hasIntervals: scorer.hasIntervals, weights },
 			own.subgroups,
 			thresholds,
 		),

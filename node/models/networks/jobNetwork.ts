@@ -41,6 +41,7 @@ import {
 import type { ModelDescription } from "../report/description.ts";
 import { buildRiskPredictions } from "../riskPredictions.ts";
 import { featuresOf, predictionsOf } from "../rows.ts";
+import { applyUsage } from "../usage.ts";
 import { describeNetwork } from "./description.ts";
 import { type Encoders, embeddedFeatures } from "./embeddedInputs.ts";
 import type { ExplainedNetwork } from "./explanation.ts";
@@ -118,7 +119,7 @@ export class JobNetwork implements JobModel {
 		const fitting = fittingFormat(format, risks ? survivalFormats : networkFormats);
 		const own = personal ? await this.#requirePersonal() : undefined;
 		const trained = own?.trained ?? trainedPart(this.#source.spec, await this.#requireOnlyCommon());
-		const { description } = this.#source.spec.data;
+		const description = applyUsage(this.#source);
 		const { artifactsOf } = await import("./artifacts.ts");
 		const shown = own === undefined || showsOwnMetrics ? own : { ...own, evaluation: undefined };
 		const extras = { risks, adapter: findAdapter(this.#source.spec) };
@@ -202,7 +203,7 @@ export class JobNetwork implements JobModel {
 		if (trained === undefined) return undefined;
 
 		const { spec } = this.#source;
-		const hashes = await fileHashesOf(trainedPart(spec, trained), spec.data.description, {
+		const hashes = await fileHashesOf(trainedPart(spec, trained), applyUsage(this.#source), {
 			risks: await this.#readRisks(),
 			adapter: findAdapter(spec),
 		});
@@ -215,7 +216,8 @@ export class JobNetwork implements JobModel {
 			? (await this.#requirePersonal()).trained
 			: await this.#requireOnlyCommon();
 		const risks = await this.#readRisks();
-		return { spec: this.#source.spec, parameters, ...(risks && { form: risks.form }) };
+		const { spec, usage } = this.#source;
+		return { spec, parameters, clampedTo: usage?.clampedTo, ...(risks && { form: risks.form }) };
 	}
 
 	async predict(
@@ -224,7 +226,7 @@ export class JobNetwork implements JobModel {
 		horizons?: readonly number[],
 	): Promise<Predictions> {
 		const { spec } = this.#source;
-		const { description } = spec.data;
+		const description = applyUsage(this.#source);
 		const { encoders } = this.#options;
 		const features = encoders
 			? await embeddedFeatures(rows, description, encoders)

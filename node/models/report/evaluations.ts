@@ -14,7 +14,11 @@ import { capitalized } from "#src/jobs/results/presentation.ts";
 import type { CardEvaluation, ModelCardFacts } from "#src/learning/formats/modelCard.ts";
 import { USUAL_THRESHOLDS } from "#src/learning/performance/localPlan.ts";
 import { MAX_TALLY_THRESHOLDS } from "#src/learning/performance/noised/releasedTallies.ts";
-import { listCalibrationRows, type ShownLabel } from "#src/techniques/training/evaluation/qualityText.ts";
+import {
+	findPositiveClass,
+	listCalibrationRows,
+	type ShownLabel,
+} from "#src/techniques/training/evaluation/qualityText.ts";
 import { qualityFigure } from "../qualityFigure.ts";
 import type { ModelMetrics } from "../records.ts";
 
@@ -76,11 +80,6 @@ export function presentMeasurement(
 	};
 }
 
-/** With two classes, returns the one whose probability is measured. */
-export function findPositiveClass({ classes }: ShownLabel): string | undefined {
-	return classes?.length === 2 ? classes[1] : undefined;
-}
-
 /** The intercept of the other class has the opposite sign, so its label names the class. */
 function nameInterceptClass(measure: string, className: string | undefined): string {
 	const needsClass = measure === MEASURE_LABELS.calibrationIntercept && className !== undefined;
@@ -110,7 +109,7 @@ export function presentTestMetrics(
 	const { rows, warnings } = quality;
 	const thresholds = metrics.tooNoisy ? [] : (metrics.thresholds ?? []);
 	const decisions = { measures: {}, thresholds, decisionCurve: thresholds };
-	const leading = [...rows.slice(0, 1), ...listCalibrationRows(metrics, label)];
+	const leading = [...rows.slice(0, 1), ...listCalibrationRows(metrics)];
 	const positiveClass = findPositiveClass(label);
 	const figure = qualityFigure(metrics, label);
 	return [

@@ -2,7 +2,6 @@
 
 import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
-import { bucketOfUnlisted } from "#src/data/features/buckets.ts";
 import { withNames } from "#src/data/features/featureColumns.ts";
 import { withGeneralLimits } from "#src/learning/formats/modelCard.ts";
 import { explainSplines } from "#src/techniques/boostedSplines/explanation/effects.ts";
@@ -13,7 +12,11 @@ import {
 } from "#src/techniques/boostedSplines/formats/onnx.ts";
 import type { ResolvedSplineJob } from "#src/techniques/boostedSplines/job/splineJob.ts";
 import { decodeModel } from "#src/techniques/boostedSplines/model/encoding.ts";
-import { type BoostedSplinesModel, predict } from "#src/techniques/boostedSplines/model/model.ts";
+import {
+	type BoostedSplinesModel,
+	listLearnedBuckets,
+	predict,
+} from "#src/techniques/boostedSplines/model/model.ts";
 import { readModels } from "#src/techniques/boostedSplines/rounds/jobState.ts";
 import { figuresOf } from "#src/techniques/trees/explanation/pictures.ts";
 import { cardSection } from "#src/techniques/trees/explanation/tables.ts";
@@ -22,6 +25,7 @@ import { explanationFiles } from "../explanationFiles.ts";
 import { BINARY, cardFiles, hashesOf, qualityFiles } from "../exportedFiles.ts";
 import type { ModelDescription } from "../report/description.ts";
 import { writeCard } from "../report/sections.ts";
+import type { UsedSchema } from "../usage.ts";
 import type { ModelAnswer, ModelTask } from "../workerModel.ts";
 import { identifySplines } from "./identity.ts";
 import { describeComputation, describeStructure, restateFacts } from "./splineCard.ts";
@@ -32,6 +36,7 @@ import { describeComputation, describeStructure, restateFacts } from "./splineCa
  */
 export function performOnSplines({
 	spec,
+	records,
 	state,
 	header,
 	names,
@@ -44,7 +49,7 @@ export function performOnSplines({
 		return form === undefined ? scores : { scores, form };
 	}
 	if (question.kind === "learnedBuckets") return listLearnedBuckets(model);
-	if (question.kind === "fileHashes") return hashesOf([buildModelFile(model, spec)]);
+	if (question.kind === "fileHashes") return hashesOf([buildModelFile(model, records)]);
 
 	const named = { ...description, features: withNames(description.features, header) };
 	const { explanation, captions } = explainSplines(model, named, names);
@@ -54,7 +59,7 @@ export function performOnSplines({
 	const horizons = isExported ? question.horizons : undefined;
 	const files = isExported
 		? [
-				buildModelFile(model, spec, horizons),
+				buildModelFile(model, records, horizons),
 				...qualityFiles(question.facts),
 				...explanationFiles(explanation, captions),
 			]
@@ -79,26 +84,15 @@ export function performOnSplines({
 	return isExported ? [...files, ...cardFiles(card, writeCard(described))] : described;
 }
 
-function listLearnedBuckets({ columns, tables, inputs }: BoostedSplinesModel): number[][] {
-	const keyed = [...tables, ...inputs.map((input) => ({ ...input, keys: input.lookup?.keys ?? [] }))];
-	const byColumn = Map.groupBy(
-		keyed.filter(({ reads }) => reads === "category"),
-		({ column }) => column,
-	);
-	return Array.from({ length: columns }, (_, column) =>
-		(byColumn.get(column) ?? []).flatMap(({ keys }) => keys.flatMap((key) => bucketOfUnlisted(key) ?? [])),
-	);
-}
-
 function buildModelFile(
 	model: BoostedSplinesModel,
-	{ data }: ResolvedSplineJob,
+	records: UsedSchema,
 	horizons?: readonly number[],
 ): ModelArtifact {
 	return {
 		name: "model.onnx",
 		mediaType: BINARY,
-		bytes: exportSplinesOnnx(model, data.description, horizons),
+		bytes: exportSplinesOnnx(model, records, horizons),
 	};
 }
 

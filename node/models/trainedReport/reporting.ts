@@ -1,4 +1,5 @@
 /** Collects what the card and the report of a trained model say about its development and its performance. */
+
 import { distinctName } from "#src/audit/memberNames.ts";
 import type { CardEvaluation, CardReporting, ModelCardFacts } from "#src/learning/formats/modelCard.ts";
 import type { ResolvedSplineJob } from "#src/techniques/boostedSplines/job/splineJob.ts";
@@ -9,12 +10,12 @@ import {
 	type PerformanceReport,
 } from "#src/techniques/boostedSplines/validation/report.ts";
 import { informative } from "#src/techniques/training/evaluation/metricText.ts";
+import { findPositiveClass } from "#src/techniques/training/evaluation/qualityText.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { LoadedModel } from "../recordedModels.ts";
 import { factsOf, type ModelMetrics, shownMetrics } from "../records.ts";
 import {
 	type Audience,
-	findPositiveClass,
 	presentMeasurement,
 	presentTestMetrics,
 	UNNAMED_SITE,

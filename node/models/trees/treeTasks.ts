@@ -18,18 +18,19 @@ import { explanationFiles } from "../explanationFiles.ts";
 import { BINARY, cardFiles, hashesOf, qualityFiles, textFile } from "../exportedFiles.ts";
 import type { ModelDescription } from "../report/description.ts";
 import { writeCard } from "../report/sections.ts";
+import type { UsedSchema } from "../usage.ts";
 import type { ModelAnswer, ModelTask } from "../workerModel.ts";
 
 /** @throws AlthingError `training.bad_state`, `learning.not_finite` */
 export function performOnTrees(task: ModelTask<ResolvedTreeJob>): ModelAnswer {
-	const { spec, state, header, names, question } = task;
+	const { spec, records, state, header, names, question } = task;
 	const model = modelIn(state, spec);
 	if (question.kind === "predict") return predict(model, question.codes);
 	// Trees tell only the listed categories apart.
 	if (question.kind === "learnedBuckets")
 		return columnsOf(spec.data.description.features).map((): number[] => []);
 	if (question.kind === "fileHashes")
-		return hashesOf(treeFormats.map((format) => modelFile(model, spec, format)));
+		return hashesOf(treeFormats.map((format) => modelFile(model, records, format)));
 	const { features, label } = spec.data.description;
 	const captions = new Captions(model, { features: withNames(features, header), label }, names);
 	const explanation = explain(model);
@@ -37,7 +38,7 @@ export function performOnTrees(task: ModelTask<ResolvedTreeJob>): ModelAnswer {
 	const isExported = question.kind === "artifacts";
 	const files = isExported
 		? [
-				modelFile(model, spec, question.format),
+				modelFile(model, records, question.format),
 				...qualityFiles(question.facts),
 				...explanationFiles(explanation, captions),
 			]
@@ -51,10 +52,10 @@ export function performOnTrees(task: ModelTask<ResolvedTreeJob>): ModelAnswer {
 	return isExported ? [...files, ...cardFiles(card, writeCard(described))] : described;
 }
 
-function modelFile(model: TreeModel, { data }: ResolvedTreeJob, format: ModelFormat): ModelArtifact {
+function modelFile(model: TreeModel, records: UsedSchema, format: ModelFormat): ModelArtifact {
 	return format === "onnx"
-		? { name: "model.onnx", mediaType: BINARY, bytes: exportTreesOnnx(model, data.description) }
-		: textFile("model.xgboost.json", "application/json", exportXgboost(model, data.description));
+		? { name: "model.onnx", mediaType: BINARY, bytes: exportTreesOnnx(model, records) }
+		: textFile("model.xgboost.json", "application/json", exportXgboost(model, records));
 }
 
 function cardOf(

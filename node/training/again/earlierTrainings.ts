@@ -1,6 +1,9 @@
 /** Remembers what each default training was asked for, so that `althing train --again` can repeat it without its flags. */
+
 import { z } from "zod";
 import { AlthingError } from "#crypto/error.ts";
+import { columnsOf } from "#src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { shortList } from "#src/data/shortList.ts";
 import { type StartedTraining, type TrainPlanRequest, trainPlanRequest } from "../../api/jobs/trainings.ts";
 import { type Collection, defineCollection } from "../../store/collection.ts";
@@ -111,7 +114,7 @@ export class EarlierTrainings {
 	async #listLatestFirst(): Promise<TrainPlanRequest[]> {
 		const { runs, datasets } = this.#parts;
 		const proposed = runs.all().flatMap((run): Training | [] => {
-			const choices = restateProposal(run);
+			const choices = restateProposal(run, datasets.get(run.dataset)?.description);
 			return choices ? { startedAt: datasets.get(run.dataset)?.addedAt ?? "", choices } : [];
 		});
 		return [...proposed, ...(await this.#stored.list())]
@@ -129,21 +132,21 @@ function describeDifference(one: TrainingKind, other: TrainingKind): string | un
 }
 
 /** A run that this node has proposed on the members' files holds its own choices, also if version 0.4.0 stored it. */
-function restateProposal({
-	dataset,
-	name,
-	proposal,
-	training,
-	isExact,
-}: JointRun): TrainPlanRequest | undefined {
+function restateProposal(
+	{ dataset, name, proposal, training, isExact }: JointRun,
+	schema: DatasetSchema | undefined,
+): TrainPlanRequest | undefined {
 	if (proposal === undefined || training === undefined) return undefined;
 	const { waitFor, isWaitForChosen } = proposal;
 	const { label, event, delta, ...choices } = proposal.choices;
+	// The proposal has listed its event as the second of two classes.
+	const column = schema && columnsOf(schema.features).find((one) => one.name === label);
+	const second = column?.kind === "category" && column.values.length === 2 && { event: column.values[1] };
 	return {
 		...{ ...choices, data: dataset, name, federation: true },
 		// Version 0.4.0 did not store whether it was chosen, but no default is a list.
 		...((isWaitForChosen || Array.isArray(waitFor)) && { waitFor }),
-		...(event === undefined ? { label } : { time: label, event }),
+		...(event === undefined ? { label, ...second } : { time: label, event }),
 		...(isExact ? { exact: true } : { delta }),
 	};
 }

@@ -122,6 +122,6 @@ async function requireEnded({ jobs }: JointParts, { data, name }: TrainPlanReque
 
 function listTargets({ features }: DatasetSchema, { label, time, event }: TrainPlanRequest): string[] {
 	const isColumn = (name: string) => columnsOf(features).some((column) => column.name === name);
-	const names = [label ?? time, event && splitEventKey(event, isColumn).name];
+	const names = [label ?? time, time && splitEventKey(event!, isColumn).name];
 	return names.flatMap((name) => (name ? normalText(name) : []));
 }

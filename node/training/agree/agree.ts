@@ -3,12 +3,13 @@ import { AlthingError } from "#crypto/error.ts";
 import { listLabelColumns } from "#src/data/derivation/effectiveSchema.ts";
 import { columnsOf } from "#src/data/features/featureColumns.ts";
 import { indexSources, stampSchema } from "#src/data/fieldSources.ts";
+import { withMissingCodes } from "#src/data/formats/statedFormats.ts";
 import { datasetSchemaShape } from "#src/data/schema.ts";
 import type { Proposed } from "../../api/jobs/jointTraining.ts";
 import { isForAdditive } from "../read/filePlan.ts";
 import type { Prepared, Run } from "../run.ts";
 import { listUnapprovedWarnings } from "../train/unapprovedWarning.ts";
-import { buildOpenSchema } from "./openSchema.ts";
+import { buildOpenSchema, listEventSecond } from "./openSchema.ts";
 import { keepOutlined } from "./outline.ts";
 import { describeOpenSchema } from "./schemaText.ts";
 
@@ -30,7 +31,9 @@ export async function agree(run: Run, { dataset, schema: trained, shares }: Prep
 		opensBounds: !options.exact,
 		learnsCodes: isForAdditive(options),
 	};
-	const schema = keepOutlined(buildOpenSchema(registered, trained, opening), request.outline);
+	const open = keepOutlined(buildOpenSchema(registered, trained, opening), request.outline);
+	// The exported model is the same at every member, so it can only know the codes that the schema lists.
+	const schema = withMissingCodes(listEventSecond(open, trained), request.file);
 	// Every field except the name has the same source as the column's kind.
 	const sources = stampSchema(schema, ({ column, field }) =>
 		findSources({ column, field: field === "name" ? field : "kind" }),

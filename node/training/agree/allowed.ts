@@ -26,7 +26,8 @@ export function buildChoices(options: CommonOptions): OwnProposal["choices"] {
 	const { format = "onnx" } = options;
 	const given = {
 		label,
-		event,
+		// The proposal's schema lists the event of a label as its second class.
+		event: time && event,
 		horizons,
 		epsilon,
 		delta,

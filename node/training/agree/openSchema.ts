@@ -4,7 +4,8 @@
  * one of its features, so that it may be missing at any member and no member needs to say so.
  */
 import { AlthingError } from "#crypto/error.ts";
-import { listLabelColumns } from "#src/data/derivation/effectiveSchema.ts";
+import { findColumnClasses, listLabelColumns } from "#src/data/derivation/effectiveSchema.ts";
+import { UNNAMED_CLASS } from "#src/data/derivation/eventClass.ts";
 import { bucketName } from "#src/data/features/bucketName.ts";
 import { bucketOfText } from "#src/data/features/buckets.ts";
 import { columnsOf, type FeatureColumn, isDated } from "#src/data/features/featureColumns.ts";
@@ -13,8 +14,9 @@ import type { DatasetSchema } from "#src/data/schema.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { formatOption } from "#src/shell.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
-import { UNNAMED_CLASS, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
+import { withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
 import { WIDE } from "../../data/measuring/ranges.ts";
+import { misuse } from "../requests.ts";
 
 /** A stored schema may list these in an open category, whatever its records hold. */
 const WORD_BUCKETS = VALUE_WORDS.map((word) => bucketName(bucketOfText(word))).sort();
@@ -65,6 +67,18 @@ export function buildOpenSchema(
 		...(registered.person !== undefined && { person: registered.person }),
 		features: { scale: "symmetric", columns: [...features, ...targets] },
 	};
+}
+
+/** Gives an open schema's label the order of classes that the training has settled. @throws AlthingError `usage.invalid` */
+export function listEventSecond(open: DatasetSchema, trained: DatasetSchema): DatasetSchema {
+	const { label } = trained;
+	if (label.kind !== "class" || findColumnClasses(trained) === undefined) return open;
+	const columns = columnsOf(open.features).map((column) => {
+		if (column.name !== label.column) return column;
+		if (column.kind === "category" && column.values.length === 2) return { ...column, values: label.classes };
+		throw misuse("In a federation, --event needs --data NAME for this label. First train without --event.");
+	});
+	return { ...open, features: { scale: open.features.scale, columns } };
 }
 
 function openFeature(column: FeatureColumn, { declared, opensBounds, learnsCodes }: Opening): FeatureColumn {

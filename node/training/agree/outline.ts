@@ -95,13 +95,14 @@ export function toFileRequest(
 	header: readonly string[],
 ): FileRequest {
 	const { schema: _, name, waitFor, label, epsilon, delta, model, hidden, rounds, format, ...rest } = request;
-	const { rowsPerPerson, sitesPerPerson, ...file } = rest;
+	const { event, rowsPerPerson, sitesPerPerson, ...file } = rest;
 	const columns = columnsOf(outline.features);
 	const declared = columns.filter((column) => !isOpen(column));
 	const quote = (value: string) => `"${value.replaceAll('"', '""')}"`;
 	const used = new Set([outline.person, ...columns.map((column) => column.name)]);
 	return {
 		...{ name, waitFor, label, epsilon, delta, model, hidden, rounds, format, rowsPerPerson, sitesPerPerson },
+		event,
 		federation: true,
 		outline,
 		file: {

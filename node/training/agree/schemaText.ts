@@ -16,7 +16,8 @@ export function describeOpenSchema(
 		const { name } = column;
 		const range = ranges.find((one) => one.column === name);
 		const text = describeOpenColumn(column, range && describeCoarseRange(range));
-		return { name, text: `${roles[targets.indexOf(name)] ?? ""}${text}` };
+		const codes = column.missingValues ? `; missing if ${column.missingValues.join(", ")}` : "";
+		return { name, text: `${roles[targets.indexOf(name)] ?? ""}${text}${codes}` };
 	});
 	return person === undefined ? columns : [...columns, { name: person, text: "identifies persons" }];
 }

@@ -41,7 +41,6 @@ import { isBySize, prepareEarlyCheck } from "../train/earlyCheck.ts";
 import { confirmRows, confirmWarnings, rowWarnings } from "../warnings.ts";
 import { anonymizeSchema } from "./anonymousSchema.ts";
 import { lossWarnings } from "./losses.ts";
-import { warnOfPositiveClass } from "./positiveClass.ts";
 
 const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
 
@@ -149,11 +148,7 @@ export async function addMeasured(
 	});
 	await confirmRows(run, added);
 	if (!isMeasured) await beforeUse();
-	run.warnings.push(
-		...rowWarnings(added),
-		...lossWarnings({ plan, tallies, schema: measured }, added),
-		...(options.time === undefined ? warnOfPositiveClass(plan, tallies, measured) : []),
-	);
+	run.warnings.push(...rowWarnings(added), ...lossWarnings({ plan, tallies, schema: measured }, added));
 	const hasCodes = columnsOf(schema.features).some((column) => "codes" in column && column.codes);
 	if (
 		[...findings].some(

@@ -20,6 +20,7 @@
 #' @param exact Whether to train without noise, and so without differential privacy. The other participants see exact
 #'   sums.
 #' @param time,event,horizons Train a survival model, in place of `label`. `event` is a column, or `"COLUMN=VALUE"`.
+#'   With `label`, `event` is the class whose risk the model predicts.
 #' @param again The name of an earlier training or of its dataset. It is repeated with its choices, after `file` or else
 #'   the dataset's new records are added. It needs an admin's token.
 #' @param accept_mapping,answers With `again`, as for [althing_approve_training()].

@@ -422,7 +422,7 @@ error of the class that is named here.
     \code{allowMissing}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.removed}, \code{model.bad_input}, \code{model.bad_horizon}, \code{model.not_finite}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.no_personal}, \code{model.clustered}, \code{job.not_disclosed}.}
-  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, analysis = NULL, againstColumn = NULL, horizons = NULL, thresholds = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
+  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, analysis = NULL, againstColumn = NULL, horizons = NULL, thresholds = NULL, weights = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
     \code{job}: text.
     \code{dataset}: text.
     \code{by}: text or named list.
@@ -432,6 +432,7 @@ error of the class that is named here.
     \code{againstColumn}: text.
     \code{horizons}: several: number.
     \code{thresholds}: several: number.
+    \code{weights}: "persons", "rows".
     \code{personal}: TRUE or FALSE.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{evaluation.not_for_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}, \code{evaluation.bad_column}, \code{evaluation.other_split}, \code{model.bad_horizon}, \code{evaluation.too_large}, \code{model.cannot_predict}.}
@@ -475,7 +476,7 @@ error of the class that is named here.
     \code{maximumRecordsPerSite}: whole number.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{evaluation.not_for_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{evaluation.not_released}, \code{job.invalid}, \code{federation.none}.}
-  \item{\code{node$model$proposeValidation(job = NULL, analysis = NULL, coefficients = NULL, scoreColumn = NULL, outcome = NULL, scoreType = NULL, dataset = NULL, file = NULL, exact = NULL, epsilon = NULL, delta = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, sites = NULL)}}{Propose a study that measures a model, published coefficients or a column of scores at every member that agrees, with or without noise; job.show returns the result as its first analysis.
+  \item{\code{node$model$proposeValidation(job = NULL, analysis = NULL, coefficients = NULL, scoreColumn = NULL, outcome = NULL, scoreType = NULL, dataset = NULL, file = NULL, exact = NULL, epsilon = NULL, delta = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, weights = NULL, sites = NULL)}}{Propose a study that measures a model, published coefficients or a column of scores at every member that agrees, with or without noise; job.show returns the result as its first analysis.
     \code{job}: text.
     \code{analysis}: whole number or text.
     \code{coefficients}: named list.
@@ -493,6 +494,7 @@ error of the class that is named here.
     \code{where}: text.
     \code{horizons}: several: number.
     \code{thresholds}: several: number.
+    \code{weights}: "persons", "rows".
     \code{sites}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.bad_horizon}, \code{data.not_found}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.mapping_needed}, \code{evaluation.not_for_fits}, \code{evaluation.not_released}, \code{evaluation.other_records}, \code{evaluation.unsupported_model}, \code{job.invalid}, \code{federation.none}.}
@@ -769,7 +771,7 @@ error of the class that is named here.
     \code{features}: several: text.
     Roles: admin.
     Errors: \code{data.unreadable}, \code{data.no_header}, \code{data.missing_person}, \code{train.no_column}, \code{train.no_features}, \code{train.bad_declaration}.}
-  \item{\code{node$train$propose(path, label, epsilon, schema, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, delta = NULL, model = NULL, hidden = NULL, rounds = NULL, format = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, name = NULL, waitFor = NULL, accept = NULL)}}{Measure a file with noise, and propose that the members measure theirs and train on them, within one epsilon and one approval.
+  \item{\code{node$train$propose(path, label, epsilon, schema, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, delta = NULL, model = NULL, hidden = NULL, rounds = NULL, format = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, event = NULL, name = NULL, waitFor = NULL, accept = NULL)}}{Measure a file with noise, and propose that the members measure theirs and train on them, within one epsilon and one approval.
     \code{path}: text.
     \code{label}: text.
     \code{epsilon}: number.
@@ -790,6 +792,7 @@ error of the class that is named here.
     \code{format}: "onnx", "tfjs", "safetensors", "xgboost".
     \code{rowsPerPerson}: whole number.
     \code{sitesPerPerson}: whole number.
+    \code{event}: text.
     \code{name}: text.
     \code{waitFor}: text or several: text.
     \code{accept}: TRUE or FALSE.

@@ -62,7 +62,8 @@ althing_train_model(
 
 \item{exact}{Whether to train without noise, and so without differential privacy. The other participants see exact sums.}
 
-\item{time, event, horizons}{Train a survival model, in place of \code{label}. \code{event} is a column, or \code{"COLUMN=VALUE"}.}
+\item{time, event, horizons}{Train a survival model, in place of \code{label}. \code{event} is a column, or \code{"COLUMN=VALUE"}.
+With \code{label}, \code{event} is the class whose risk the model predicts.}
 
 \item{again}{The name of an earlier training or of its dataset. It is repeated with its choices, after \code{file} or else the dataset's new records are added. It needs an admin's token.}
 

@@ -64,18 +64,21 @@ export async function metricsOfParts(
 
 	const names = groupNames(question.by);
 	const subgroups = question.by && { list: () => names.map((name, group) => ({ group, name })) };
-	const measure = (some: readonly ScoredBlock[]) => {
+	const measure = (some: readonly ScoredBlock[], weights?: EvaluationRequest["weights"]) => {
 		const records = joinBlocks(some, predicts, toRisks);
-		return { records, report: measureRecords(records, { predicts }, subgroups, question.thresholds) };
+		return {
+			records,
+			report: measureRecords(records, { predicts, weights }, subgroups, question.thresholds),
+		};
 	};
-	const { records, report } = measure(blocks);
+	const { records, report } = measure(blocks, question.weights);
 	const performance = { ...describeTask(predicts), ...report };
-	if (predicts.task === "survival") return { ...shortenReport(report, records), performance };
 
 	// The short form measures a model on the labels that it was trained for.
 	const clamped = question.models.some(ignoresBounds) ? blocks : clampLabels(blocks, set);
-	const ofClamped = clamped === blocks ? report : measure(clamped).report;
-	return { ...shortenReport(ofClamped, records, tallyBlocks(clamped, set, question)), performance };
+	const ofClamped = clamped === blocks && report.weights !== "rows" ? report : measure(clamped).report;
+	const tallied = predicts.task === "survival" ? undefined : tallyBlocks(clamped, set, question);
+	return { ...shortenReport(ofClamped, records, tallied), performance };
 }
 
 function findMaxKeptRows({ description }: TestSet): number {

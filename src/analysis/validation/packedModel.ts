@@ -4,10 +4,12 @@ import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { checkSignedJob, resolveSpecification } from "../../catalog/specification.ts";
 import { traitsOf } from "../../catalog/techniques.ts";
+import { boundsSchema } from "../../data/features/featureColumns.ts";
 import { float32FromBytes, float32ToBytes } from "../../learning/littleEndian.ts";
 import { encodeJobState, readModels } from "../../techniques/boostedSplines/rounds/jobState.ts";
 import type { EncodedModel, PortableModel } from "../../techniques/evaluation/predictor.ts";
 import type { StudyFit } from "../../techniques/study/models/fitModel.ts";
+import type { Weights } from "./measureRecords.ts";
 import { hasShapeOfJob } from "./modelShape.ts";
 
 export type StoredModel = { readonly trained: PortableModel } | { readonly fit: StudyFit };
@@ -23,9 +25,15 @@ const form = z.strictObject({
 	baseline: hazard,
 	horizons: numbers.optional(),
 });
+const clampedTo = boundsSchema.optional();
 const packedSchema = z.union([
-	z.strictObject({ spec: z.unknown(), parameters: bytes, form: form.optional() }),
-	z.strictObject({ spec: z.unknown(), state: bytes, family: z.enum(["trees", "boosted_splines"]) }),
+	z.strictObject({ spec: z.unknown(), parameters: bytes, form: form.optional(), clampedTo }),
+	z.strictObject({
+		spec: z.unknown(),
+		state: bytes,
+		family: z.enum(["trees", "boosted_splines"]),
+		clampedTo,
+	}),
 	z.strictObject({ spec: z.unknown(), index: z.int().min(0), result: fitResult }),
 ]);
 
@@ -37,11 +45,11 @@ export function packModel(model: StoredModel): Uint8Array {
 		return encodeCanonical(toPlain({ spec: job, index, result }));
 	}
 	const { trained } = model;
-	const spec = toPlain(trained.spec);
+	const job = toPlain({ spec: trained.spec, clampedTo: trained.clampedTo });
 	if ("state" in trained)
-		return encodeCanonical({ spec, family: trained.family, state: omitAnswer(trained) });
+		return encodeCanonical({ ...job, family: trained.family, state: omitAnswer(trained) });
 	const parameters = float32ToBytes(trained.parameters);
-	return encodeCanonical({ spec, parameters, form: trained.form && toPlain(trained.form) });
+	return encodeCanonical({ ...job, parameters, form: trained.form && toPlain(trained.form) });
 }
 
 /** The last state of boosted splines also holds the job's answer, which is only for its participants. */
@@ -79,6 +87,14 @@ export function unpackModel(packed: Uint8Array): StoredModel {
 /** Returns the number that the policy limited when the model was trained, or 0 for a study's fit. */
 export function countParameters(model: StoredModel): number {
 	return "fit" in model ? 0 : (traitsOf(model.trained.spec).model?.parameters() ?? 0);
+}
+
+/** Returns what counted equally in a model's fit, and so does in its metrics. Only noise needs to bound a person's weight. */
+export function findFittedWeights(
+	model: { fit: StudyFit } | { trained: Pick<PortableModel, "spec"> },
+): Weights {
+	const { privacy } = "fit" in model ? model.fit.job : model.trained.spec;
+	return privacy.mechanism === "none" ? "rows" : "persons";
 }
 
 export function refusePackedModel(problem: string, cause?: unknown): AlthingError {

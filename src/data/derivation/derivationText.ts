@@ -6,7 +6,7 @@ import { columnsOf } from "../features/featureColumns.ts";
 import { caseless } from "../features/text.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { compileDerivation, readableColumns, withSources } from "./compile.ts";
-import { labelName, listLabelColumns } from "./effectiveSchema.ts";
+import { derivationKeysOf, labelName, listLabelColumns } from "./effectiveSchema.ts";
 
 /** Labels are in lowercase. Each client capitalizes them in its own style. */
 export interface DerivationFact {
@@ -18,7 +18,7 @@ export interface DerivationFact {
 export function derivationFacts(schema: DatasetSchema | undefined): DerivationFact[] {
 	if (schema?.derivation === undefined) return [];
 	const { from, where, columns } = schema.derivation;
-	const { dropped, facts } = describeLabel(schema.label, labelName(from));
+	const { dropped, facts } = describeLabel(schema, labelName(from));
 	const features = columnsOf(schema.features).map(({ name }) => name);
 	return [
 		{ label: "cohort", value: `${where === undefined ? "all rows" : `rows where ${where}`}${dropped}` },
@@ -30,9 +30,10 @@ export function derivationFacts(schema: DatasetSchema | undefined): DerivationFa
 
 /** Returns a label's facts, and a clause about the rows that it leaves out. */
 function describeLabel(
-	label: DatasetSchema["label"],
+	schema: Pick<DatasetSchema, "label" | "derivation" | "features">,
 	registeredName: string | undefined,
 ): { readonly dropped: string; readonly facts: DerivationFact[] } {
+	const { label } = schema;
 	if (label.kind === "survival")
 		return {
 			dropped: ", except those with a missing or negative time, or with no valid value for the event",
@@ -46,10 +47,14 @@ function describeLabel(
 			],
 		};
 	const name = labelName({ label });
+	const { event } = derivationKeysOf(schema);
 	const usable = label.kind === "class" && label.otherwise === undefined ? "is null or unlisted" : "is null";
 	return {
 		dropped: name === registeredName ? "" : `, except those in which the label ${name} ${usable}`,
-		facts: name === undefined ? [] : [{ label: "label", value: name }],
+		facts:
+			name === undefined
+				? []
+				: [{ label: "label", value: name }, ...(event ? [{ label: "event", value: event }] : [])],
 	};
 }
 

@@ -7,7 +7,7 @@ import { PERSON_WORDS } from "../persons/personIds.ts";
 import type { DatasetSchema, EffectiveSchema } from "../schema.ts";
 import { encodeSurvival } from "../survivalLabel.ts";
 import { type CompiledDerivation, compileDerivation, readableColumns } from "./compile.ts";
-import { findEvent, labelName } from "./effectiveSchema.ts";
+import { findColumnClasses, findEvent, labelName } from "./effectiveSchema.ts";
 import { buildEventReader } from "./survivalColumns.ts";
 
 export class ChunkDeriver {
@@ -77,9 +77,14 @@ export function buildLabelReader(schema: DatasetSchema): LabelReader {
 	const { label } = schema;
 	if (label.kind === "none") return (_, rows) => new Float64Array(rows);
 	const name = labelName(schema)!;
-	if (label.kind === "class" && label.otherwise !== undefined) {
-		const otherCode = label.classes.indexOf(label.otherwise);
-		return (codesOf) => codesOf(name).map((code) => (code < 0 ? otherCode : code));
+	if (label.kind === "class") {
+		const otherCode = label.otherwise === undefined ? undefined : label.classes.indexOf(label.otherwise);
+		const eventCode = findColumnClasses(schema)?.indexOf(label.classes[1]!);
+		const read = (code: number) => {
+			if (code < 0) return otherCode ?? code;
+			return eventCode === undefined || !Number.isFinite(code) ? code : Number(code === eventCode);
+		};
+		if ((otherCode ?? eventCode) !== undefined) return (codesOf) => codesOf(name).map(read);
 	}
 	if (label.kind !== "survival") return (codesOf) => codesOf(name);
 

@@ -6,7 +6,13 @@
 import { type DerivationKeys, derivationKeysIn } from "../features/derivationKeys.ts";
 import { columnsOf, type FeatureColumn } from "../features/featureColumns.ts";
 import { caseless, normalText } from "../features/text.ts";
-import { type DatasetSchema, type Derivation, datasetSchemaShape, type RegisteredSchema } from "../schema.ts";
+import {
+	type DatasetSchema,
+	type Derivation,
+	datasetSchemaShape,
+	labelNamesOf,
+	type RegisteredSchema,
+} from "../schema.ts";
 import {
 	type CompiledDerivation,
 	compileDerivation,
@@ -15,6 +21,7 @@ import {
 	withSources,
 } from "./compile.ts";
 import { derivedFeature } from "./derivedFeature.ts";
+import { withEvent } from "./eventClass.ts";
 import { buildSurvivalLabel, splitEventKey } from "./survivalColumns.ts";
 
 /** Decides the default features. A model must not see the sources of its label, and statistics may use any column. */
@@ -44,7 +51,10 @@ export function effectiveSchema(from: RegisteredSchema, keys: DerivationKeys, us
 	const columns = listAllColumns(derivation, compiled);
 	const label =
 		buildSurvivalLabel(keys, (name) => findColumn(columns, name)) ??
-		(keys.label === undefined ? from.label : labelOf(from, named(columns, keys.label, "label")));
+		withEvent(
+			keys.label === undefined ? from.label : labelOf(from, named(columns, keys.label, "label")),
+			keys.event,
+		);
 	const predicted = listLabelColumns({ label, derivation });
 	const features =
 		keys.features === undefined
@@ -73,8 +83,17 @@ export function derivationKeysOf({
 		...(where === undefined ? {} : { where }),
 		...(columns.length === 0 ? {} : { derive: columns }),
 		...buildLabelKeys(label),
+		...(label.kind === "class" && findColumnClasses({ label, derivation }) && { event: label.classes[1]! }),
 		features: columnsOf(features).map(({ name }) => name),
 	};
+}
+
+/** Returns the classes of a label's column, if `data.event` has given the label other ones. */
+export function findColumnClasses({ label, derivation }: Pick<DatasetSchema, "label" | "derivation">) {
+	if (label.kind !== "class" || derivation === undefined) return undefined;
+	const columns = listAllColumns(derivation, compileDerivation(derivation));
+	const classes = labelNamesOf(labelOf(derivation.from, named(columns, normalText(label.column), "label")));
+	return JSON.stringify(classes) === JSON.stringify(label.classes) ? undefined : classes;
 }
 
 /** Returns the keys under `data` that choose a label. */

@@ -88,7 +88,7 @@ function describeValues(column: FeatureColumn): string {
 }
 
 /**
- * Returns the label of a job with `time` and `event`, or undefined if it has neither.
+ * Returns the label of a job with `time` and `event`, or undefined if it has no time.
  * @param findColumn returns the column with a name, if there is one
  * @throws AlthingError `data.bad_derivation`
  */
@@ -96,15 +96,12 @@ export function buildSurvivalLabel(
 	keys: DerivationKeys,
 	findColumn: (name: string) => FeatureColumn | undefined,
 ): SurvivalLabel | undefined {
-	if (keys.time === undefined && keys.event === undefined) {
+	if (keys.time === undefined) {
 		if (keys.horizons === undefined) return undefined;
 		throw invalidDerivation("horizons", "only a survival model has horizons. Add data.time and data.event.");
 	}
-	if (keys.time === undefined || keys.event === undefined)
-		throw invalidDerivation(
-			keys.time === undefined ? "time" : "event",
-			"a survival model needs both a time and an event column.",
-		);
+	if (keys.event === undefined)
+		throw invalidDerivation("event", "a survival model needs both a time and an event column.");
 	if (keys.label !== undefined)
 		throw invalidDerivation("label", "a survival model predicts its time and event. Remove the label.");
 

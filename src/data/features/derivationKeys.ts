@@ -93,7 +93,7 @@ export const derivationKeys = z.strictObject({
 	event: normalizedText
 		.optional()
 		.describe(
-			"With `time`: the column that says whether the event happened, as yes or no, or as 1 or 0. For any other coding, write `COLUMN=VALUE`, such as `status=2`; all other values then count as censored. Rows without a value are left out.",
+			"With `time`: the column that says whether the event happened, as yes or no, or as 1 or 0. For any other coding, write `COLUMN=VALUE`, such as `status=2`; all other values then count as censored. Rows without a value are left out. Without `time`: the class of the label whose risk the model predicts, against all others. The default is the second of two classes.",
 		),
 	horizons: horizonsKey
 		.optional()

@@ -123,6 +123,27 @@ export function formatsByColumn(stated: StatedFormats, columns: readonly FormatC
 	return columns.map(({ name, as }) => merged(commonFormat(stated, as), single.get(name)));
 }
 
+/** Returns a schema whose named features, and the columns that they are derived from, also have a file's missing-value codes. */
+export function withMissingCodes<Schema extends DatasetSchema>(
+	schema: Schema,
+	stated: StatedFormats,
+): Schema {
+	const { features, derivation } = schema;
+	if (!("columns" in features)) return schema;
+
+	const { formats = {} } = stated;
+	const columns = features.columns.map((column) => {
+		const name = sameName(Object.keys(formats), column.name);
+		const declared = merged(commonFormat(stated, column), name === undefined ? {} : formats[name]);
+		const { missingValues } = merged({ missingValues: column.missingValues }, declared);
+		return { ...column, ...(missingValues && { missingValues }) };
+	});
+	const from = derivation && {
+		derivation: { ...derivation, from: withMissingCodes(derivation.from, stated) },
+	};
+	return { ...schema, features: { ...features, columns }, ...from };
+}
+
 /** Whether a column is of this kind, or has no schema. */
 export function mayHold(column: FeatureColumn | undefined, kind: "number" | "date"): boolean {
 	return column === undefined || column.kind === kind || (kind === "date" && column.kind === "timestamp");

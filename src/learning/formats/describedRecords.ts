@@ -3,7 +3,7 @@
  * predict in the label's own classes and units.
  */
 import { z } from "zod";
-import { columnsOf, type Features, featuresSchema } from "../../data/features/featureColumns.ts";
+import { type Bounds, columnsOf, type Features, featuresSchema } from "../../data/features/featureColumns.ts";
 import { isRehearsalSchema } from "../../data/rehearsalSchema.ts";
 import { type DatasetSchema, labelSchema } from "../../data/schema.ts";
 import type { Model } from "../model.ts";
@@ -13,6 +13,10 @@ import { nameProbability } from "./released/exportedText.ts";
 /** The part of a dataset schema that a model depends on. */
 export type DescribedRecords = Pick<DatasetSchema, "features" | "label" | "derivation"> & {
 	readonly name?: string;
+	/** The range to which a network or a tree model clamps its predictions of a number. */
+	readonly clampedTo?: Bounds | undefined;
+	/** The privacy statement in the model's files. */
+	readonly privacy?: string | undefined;
 };
 
 /** The form in which exported files store it. */
@@ -31,6 +35,9 @@ export function outputNames(
 
 /** The metadata key under which a model file describes its records. */
 export const RECORDS_KEY = "althing.records";
+
+/** The metadata key of {@link DescribedRecords.clampedTo}. */
+export const BOUNDS_KEY = "althing.bounds";
 
 /** The metadata key of a survival model's horizons and baseline hazard. */
 export const SURVIVAL_KEY = "althing.survival";
@@ -56,12 +63,14 @@ export function recordMetadata(
 	records: DescribedRecords,
 	taken: Features | undefined,
 ): Record<string, string> {
-	const { label } = records;
+	const { label, clampedTo, privacy } = records;
 	const derivation = derivationJson(records);
 	return {
 		...(taken && { [RECORDS_KEY]: JSON.stringify({ features: taken, label }) }),
 		"althing.outputs": JSON.stringify(outputNames(model, { label })),
 		...(derivation && { [DERIVATION_KEY]: JSON.stringify(derivation) }),
+		...(clampedTo && { [BOUNDS_KEY]: JSON.stringify(clampedTo) }),
+		...(privacy && { "althing.privacy": privacy }),
 		...rehearsalMark(records),
 	};
 }
@@ -93,4 +102,8 @@ export function unitOf({
 	return features.scale === "unit"
 		? { factor: range, offset: least }
 		: { factor: range / 2, offset: least + range / 2 };
+}
+
+export function findLabelBounds({ label }: DescribedRecords): [number, number] | undefined {
+	return label.kind === "number" ? label.bounds : undefined;
 }

@@ -141,7 +141,16 @@ export function featureLayers(
 export function labelLayers(records: DescribedRecords): LayerWithWeights[] {
 	const unit = unitOf(records);
 	if (unit === undefined) return [];
-	return [dense("label", [1, 1], Float32Array.of(unit.factor), Float32Array.of(unit.offset))];
+	const scale = (name: string, factor: number, offset: number) =>
+		dense(name, [1, 1], Float32Array.of(factor), Float32Array.of(offset));
+	if (records.clampedTo === undefined) return [scale("label", unit.factor, unit.offset)];
+
+	const [least, largest] = records.clampedTo;
+	return [
+		scale("excess", unit.factor, unit.offset - least),
+		layer("bounded", "ReLU", { max_value: largest - least }),
+		scale("label", 1, least),
+	];
 }
 
 function layer(

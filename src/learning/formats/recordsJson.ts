@@ -59,6 +59,8 @@ export interface RecordsJson {
 	readonly outputFunction: (typeof OUTPUT_FUNCTION)[Model["task"]];
 	/** For a regression: value = factor * output + offset, in the label's unit. */
 	readonly unit?: { readonly factor: number; readonly offset: number };
+	/** The range to which that value is then clamped. */
+	readonly clampedTo?: readonly [number, number];
 }
 
 export function recordsJson(model: Model, records: DescribedRecords): RecordsJson {
@@ -70,6 +72,7 @@ export function recordsJson(model: Model, records: DescribedRecords): RecordsJso
 		outputs: outputNames(model, records),
 		outputFunction: OUTPUT_FUNCTION[model.task],
 		...(unit === undefined ? {} : { unit }),
+		...(records.clampedTo && { clampedTo: records.clampedTo }),
 	};
 }
 

@@ -1,6 +1,8 @@
 import { AlthingError } from "#crypto/error.ts";
+import type { DescribedRecords } from "../../learning/formats/describedRecords.ts";
 import type { SurvivalForm } from "../../learning/survival/survivalForm.ts";
 import { createTrainer } from "../../learning/trainer.ts";
+import { clampAll } from "../../statistics/clamp.ts";
 import { findSurvivalForm } from "../boostedSplines/formats/onnx.ts";
 import type { ResolvedSplineJob } from "../boostedSplines/job/splineJob.ts";
 import { decodeModel } from "../boostedSplines/model/encoding.ts";
@@ -49,13 +51,11 @@ export type EncodedModel = {
 }[keyof Readers];
 
 /** A model as plain data for a worker thread: a network's parameters or an encoded state. */
-export type PortableModel =
-	| {
-			readonly spec: ResolvedJobSpec;
-			readonly parameters: Float32Array;
-			readonly form?: SurvivalForm;
-	  }
-	| EncodedModel;
+export type PortableModel = Pick<DescribedRecords, "clampedTo"> &
+	(
+		| { readonly spec: ResolvedJobSpec; readonly parameters: Float32Array; readonly form?: SurvivalForm }
+		| EncodedModel
+	);
 
 /** Whether a model was fitted to the labels as they are, so that it also predicts beyond the schema's bounds. */
 export function ignoresBounds(model: PortableModel): boolean {
@@ -74,11 +74,15 @@ export interface Predictor {
 export async function predictorOf(portable: PortableModel, fit: Fit = "tested"): Promise<Predictor> {
 	if ("state" in portable) {
 		const { run, form } = READERS[portable.family](portable.state, portable.spec as never, fit);
-		return { form, outputs: async ({ codes }) => run(codes), dispose: async () => {} };
+		return {
+			form,
+			outputs: async ({ codes }) => clampAll(run(codes), portable.clampedTo),
+			dispose: async () => {},
+		};
 	}
 	const { spec, parameters, form } = portable;
 	const trainer = await createTrainer({ model: modelOf(spec), backend: choosePredictionBackend(spec) });
-	const outputs = networkOutputs(spec, trainer, parameters);
+	const outputs = networkOutputs(spec, trainer, parameters, portable);
 	return { form, outputs: ({ features }) => outputs(features), dispose: () => trainer.dispose() };
 }
 

@@ -19,6 +19,8 @@ export interface EvaluationRequest {
 	/** For the full report of an exact evaluation. Both are ascending. */
 	readonly thresholds?: readonly number[] | undefined;
 	readonly horizons?: readonly number[] | undefined;
+	/** For that report too. In the short form, each person always counts once. */
+	readonly weights?: "persons" | "rows" | undefined;
 }
 
 /** Returns the part of a tally's shape that the label and the groups determine. */

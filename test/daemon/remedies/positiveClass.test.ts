@@ -1,11 +1,10 @@
-/** The warning about a label whose event sorts first, and its remedy. */
+/** The event of a label with two classes, and the question about one that is unclear. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { Fleet } from "../fleet.ts";
 import { Message } from "./message.ts";
 import { generatePatients, openWithPatients } from "./patients.ts";
 
 const TIMEOUT = { timeout: 300_000 };
-const WARNING = "The positive class";
 
 let fleet: Fleet;
 beforeAll(async () => {
@@ -29,36 +28,27 @@ function openWithOutcomes(rare: string, common: string) {
 
 const train = (flags: string) => `althing train "$NAME.csv" ${flags}`;
 
-it.each([
-	["a rare first class", "--exact"],
-	["a class that is listed last", `--epsilon 4 --categories "daily life=normal,can't walk"`],
-])("makes %s the positive one", TIMEOUT, async (_, flags) => {
-	const shell = openWithOutcomes("can't walk", "normal");
-	const line = train(`${flags} --label "daily life"`);
-	const message = new Message(line, await shell.run(line));
-
-	const remedy = message.match(/--derive .* --label \w+/);
-	const { job } = JSON.parse(
-		await shell.run(`${train(`${flags} ${remedy}`)} --force --json 2> warnings.txt`),
-	);
-
-	expect(shell.read("warnings.txt")).not.toContain(WARNING);
+async function flagPatients(shell: ReturnType<typeof openWithOutcomes>, line: string) {
+	const { job } = JSON.parse(await shell.run(`${line} --json 2> warnings.txt`));
 	const predicted = await shell.run(
 		`althing model predict ${job} new.csv --csv --threshold 0.2 2> notes.txt`,
 	);
-	const isFlagged = predicted
-		.trim()
-		.split(/\r?\n/)
-		.slice(1)
-		.map((row) => row.at(-1));
-	expect(isFlagged).toEqual(["0", "1"]);
+	const [header, ...rows] = predicted.trim().split(/\r?\n/);
+	return [header!.split(",").at(-1), ...rows.map((row) => row.at(-1))];
+}
+
+it.each(["--exact", "--epsilon 4"])("asks for an unclear event with %s", TIMEOUT, async (flags) => {
+	const shell = openWithOutcomes("can't walk", "normal");
+	const line = train(`${flags} --label "daily life"`);
+	const message = new Message(line, (await shell.attempt(line)).text);
+
+	const remedy = message.match(/--event .*?(?= or --event)/);
+
+	expect(await flagPatients(shell, `${line} ${remedy}`)).toEqual(["can't walk >= 0.2", "0", "1"]);
 });
 
-it.each([
-	["relapsed", "cured"],
-	["no", "yes"],
-])("does not warn of a rare %s beside %s", TIMEOUT, async (rare, common) => {
-	const shell = openWithOutcomes(rare, common);
+it("takes death for the event, although it sorts first", TIMEOUT, async () => {
+	const shell = openWithOutcomes("died", "survived");
 
-	expect(await shell.run(train(`--exact --label "daily life"`))).not.toContain(WARNING);
+	expect(await flagPatients(shell, train(`--exact --label "daily life"`))).toEqual(["died >= 0.2", "0", "1"]);
 });

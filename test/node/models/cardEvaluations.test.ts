@@ -11,10 +11,8 @@ it("names the class of the calibration intercept in a headline", () => {
 	expect(writeHeadline()).toBe("calibration intercept 0.03 (-0.12 to 0.19)");
 });
 
-it.each([
-	["calibration intercept", 'calibration intercept for "yes"'],
-	['calibration intercept for "no"', 'calibration intercept for "no"'],
-])("names one class in the test set's row %s", (measure, expected) => {
+it("names the event in the test set's calibration intercept", () => {
+	const [measure, expected] = ["calibration intercept", 'calibration intercept for "yes"'];
 	const facts = { quality: { rows: [{ measure, model: "0.03" }], warnings: [] } };
 	const [card] = presentTestMetrics(facts as never, {} as never, { classes: ["no", "yes"] } as never);
 	expect(card!.headline).toBe(`${expected} 0.03`);

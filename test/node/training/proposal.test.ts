@@ -261,6 +261,20 @@ describe("without noise", () => {
 		expect(listColumns(ages).at(-1)).toMatch(/^age: number/);
 	});
 
+	it("lists the event second, and shares the declared missing-value codes", async () => {
+		const table = TABLE.replace(/,0$/gm, ",survived").replace(/,1$/gm, ",died");
+		const published = await publish(table, {
+			...EXACT,
+			file: { formats: { age: { missingValues: ["999"] } } },
+		});
+		expect(listColumns(published).at(-1)).toBe("ill: one of survived, died");
+		const coded = columnsOf(published.schema.features).filter(({ missingValues }) => missingValues);
+		expect(coded).toMatchObject([{ name: "age", missingValues: ["999"] }]);
+
+		const chosen = await publish(table, { ...EXACT, event: "survived" });
+		expect(listColumns(chosen).at(-1)).toBe("ill: one of died, survived");
+	});
+
 	it("tells a class Na from a missing label", async () => {
 		const added = ["Na", "NA"].map((ill) => writeRecord({ ill }).repeat(10)).join("");
 		const { schema } = await publish(

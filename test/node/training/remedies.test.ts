@@ -94,7 +94,11 @@ describe("proposing a training", () => {
 
 		const path = await writeTable("age,ill", 3000, (row) => [20 + (row % 61), row < 5 ? "rare" : "flu"]);
 		const node = new ScriptedNode();
-		await propose(node, { path, categories: [message.find("ill=A,B").replace("A,B", "flu,rare")] });
+		await propose(
+			node,
+			{ path, categories: [message.find("ill=A,B").replace("A,B", "flu,rare")] },
+			{ event: "rare" },
+		);
 		expect(columnsOf(node.published[0]!.schema.features).at(-1)).toMatchObject({ values: ["flu", "rare"] });
 	});
 });

@@ -77,7 +77,7 @@ function LocalForm({ source, onEvaluated, ...usable }: EvaluateProps & { readonl
 			<div class="fields">
 				{!isFile && <DatasetField chosen={usable.dataset} />}
 				<QuestionFields {...usable} />
-				{source !== "testSet" && usable.model.records?.person !== undefined && <WeightsField />}
+				{usable.model.records?.person !== undefined && <WeightsField />}
 				<RivalFields key={source === "testSet"} {...usable} offersOwn={source === "testSet"} />
 			</div>
 			{isFile && <ReadingOptions isMapped={usable.isMapped} />}
@@ -99,7 +99,7 @@ async function readRecords(
 	source: LocalSource,
 	path: string | undefined,
 ): Promise<[Records, name: string]> {
-	const weights = readText(form, "weights") === "rows" ? "rows" : undefined;
+	const weights = (["persons", "rows"] as const).find((one) => one === readText(form, "weights"));
 	if (source === "upload") {
 		const file = await readUpload(form);
 		return [{ kind: "upload", params: { file, weights, ...readFormats(form) } }, file.name];
@@ -110,7 +110,7 @@ async function readRecords(
 	}
 	const dataset = readText(form, "dataset");
 	if (source === "dataset") return [{ kind: "node", params: { dataset, weights } }, `dataset ${dataset}`];
-	return [{ kind: "testSet", params: { dataset } }, `the test set of ${dataset}`];
+	return [{ kind: "testSet", params: { dataset, weights } }, `the test set of ${dataset}`];
 }
 
 function DatasetField({ chosen }: { readonly chosen: string | undefined }) {
@@ -129,11 +129,9 @@ function DatasetField({ chosen }: { readonly chosen: string | undefined }) {
 
 function WeightsField() {
 	return (
-		<Field
-			label="Weights"
-			hint="With either choice, the confidence intervals account for clustering by person."
-		>
+		<Field label="Weights" hint="With any choice, the confidence intervals account for clustering by person.">
 			<select name="weights">
+				<option value="">As in the model’s training</option>
 				<option value="persons">Each person counts once</option>
 				<option value="rows">Every row counts equally</option>
 			</select>

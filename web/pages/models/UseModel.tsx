@@ -75,12 +75,12 @@ function describeTestSet(model: Model, answer: unknown): Basis | undefined {
 		);
 	}
 
-	const test = (answer as SplineAnswer | undefined)?.test;
+	const { test, weights: stated } = (answer ?? {}) as Partial<SplineAnswer>;
 	if (test === undefined || "refused" in test) return undefined;
 	const classes = test.classes?.map((one, at) => ({ ...one, name: names[at] }));
 	// The model itself was fitted to all records.
 	return {
 		source: `${source}, using a second model that was trained without those records`,
-		performance: { ...test, positiveClass, classes, weights },
+		performance: { ...test, positiveClass, classes, weights: stated ?? weights },
 	};
 }

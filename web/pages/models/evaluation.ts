@@ -15,7 +15,7 @@ export type Question = Pick<
 export type Records =
 	| { readonly kind: "upload"; readonly params: Omit<ParamsOf<"upload.validate">, "job"> }
 	| { readonly kind: "node"; readonly params: Omit<ParamsOf<"model.validate">, "job"> }
-	| { readonly kind: "testSet"; readonly params: { readonly dataset: string | undefined } };
+	| { readonly kind: "testSet"; readonly params: Pick<ParamsOf<"model.evaluate">, "dataset" | "weights"> };
 
 export interface Evaluation {
 	/** Such as `spring.csv` or `the test set of deaths`. */

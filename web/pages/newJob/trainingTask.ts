@@ -1,9 +1,12 @@
 /** The form's questions about what a model predicts, and from which columns. */
 import { MAX_POSITIONAL_COLUMNS } from "#src/data/derivation/effectiveSchema.ts";
-import type { Form } from "../forms/fields.ts";
+import { recognizeEvent } from "#src/data/derivation/eventClass.ts";
+import { type Form, optionsOf } from "../forms/fields.ts";
 import { type Column, columnOptions, columnsOf, type Dataset, isLabel, oneColumnOf } from "./columns.ts";
 
 export const SURVIVAL = "survival";
+
+export const EVENT_HINT = "The class whose risk the model predicts.";
 
 export const OUTCOMES = new Map([
 	["label", "A column’s value"],
@@ -32,10 +35,22 @@ export function askTask(form: Form, dataset: Dataset): Column | typeof SURVIVAL 
 		{ key: "data.label", label: "Label", hint: "The column to predict." },
 		own ? columnOptions(labels) : oneColumnOf(labels),
 	);
+	const chosen = columns.find((one) => one.name === name);
+	if (chosen?.kind === "category" && chosen.levels.length === 2) askEventClass(form, chosen.levels);
 	askFeatures(form, columns, others, [name]);
 	form.values.set("data.label", name);
 	if (name === own?.name) form.values.delete("data.label");
-	return columns.find((one) => one.name === name);
+	return chosen;
+}
+
+/** The file states the event only if it is not the second class. */
+function askEventClass(form: Form, classes: readonly string[]): void {
+	const suggested = recognizeEvent(classes) ?? classes[1]!;
+	const event = form.choose(
+		{ key: "data.eventClass", partOf: "data.event", label: "Event", hint: EVENT_HINT },
+		optionsOf([suggested, ...classes.filter((one) => one !== suggested)], String),
+	);
+	if (event !== classes[1]) form.values.set("data.event", event);
 }
 
 /** Returns the names of the time and the event column. */

@@ -70,6 +70,7 @@ def train_model(
         wait: whether to follow the job to its end.
         exact: trains without noise, and so without differential privacy. The other participants see exact sums.
         time, event, horizons: train a survival model, in place of `label`. `event` is a column, or `COLUMN=VALUE`.
+            With `label`, `event` is the class whose risk the model predicts.
         again: the name of an earlier training or of its dataset. It is repeated with its choices, after `file` or else
             the dataset's new records are added. It needs an admin's token.
         accept_mapping, answers: with `again`, as for `approve_training`.

@@ -8,6 +8,7 @@
  * The metadata holds the model description and the schema, which allows an exact import. Files from other
  * programs are imported as a chain of layers (onnxChain.ts).
  */
+import { boundsSchema } from "#src/data/features/featureColumns.ts";
 import {
 	decodeOnnxModel,
 	encodeOnnxModel,
@@ -20,6 +21,7 @@ import {
 import { type Model, outputUnits, parameterCount, parameterLayout, parseModel } from "../../model.ts";
 import { DERIVATION_KEY } from "../derivationJson.ts";
 import {
+	BOUNDS_KEY,
 	type DescribedRecords,
 	describedRecordsSchema,
 	hasRehearsalMark,
@@ -116,7 +118,9 @@ function writeNetwork(writer: ModelWriter, input: string, model: Model, records:
 	const constant = (name: string, value: number) =>
 		writer.constant(`records.${name}`, [1], Float32Array.of(value));
 	const scaled = writer.emit("Mul", [predicted, constant("factor", unit.factor)]);
-	return writer.emit("Add", [scaled, constant("offset", unit.offset)], {}, output);
+	const terms = [scaled, constant("offset", unit.offset)];
+	if (records.clampedTo === undefined) return writer.emit("Add", terms, {}, output);
+	return writer.emit("Identity", [writer.clamp(writer.emit("Add", terms), records.clampedTo)], {}, output);
 }
 
 /**
@@ -129,14 +133,14 @@ export function importOnnx(bytes: Uint8Array): TrainedModel & { readonly isRehea
 		throw invalidOnnx("it contains a survival model, which cannot be used as a starting model");
 	if (graph.nodes.some(({ opType }) => opType.startsWith("TreeEnsemble")))
 		throw invalidOnnx("it contains trees, and a job can only start from a neural network");
-	const { [MODEL]: model, [RECORDS_KEY]: records } = graph.metadata ?? {};
+	const { [MODEL]: model, [RECORDS_KEY]: records, [BOUNDS_KEY]: bounds } = graph.metadata ?? {};
 	const trained = requireTrainedModel(
 		model === undefined
 			? importOnnxChain(graph)
 			: importDescribed(
 					graph,
 					parseModel(jsonOf(model)),
-					records === undefined ? undefined : recordsOf(records),
+					records === undefined ? undefined : recordsOf(records, bounds),
 				),
 	);
 	return { ...trained, ...(hasRehearsalMark(graph.metadata) && { isRehearsed: true }) };
@@ -159,9 +163,10 @@ function jsonOf(text: string): unknown {
 	}
 }
 
-function recordsOf(text: string): DescribedRecords {
+function recordsOf(text: string, bounds: string | undefined): DescribedRecords {
 	const parsed = describedRecordsSchema.safeParse(jsonOf(text));
-	if (parsed.success) return parsed.data;
+	const clampedTo = boundsSchema.optional().safeParse(bounds && jsonOf(bounds));
+	if (parsed.success && clampedTo.success) return { ...parsed.data, clampedTo: clampedTo.data };
 	throw invalidOnnx("the record schema in its metadata is not valid");
 }
 

@@ -45,18 +45,11 @@ export function writeDerivation(
 			return float32(writer.emit("Where", [isListed, code, expressions.constant(column.values.length)]));
 		}
 		const shifted = offset === 0 ? code : writer.emit("Sub", [code, expressions.constant(offset)]);
-		return float32(derivedNames.has(column.name) ? saturated(writer, shifted) : shifted);
+		if (!derivedNames.has(column.name)) return float32(shifted);
+		return float32(writer.clamp(shifted, [-MAX_DERIVED_MAGNITUDE, MAX_DERIVED_MAGNITUDE], "doubles"));
 	};
 	const zeros = inputs.map((column) => zeroIfFit(writer, column, float32(codes.get(column.name)!)));
 	return { write, writeExact: ({ name }) => codes.get(name)!, nanIfUnfit: writer.emit("Sum", zeros) };
-}
-
-/** Uses comparisons, because runtimes differ in how they clamp NaN. */
-function saturated(writer: OnnxWriter, code: string): string {
-	const limited = (value: string, isBeyond: string, limit: string) =>
-		writer.emit("Where", [writer.emit(isBeyond, [value, limit]), limit, value]);
-	const below = limited(code, "Greater", writer.doubles([MAX_DERIVED_MAGNITUDE]));
-	return limited(below, "Less", writer.doubles([-MAX_DERIVED_MAGNITUDE]));
 }
 
 /** Returns float32 [batch, 1]: NaN where training would reject a float32 code, and 0 otherwise. */

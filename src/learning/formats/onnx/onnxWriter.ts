@@ -84,6 +84,14 @@ export class OnnxWriter {
 		return this.emit("Where", [this.emit("Equal", [isRight, this.floats([1])]), values, values]);
 	}
 
+	/** Clamps values to their bounds, if they have any. It uses comparisons, because runtimes differ in how they clamp NaN. */
+	clamp(values: string, bounds?: readonly [number, number], type: "floats" | "doubles" = "floats"): string {
+		if (bounds === undefined) return values;
+		const limit = (value: string, isBeyond: string, bound: string) =>
+			this.emit("Where", [this.emit(isBeyond, [value, bound]), bound, value]);
+		return limit(limit(values, "Greater", this[type]([bounds[1]])), "Less", this[type]([bounds[0]]));
+	}
+
 	integers(name: string, values: readonly number[]): string {
 		this.initializers.push(integerTensor(this.#prefix + name, values));
 		return this.#prefix + name;

@@ -36,7 +36,7 @@ export function assembleModel(setting: FitSetting, state: State, lanes: State["l
 	});
 	const tables = design.tables.map((table, i) => {
 		const { scores, last } = readTerm(curves.length + i);
-		return { ...table, scores, other: last };
+		return { ...table, scores, other: last, ...(table.reads === "bucket" && { fades: true as const }) };
 	});
 	const trees = lanes.flatMap((lane) =>
 		lane.trees.map((packed) =>
@@ -52,7 +52,8 @@ export function assembleModel(setting: FitSetting, state: State, lanes: State["l
 		(score, k) => origin + unit * (slope * score + (loss === "hazard" ? 0 : shifts[k]!)),
 	);
 	const { inputs, bins } = design;
-	const model = { task, columns: setting.columns.length, intercept, curves, tables, inputs, bins, trees };
+	const parts = { task, columns: setting.columns.length, intercept, curves, tables, inputs, bins, trees };
+	const model = { ...parts, ...(target.bounds && { bounds: target.bounds }) };
 	if (loss === "poisson") return { ...model, logLink: { maxScore: log(target.ceiling) } };
 	if (loss !== "hazard") return model;
 	const hazards = readBaseline(state, cells).map((own, i) =>

@@ -1,5 +1,5 @@
 /** What a fit is given, and what it asks for. fit.ts has the functions. */
-import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
+import type { Bounds, FeatureColumn } from "#src/data/features/featureColumns.ts";
 import type { ExactSum } from "../../study/contract/analysis.ts";
 import type { BoostedSplinesModel } from "../model/model.ts";
 
@@ -10,6 +10,8 @@ export interface FitSetting {
 	readonly task: BoostedSplinesModel["task"];
 	/** The number of classes if there are more than two, and otherwise 1. */
 	readonly outputs: number;
+	/** The public bounds of a numeric label. */
+	readonly labelBounds?: Bounds;
 	/** The fewest records, or persons if the schema names them, that get a parameter of their own. */
 	readonly smallestCell: number;
 }

@@ -41,6 +41,8 @@ const targetSchema = z.strictObject({
 	scale: number,
 	/** A log link predicts at most this. It is 0 if labels can be negative. */
 	ceiling: number,
+	/** The range within which a number is predicted. */
+	bounds: z.tuple([number, number]).optional(),
 	/** The share of each class, or none. */
 	classShares: numbers,
 	/** For survival, the upper end of each interval of the baseline, and the logarithm of its crude hazard. */

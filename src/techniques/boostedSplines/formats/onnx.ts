@@ -17,7 +17,7 @@ import {
 import { OnnxWriter } from "#src/learning/formats/onnx/onnxWriter.ts";
 import { writeRisks } from "#src/learning/survival/onnxRisks.ts";
 import { buildSurvivalForm, type SurvivalForm } from "#src/learning/survival/survivalForm.ts";
-import type { BoostedSplinesModel } from "../model/model.ts";
+import { type BoostedSplinesModel, listLearnedBuckets } from "../model/model.ts";
 import { ScoreWriter } from "./onnxScores.ts";
 
 /**
@@ -34,7 +34,7 @@ export function exportSplinesOnnx(
 	const { codes, nanIfUnfit } = writeExactCodes(writer, records, listBucketedColumns(model, records));
 	const zeros = writer.emit("Cast", [nanIfUnfit], { to: DOUBLE });
 	const scores = new ScoreWriter(writer, columnsOf(records.features), codes).write(model, zeros);
-	const linked = writeLink(writer, model, scores);
+	const linked = writer.clamp(writeLink(writer, model, scores), model.bounds);
 
 	const inputs = recordInputs(records);
 	const task = { task: findOutputTask(model) };
@@ -80,15 +80,9 @@ export function findOutputTask({ task }: Pick<BoostedSplinesModel, "task">) {
 }
 
 /** Returns the categories in which the model has learned the bucket of an unlisted value. */
-function listBucketedColumns(
-	{ tables, inputs }: BoostedSplinesModel,
-	{ features }: DescribedRecords,
-): FeatureColumn[] {
-	const keyed = [...tables, ...inputs.map((input) => ({ ...input, keys: input.lookup?.keys ?? [] }))];
-	const places = new Set(
-		keyed.flatMap(({ column, reads, keys }) => (reads === "category" && keys[0]! < -1 ? column : [])),
-	);
-	return columnsOf(features).filter((_, place) => places.has(place));
+function listBucketedColumns(model: BoostedSplinesModel, { features }: DescribedRecords): FeatureColumn[] {
+	const learned = listLearnedBuckets(model);
+	return columnsOf(features).filter((_, place) => learned[place]!.length > 0);
 }
 
 /** Converts float64 scores to float32 predictions. A survival model's stay scores. */

@@ -62,9 +62,22 @@ export class ScoreWriter {
 		return this.#emit("Where", isMissing, missing, this.#emit("Add", risen, scores.slice(0, outputs)));
 	}
 
-	#table({ keys, scores, other, ...source }: Table): string {
-		const rows = this.#emit("Reshape", this.#findKey(source, keys), this.#integers([-1]));
-		return this.#emit("Gather", this.#matrix([...scores, ...other], other.length), rows);
+	#table({ keys, scores, other, fades, ...source }: Table): string {
+		const code = this.#codes[source.column]!;
+		const nearest = fades && this.#emit("Round", code);
+		const key = nearest ? writeNumberBuckets(this.#writer, nearest) : this.#source(source);
+		const rows = this.#emit("Reshape", this.#findKey(key, keys), this.#integers([-1]));
+		const found = this.#emit("Gather", this.#matrix([...scores, ...other], other.length), rows);
+		if (nearest === undefined) return found;
+
+		// The other values of such a table have the score 0, so their weight only needs to be finite.
+		const distance = this.#emit("Abs", this.#emit("Sub", code, nearest));
+		const weight = this.#emit("Sub", 1, this.#emit("Mul", distance, 2));
+		return this.#emit(
+			"Mul",
+			found,
+			this.#emit("Where", this.#emit("IsNaN", this.#cast(weight, FLOAT)), 0, weight),
+		);
 	}
 
 	#trees({ intercept, inputs, bins, trees }: BoostedSplinesModel, zeros: string): string {
@@ -81,12 +94,15 @@ export class ScoreWriter {
 		if (lookup === undefined) return this.#cast(this.#source(source), FLOAT);
 		const codes = [...lookup.codes, Number.NaN];
 		const values = bins.kind === "category" ? codes.map((code) => binOf(bins, code)) : codes;
-		return this.#emit("Gather", this.#writer.floats(values), this.#findKey(source, lookup.keys));
+		return this.#emit(
+			"Gather",
+			this.#writer.floats(values),
+			this.#findKey(this.#source(source), lookup.keys),
+		);
 	}
 
-	/** Returns int64 [batch, 1]: the index of what the source reads among the keys, or else their number. */
-	#findKey(source: Source, keys: readonly number[]): string {
-		const key = this.#source(source);
+	/** Returns int64 [batch, 1]: the index of a key among the keys, or else their number. */
+	#findKey(key: string, keys: readonly number[]): string {
 		const isWhole = this.#emit("Equal", key, this.#emit("Floor", key));
 		const whole = this.#cast(this.#emit("Where", isWhole, key, NO_KEY), INT64);
 		// The operator needs at least one key.

@@ -14,14 +14,14 @@ export function buildFitSetting({
 	return { columns: columnsOf(data.description.features), ...describeTask(data.description), smallestCell };
 }
 
-function describeTask({ name, label }: DatasetSchema): Pick<FitSetting, "task" | "outputs"> {
+function describeTask({ name, label }: DatasetSchema): Pick<FitSetting, "task" | "outputs" | "labelBounds"> {
 	if (label.kind === "none")
 		throw new AlthingError(
 			"job.model_mismatch",
 			`The schema "${name}" has no label. Name the column to predict with data.label, or a time to an event with data.time and data.event.`,
 		);
 	if (label.kind === "survival") return { task: "survival", outputs: 1 };
-	if (label.kind === "number") return { task: "regression", outputs: 1 };
+	if (label.kind === "number") return { task: "regression", outputs: 1, labelBounds: label.bounds };
 
 	const classes = label.classes.length;
 	return classes === 2 ? { task: "binary", outputs: 1 } : { task: "multiclass", outputs: classes };

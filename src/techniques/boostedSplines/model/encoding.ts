@@ -36,11 +36,19 @@ const modelSchema = z.strictObject({
 	columns: z.int().positive(),
 	intercept: numbersSchema.min(1),
 	curves: z.array(z.strictObject({ ...curveShape, scores: numbersSchema, missing: numbersSchema })),
-	tables: z.array(z.strictObject({ ...tableShape, scores: numbersSchema, other: numbersSchema })),
+	tables: z.array(
+		z.strictObject({
+			...tableShape,
+			scores: numbersSchema,
+			other: numbersSchema,
+			fades: z.literal(true).optional(),
+		}),
+	),
 	inputs: z.array(inputSchema),
 	bins: z.array(binsSchema),
 	trees: z.array(bytesSchema),
 	logLink: z.strictObject({ maxScore: numberSchema }).optional(),
+	bounds: z.tuple([numberSchema, numberSchema]).optional(),
 	baseline: z.strictObject({ times: ascending, cumulative: numbersSchema }).optional(),
 });
 
@@ -75,7 +83,7 @@ function hasMatchingShapes(model: z.infer<typeof modelSchema>): boolean {
 		scores.length === rows * outputs && rest.length === outputs && shares.length === rows + 1;
 	return (
 		outputs > 1 === (task === "multiclass") &&
-		(model.logLink === undefined || task === "regression") &&
+		((model.logLink ?? model.bounds) === undefined || task === "regression") &&
 		(baseline !== undefined) === (task === "survival") &&
 		baseline?.times.length === baseline?.cumulative.length &&
 		[...curves, ...tables, ...inputs].every(({ column }) => column < model.columns) &&

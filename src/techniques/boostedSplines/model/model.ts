@@ -2,10 +2,11 @@
  * A boosted-splines model: an intercept, a piecewise-linear curve for each number, a table for each category, and trees.
  * Their sum is a record's scores. Its input is a record's codes (src/data/features/featureEncoder.ts).
  */
-import { bucketOfNumber } from "#src/data/features/buckets.ts";
+import { bucketOfNumber, bucketOfUnlisted } from "#src/data/features/buckets.ts";
 import { type CycleName, placeInCycle } from "#src/data/features/timestamps.ts";
 import type { Task } from "#src/learning/model.ts";
 import type { BaselineHazard } from "#src/learning/survival/survivalForm.ts";
+import { clampAll } from "#src/statistics/clamp.ts";
 import { applyLink, binOf, type ColumnBins, edgesUpTo, type Tree } from "../../trees/model/treeModel.ts";
 import { addTrees } from "./flatTrees.ts";
 
@@ -39,6 +40,8 @@ export interface Table extends Source {
 	readonly scores: readonly number[];
 	/** The scores of any other key and of a missing value, one for each output. */
 	readonly other: readonly number[];
+	/** For a number's buckets: a score fades to 0 between its whole number and the next half, so that no prediction jumps. */
+	readonly fades?: true | undefined;
 	/** The share of the records with each key, and last that of all others. A share of few records is 0. */
 	readonly shares: readonly number[];
 }
@@ -68,6 +71,8 @@ export interface BoostedSplinesModel {
 	readonly trees: readonly Tree[];
 	/** Present if a regression predicts exp(min(score, maxScore)). Otherwise its score is in the label's unit. */
 	readonly logLink?: { readonly maxScore: number } | undefined;
+	/** Present if a regression's predictions are clamped to this range. */
+	readonly bounds?: readonly [number, number] | undefined;
 	/** Present for survival. */
 	readonly baseline?: BaselineHazard | undefined;
 }
@@ -103,6 +108,15 @@ export function readInput({ reads, lookup }: TreeInput, code: number): number {
 	return lookup === undefined ? key : (lookup.codes[findKey(lookup.keys, key)] ?? Number.NaN);
 }
 
+/** Returns, for each column, the buckets of the unlisted categories that the model tells apart. */
+export function listLearnedBuckets({ columns, tables, inputs }: BoostedSplinesModel): number[][] {
+	const learned = Array.from({ length: columns }, (): number[] => []);
+	const keyed = [...tables, ...inputs.map((input) => ({ ...input, keys: input.lookup?.keys ?? [] }))];
+	for (const { column, reads, keys } of keyed)
+		if (reads === "category") learned[column]!.push(...keys.flatMap((key) => bucketOfUnlisted(key) ?? []));
+	return learned;
+}
+
 /** Adds a curve's scores for one code of its column, from the index `at` on. */
 export function addCurve({ knots, scores, missing }: Curve, code: number, into: Float64Array, at = 0): void {
 	const outputs = missing.length;
@@ -119,14 +133,16 @@ export function addCurve({ knots, scores, missing }: Curve, code: number, into: 
 
 /** Adds a table's scores for one code of its column, from the index `at` on. */
 export function addTable(
-	{ reads, keys, scores, other }: Table,
+	{ reads, keys, scores, other, fades }: Table,
 	code: number,
 	into: Float64Array,
 	at = 0,
 ): void {
-	const index = findKey(keys, readSource(reads, code));
+	const nearest = fades ? Math.round(code) : code;
+	const index = findKey(keys, readSource(reads, nearest));
+	const weight = fades ? 1 - 2 * Math.abs(code - nearest) : 1;
 	for (let k = 0; k < other.length; k++)
-		into[at + k]! += index === keys.length ? other[k]! : scores[index * other.length + k]!;
+		into[at + k]! += index === keys.length ? other[k]! : weight * scores[index * other.length + k]!;
 }
 
 /**
@@ -168,10 +184,13 @@ function computeScores(model: BoostedSplinesModel, codes: ArrayLike<number>): Fl
  *   survival model returns its score, which `predictRisks` turns into risks.
  */
 export function predict(model: BoostedSplinesModel, codes: ArrayLike<number>): Float64Array {
-	const { task, logLink, intercept } = model;
+	const { task, logLink, bounds, intercept } = model;
 	const scores = computeScores(model, codes);
-	if (logLink !== undefined) return scores.map((score) => Math.exp(Math.min(score, logLink.maxScore)));
-	if (task === "survival" || task === "regression") return scores;
+	if (task === "survival" || task === "regression")
+		return clampAll(
+			logLink ? scores.map((score) => Math.exp(Math.min(score, logLink.maxScore))) : scores,
+			bounds,
+		);
 	if (task === "binary") return scores.map((score) => 1 / (1 + Math.exp(-score)));
 	for (let at = 0; at < scores.length; at += intercept.length)
 		applyLink(task, scores.subarray(at, at + intercept.length));

@@ -72,6 +72,7 @@ export class TestRounds {
 		const { rows: records, persons } = state.size;
 		const answer: SplineAnswer = {
 			fitted: { records, ...(this.#setting.hasPersons && { persons }) },
+			...(this.#setting.hasPersons && { weights: "rows" }),
 			test: steps.test.result!,
 			...(steps.leftOut.result && { leftOut: steps.leftOut.result }),
 		};

@@ -39,6 +39,8 @@ export interface LeftOutAnswer {
 export interface SplineAnswer {
 	/** What the final model was fitted to. */
 	readonly fitted: { readonly records: number; readonly persons?: number };
+	/** Present if the rows name their person. The figures of version 0.5.0, which lack it, counted each person once. */
+	readonly weights?: "rows";
 	/** Of the model that was fitted without the test set, on that set. */
 	readonly test: GuardedPerformance | Unmeasured;
 	/** Present if the job has `leaveSitesOut`. */

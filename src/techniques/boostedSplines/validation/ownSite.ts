@@ -7,7 +7,6 @@ import {
 	type ScoredRows,
 	selectRows,
 	splitColumns,
-	weighUnitsEqually,
 } from "#src/learning/performance/localRows.ts";
 import type { PooledQuestion } from "#src/learning/performance/pooled/settings.ts";
 import { findFollowUpEnd, interpolateHazard, predictRisks } from "#src/learning/survival/survivalForm.ts";
@@ -22,8 +21,8 @@ export interface Membership {
 	readonly withholdsRow: boolean;
 }
 
-/** A scored row's outcome, time, score, weight and unit. */
-const OTHER_FIELDS = 5;
+/** A scored row's outcome, time, score and unit. */
+const OTHER_FIELDS = 4;
 
 export class OwnSite {
 	/** The index among the job's sites. */
@@ -93,10 +92,11 @@ function scoreRecords(
 	question: PooledQuestion,
 	chosen?: Uint32Array,
 ): ScoredRows {
-	const { features, labels } = records;
+	const { features, labels, personStarts } = records;
 	const model = decodeModel(encoded);
 	const outputs = chosen === undefined ? predict(model, features) : predictChosen(model, records, chosen);
-	const persons = weighPersons(records);
+	// Every row counts equally, as in the fit. Persons only cluster the intervals.
+	const persons = personStarts && { units: numberUnits(personStarts) };
 	if (question.task !== "survival")
 		return { ...persons, predictions: splitColumns(outputs, model.intercept.length), outcomes: labels };
 
@@ -113,11 +113,4 @@ function scoreRecords(
 		times: labels.map(decodeTime),
 		scores: Number.isFinite(origin) ? outputs.map((score) => score + origin) : outputs,
 	};
-}
-
-/** Gives each person the weight 1. */
-function weighPersons({ personStarts }: CodedRecords): Pick<ScoredRows, "units" | "weights"> {
-	if (personStarts === undefined) return {};
-	const units = numberUnits(personStarts);
-	return { units, weights: weighUnitsEqually(units) };
 }

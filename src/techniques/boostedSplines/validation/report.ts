@@ -28,17 +28,21 @@ interface Wording {
 	readonly label: DatasetSchema["label"];
 	readonly smallestCell: number;
 	readonly units: "records" | "persons";
+	readonly weights: ShownPerformance["weights"];
 }
 
 /** Returns the report of the test set, and that of the left-out sites if the job has one. */
 export function listSplineReports(
 	spec: ResolvedSplineJob,
-	{ test, leftOut }: SplineAnswer,
+	{ test, leftOut, weights }: SplineAnswer,
 	nameOf: (peer: string) => string,
 ): PerformanceReport[] {
 	const { label, person } = spec.data.description;
 	const { smallestCell } = buildFitSetting(spec);
-	const wording: Wording = { label, smallestCell, units: person === undefined ? "records" : "persons" };
+	const wording: Wording =
+		person === undefined
+			? { label, smallestCell, units: "records", weights: undefined }
+			: { label, smallestCell, units: "persons", weights: weights ?? "persons" };
 	const method = "The metrics were computed on the test set, for the model that was fitted without that set.";
 	return [
 		{ kind: "test", title: "Performance on the test set", ...describePooled(test, method, wording) },
@@ -113,11 +117,10 @@ function describePooled(
 	if ("refused" in result)
 		return { summary: [`There are no metrics, because ${describeRefusal(result, wording)}.`], notes: [] };
 
-	const { label, smallestCell, units } = wording;
+	const { label, smallestCell, weights } = wording;
 	const { withheld, ...performance } = result;
 	const names = label.kind === "class" ? label.classes : [];
 	const classes = performance.classes?.map((one, at) => ({ ...one, name: names[at]! }));
-	const weights = units === "persons" ? units : undefined;
 	const persons = weights ? ` from ${result.units} persons` : "";
 	const positive = names.length === 2 ? [`The predicted outcome is "${names[1]}".`] : [];
 	return {

@@ -12,14 +12,10 @@ type Bounded = Pick<Estimate, "value" | "interval">;
 
 export function deriveRoundMetrics(
 	test: SplineAnswer["test"],
-	{ label, hasPersons }: Pick<TestSetting, "label" | "hasPersons">,
+	{ label }: Pick<TestSetting, "label">,
 ): Readonly<Record<string, number>> {
 	if ("refused" in test) return {};
-	const metrics: Metrics = {
-		records: test.units,
-		coversSampling: 1,
-		...(hasPersons && { countsPersons: 1 }),
-	};
+	const metrics: Metrics = { records: test.records, coversSampling: 1 };
 	if (label.kind === "class") Object.assign(metrics, restateClassifier(test));
 	else if (label.kind === "survival") Object.assign(metrics, restateSurvivalModel(test));
 	else Object.assign(metrics, restateRegression(test.measures));

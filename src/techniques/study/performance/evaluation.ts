@@ -20,6 +20,7 @@ export interface Evaluation {
 	readonly question: PooledQuestion;
 	readonly by: Grouping | undefined;
 	readonly hasPersons: boolean;
+	readonly weightedBy: PerformanceSpec["weightedBy"];
 }
 
 /** @throws AlthingError `job.invalid` */
@@ -35,6 +36,7 @@ export function prepareEvaluation(spec: PerformanceSpec, setting: StudySetting):
 		question: question.task === "survival" ? { ...question, revealTimes: spec.revealTimes } : question,
 		by: spec.by === undefined ? undefined : groupingOf(columnOf(setting, spec.by)),
 		hasPersons: setting.hasPersons,
+		weightedBy: spec.weightedBy,
 	};
 }
 
@@ -64,9 +66,9 @@ export function isComplete({ predictions, outcomes, times, scores }: ScoredRows,
 	);
 }
 
-/** Returns the complete rows of a table, with each one's subgroup or -1. Each person has the weight 1. */
+/** Returns the complete rows of a table, with each one's subgroup or -1. */
 export function readCompleteRows(
-	{ source, by, hasPersons }: Evaluation,
+	{ source, by, hasPersons, weightedBy }: Evaluation,
 	table: StudyTable,
 ): ScoredRows & { readonly groups?: Int32Array | undefined } {
 	const scored = source.score(table);
@@ -76,6 +78,7 @@ export function readCompleteRows(
 	if (!hasPersons) return { ...selectRows(scored, kept), groups };
 
 	const rows = selectRows({ ...scored, units: numberUnits(table.unitStarts) }, kept);
+	if (weightedBy === "rows") return { ...rows, groups };
 	return { ...rows, groups, weights: weighUnitsEqually(rows.units!) };
 }
 
@@ -83,7 +86,11 @@ export function readCompleteRows(
 export function describeEvaluation({
 	source: { predicts, outcomeColumn },
 	by,
-}: Evaluation): Pick<ModelPerformance, "kind" | "task" | "outcome" | "positiveClass" | "ranksOnly" | "by"> {
+	weightedBy,
+}: Evaluation): Pick<
+	ModelPerformance,
+	"kind" | "task" | "outcome" | "positiveClass" | "ranksOnly" | "by" | "weightedBy"
+> {
 	const classifier = predicts.task === "classification" ? predicts : undefined;
 	return {
 		kind: "model_performance",
@@ -92,6 +99,7 @@ export function describeEvaluation({
 		...(classifier?.classes.length === 2 && { positiveClass: classifier.classes[1]! }),
 		...(classifier?.ranksOnly && { ranksOnly: true }),
 		...(by && { by: by.name }),
+		...(weightedBy && { weightedBy }),
 	};
 }
 

@@ -25,6 +25,12 @@ export const performanceKeys = z.strictObject({
 		.max(256)
 		.optional()
 		.describe("A grouping column. Performance is also reported separately for each level."),
+	weightedBy: z
+		.enum(["persons", "rows"])
+		.optional()
+		.describe(
+			"If the schema names a person: whether each person counts once, which is the default, or every row counts equally. `rows` needs an exact study.",
+		),
 	revealTimes: z
 		.boolean()
 		.optional()

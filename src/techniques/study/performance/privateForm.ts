@@ -38,6 +38,7 @@ export function buildPrivatePerformance(
 	setting: StudySetting,
 ): PrivateAnalysis<ModelPerformance> {
 	if (spec.revealTimes) throw refuseExactKey("revealTimes");
+	if (spec.weightedBy === "rows") throw refuseExactKey("weightedBy: rows");
 	const evaluation = prepareEvaluation(spec, setting);
 	const { question } = evaluation;
 

@@ -37,6 +37,8 @@ export interface ModelPerformance extends Counted, Figures {
 	readonly ranksOnly?: true;
 	/** Whether the gate has hidden counts, and the shares that give them, because of another analysis. */
 	readonly hasHiddenCounts?: true;
+	/** Without it, each person counts once. */
+	readonly weightedBy?: "persons" | "rows";
 	readonly by?: string;
 	/** The subgroups that have records. It is empty if they are too small to be shown. */
 	readonly groups?: readonly GroupFigures[];

@@ -91,7 +91,7 @@ export function showPerformance(result: ModelPerformance, context: Context): Sho
 		groups: groups?.map((group) => showPart(nameGroup(group, by!, context), group)),
 		sites: bySite?.map((site) => showSite(site, result, context)),
 		isNoised: isPrivate,
-		weights: setting.hasPersons ? "persons" : undefined,
+		weights: setting.hasPersons ? (result.weightedBy ?? "persons") : undefined,
 		notes: [
 			...(result.ranksOnly ? [RANKS_ONLY] : []),
 			...describeWithheld(result.suppressed, setting.smallestCell),

@@ -82,7 +82,6 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 						"the mean label",
 					)),
 		];
-	const risk = ofRarerClass(metrics, label);
 	const isRare = hasRareOutcome(metrics);
 	const errors = [
 		...row("log loss", lossText(metrics), rounded(baselineLoss), "predicting the base rate"),
@@ -95,12 +94,12 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 	];
 	const calibration = [
 		...row(
-			predictedName(label, risk),
-			percentText(risk.meanPredicted, risk.meanPredictedInterval),
-			percentText(risk.observedRate, risk.observedRateInterval),
+			predictedName(label, metrics),
+			percentText(metrics.meanPredicted, metrics.meanPredictedInterval),
+			percentText(metrics.observedRate, metrics.observedRateInterval),
 			observedName(label),
 		),
-		...listCalibrationRows(metrics, label),
+		...listCalibrationRows(metrics),
 	];
 	return [
 		...row("concordance", formatAuc(metrics.concordance, metrics.concordanceInterval), "0.5", "chance"),
@@ -115,17 +114,10 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 }
 
 /** Returns the rows of the calibration intercept and slope, if the evaluation has them. */
-export function listCalibrationRows(metrics: ShownMetrics, label?: ShownLabel): QualityRow[] {
-	const risk = ofRarerClass(informative(metrics), label);
-	// The job's result and its other tables are about the second class, whose intercept has the opposite sign.
-	const ofClass =
-		risk.className === label?.classes?.[1] || hasManyClasses(label) ? "" : ` for "${risk.className}"`;
+export function listCalibrationRows(metrics: ShownMetrics): QualityRow[] {
+	const risk = informative(metrics);
 	const rows = [
-		[
-			`calibration intercept${ofClass}`,
-			estimateText(risk.calibrationIntercept, risk.calibrationInterceptInterval),
-			0,
-		],
+		["calibration intercept", estimateText(risk.calibrationIntercept, risk.calibrationInterceptInterval), 0],
 		["calibration slope", estimateText(risk.calibrationSlope, risk.calibrationSlopeInterval), 1],
 	] as const;
 	return rows.flatMap(([measure, model, ideal]) =>
@@ -147,45 +139,13 @@ export function hasManyClasses(label: ShownLabel | undefined): boolean {
 	return (label?.classes?.length ?? 0) > 2;
 }
 
-/**
- * Returns the risks and curves of the rarer of two classes, and its name. The metrics are those of the second class, which
- * stays unless its noisy rate is clearly above a half.
- */
-export function ofRarerClass(
-	metrics: ShownMetrics,
-	label: ShownLabel | undefined,
-): ShownMetrics & { readonly className: string | undefined } {
-	const { meanPredicted, meanPredictedInterval, observedRate, observedRateInterval } = metrics;
-	const classes = label?.classes?.length === 2 ? label.classes : undefined;
-	if (classes === undefined || observedRateInterval === undefined || observedRateInterval[0] <= 0.5)
-		return { ...metrics, className: classes?.[1] };
-
-	const { calibrationIntercept: intercept, calibrationInterceptInterval: interceptInterval } = metrics;
-	const mirrored = ([low, high]: Interval): Interval => [1 - high, 1 - low];
-	return {
-		...metrics,
-		className: classes[0],
-		meanPredicted: 1 - meanPredicted!,
-		meanPredictedInterval: mirrored(meanPredictedInterval!),
-		observedRate: 1 - observedRate!,
-		observedRateInterval: mirrored(observedRateInterval),
-		calibrationIntercept: intercept && -intercept,
-		calibrationInterceptInterval: interceptInterval && [-interceptInterval[1], -interceptInterval[0]],
-		roc: metrics.roc?.map(mirrored).reverse(),
-		calibration: metrics.calibration
-			?.map(({ predicted, observed, interval }) => ({
-				predicted: 1 - predicted,
-				observed: 1 - observed,
-				interval: mirrored(interval),
-			}))
-			.reverse(),
-	};
+/** With two classes, returns the one whose risk the model predicts. */
+export function findPositiveClass(label: ShownLabel | undefined): string | undefined {
+	return label?.classes?.length === 2 ? label.classes[1] : undefined;
 }
 
-function predictedName(
-	label: ShownLabel | undefined,
-	{ className, riskHorizon }: ReturnType<typeof ofRarerClass>,
-): string {
+function predictedName(label: ShownLabel | undefined, { riskHorizon }: ShownMetrics): string {
+	const className = findPositiveClass(label);
 	if (riskHorizon !== undefined) return `mean predicted risk by ${label?.column ?? "time"}=${riskHorizon}`;
 	if (hasManyClasses(label)) return "mean confidence";
 	return className === undefined ? "mean predicted risk" : `mean predicted risk of "${className}"`;
@@ -400,8 +360,7 @@ function lossVerdict(metrics: ShownMetrics): string | undefined {
 
 /** Compares odds, so that it makes no difference which class is the rare one. */
 function calibrationVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): string | undefined {
-	const risk = ofRarerClass(metrics, label);
-	const { meanPredicted, meanPredictedInterval, observedRate, observedRateInterval } = risk;
+	const { meanPredicted, meanPredictedInterval, observedRate, observedRateInterval } = metrics;
 	if (meanPredictedInterval === undefined || observedRateInterval === undefined) return undefined;
 	const odds = (share: number) => share / (1 - share);
 	const isBelow = (a: Interval, b: Interval, [less, more]: readonly number[]) =>
@@ -409,7 +368,7 @@ function calibrationVerdict(metrics: ShownMetrics, label: ShownLabel | undefined
 	const isLow = isBelow(meanPredictedInterval, observedRateInterval, [meanPredicted!, observedRate!]);
 	const isHigh = isBelow(observedRateInterval, meanPredictedInterval, [observedRate!, meanPredicted!]);
 	if (!isLow && !isHigh) return undefined;
-	const predicted = `the ${predictedName(label, risk)} is ${percentText(meanPredicted)}`;
+	const predicted = `the ${predictedName(label, metrics)} is ${percentText(meanPredicted)}`;
 	const observed = `${observedName(label)} is ${percentText(observedRate, observedRateInterval)}`;
 	return `The model's probabilities are too ${isLow ? "low" : "high"}: ${predicted}, but ${observed}. Recalibrate them before you read them as ${hasManyClasses(label) ? "probabilities" : "risks"}.`;
 }

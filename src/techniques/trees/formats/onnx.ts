@@ -33,12 +33,8 @@ export function exportTreesOnnx(model: TreeModel, records: DescribedRecords): Ui
 	const { codes, nanIfUnfit } = writeCodes(writer, records);
 	const scores = writeTreeScores(writer, codes, model);
 	const output = recordOutput(model, records);
-	writer.emit(
-		"Add",
-		[writer.emit(LINK[model.task], [scores]), nanIfUnfit ?? writeUnfit(writer, codes, records)],
-		{},
-		output,
-	);
+	const predicted = writer.clamp(writer.emit(LINK[model.task], [scores]), records.clampedTo);
+	writer.emit("Add", [predicted, nanIfUnfit ?? writeUnfit(writer, codes, records)], {}, output);
 	return encodeOnnxModel({
 		name: "althing",
 		nodes: writer.nodes,

@@ -30,7 +30,7 @@ function node(metrics: object = RELEASED, history?: object) {
 		models: {
 			find: async () => ({
 				record: { id: "m-r1", jobId: "m", metrics, createdAt: "2027-02-01T00:00:00Z" },
-				spec: { data },
+				spec: { data, privacy: { mechanism: "none" } },
 				model: { portable: vi.fn() },
 			}),
 		},

@@ -162,6 +162,43 @@ describe("on a clinic's table", () => {
 	});
 });
 
+it("weighs persons and rows as the model's fit did, unless it is told otherwise", async () => {
+	const description = datasetSchemaShape.parse({
+		name: "visits",
+		person: "id",
+		label: { kind: "class", column: "ill", classes: ["no", "yes"] },
+		features: { scale: "unit", columns: { age: { kind: "number", bounds: [0, 100] } } },
+	});
+	// Each ill person has one row, and each other one has four.
+	const lines = Array.from({ length: MEMBERS.length * ROWS_PER_MEMBER }, (_, row) =>
+		row % 5 === 0 ? `a${row},${row % 97},yes` : `b${Math.floor(row / 5)},${row % 89},no`,
+	);
+	await register("visits", description, ["id,age,ill", ...lines].join("\n"));
+	const build = (privacy: object) => ({
+		spec: digitsJob({ data: { set: "first", description }, model: { kind: "logistic_regression" }, privacy }),
+		parameters: Float32Array.of(1, -1),
+	});
+	const exact = build({ mechanism: "none" });
+	const noised = build({ epsilon: 2, delta: 1e-6, unit: "person", samplingRate: 0.5 });
+	const findRate = async (found: Promise<{ measures: Measures }>) =>
+		(await found).measures.meanObserved!.value;
+
+	for (const [trained, rate, weights, otherRate] of [
+		[exact, 0.2, "persons", 0.5],
+		[noised, 0.5, "rows", 0.2],
+	] as const) {
+		expect(await findRate(validatePooled(trained, "visits"))).toBeCloseTo(rate, 6);
+		expect(await findRate(validateTogether(trained, "visits", { exact: true }))).toBeCloseTo(rate, 6);
+		expect(await findRate(validateTogether(trained, "visits", { exact: true, weights }))).toBeCloseTo(
+			otherRate,
+			6,
+		);
+	}
+	await expect(validateTogether(exact, "visits", { epsilon: 2, weights: "rows" })).rejects.toThrow(
+		/each person counts once/,
+	);
+});
+
 it.each(["hashed", "embedded"])("a model of a %s text column with three classes", async (kind) => {
 	const random = seededRandomForTests(kind.length);
 	const classes = ["calm", "pain", "unclear"];

@@ -317,10 +317,10 @@ it("keeps an earlier run's label as a feature, unless the new label is computed 
 		const { spec } = await attempt(lines, flags, schema);
 		return (spec as { data: { features: string[] } }).data.features;
 	};
-	expect(await featuresWith({ label: "ward", where: ["age > 1"] })).toEqual(["age", "y"]);
+	expect(await featuresWith({ label: "ward", event: "east", where: ["age > 1"] })).toEqual(["age", "y"]);
 	expect(await featuresWith({ label: "old", derive: ["old=age > 40"] })).toEqual(["ward", "y"]);
 	expect(await featuresWith({ label: "ill", derive: ["ill=y = 'YES'"] })).toEqual(["age", "ward"]);
-	expect(await featuresWith({ label: "ward", features: ["age"] })).toEqual(["age"]);
+	expect(await featuresWith({ label: "ward", event: "east", features: ["age"] })).toEqual(["age"]);
 });
 
 it("names the label of a written schema if another label leaves it out", () => {
@@ -387,10 +387,10 @@ it.each([
 	async (_, rare) => {
 		const { schema, spec } = await attempt(
 			wide((row) => rare[row % 100] ?? "honest"),
-			{ epsilon: 2 },
+			{ epsilon: 2, event: "(other)" },
 		);
 
-		expect(spec).toMatchObject(withLabel({ classes: ["(other)", "honest"], otherwise: "(other)" }));
+		expect(spec).toMatchObject(withLabel({ classes: ["honest", "(other)"], otherwise: "(other)" }));
 		const categories = columnsOf(schema!.features).flatMap((column) =>
 			"values" in column ? column.values : [],
 		);

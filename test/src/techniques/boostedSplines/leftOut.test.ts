@@ -6,12 +6,7 @@ import type { CodedRecords } from "#src/data/dataset.ts";
 import { decodeTime, isEvent } from "#src/data/survivalLabel.ts";
 import { measurePerformance } from "#src/learning/performance/index.ts";
 import { planFromRows, type Question } from "#src/learning/performance/localPlan.ts";
-import {
-	concatenateRows,
-	runOnRows,
-	type ScoredRows,
-	weighUnitsEqually,
-} from "#src/learning/performance/localRows.ts";
+import { concatenateRows, runOnRows, type ScoredRows } from "#src/learning/performance/localRows.ts";
 import type { GuardedPerformance } from "#src/learning/performance/pooled/result.ts";
 import type { Measures } from "#src/learning/performance/report.ts";
 import { predictRisks } from "#src/learning/survival/survivalForm.ts";
@@ -173,16 +168,18 @@ describe("a classifier at four sites", () => {
 		expect(listReasons(few)).toEqual(reasons);
 	});
 
-	it("counts each person once", () => {
-		const paired = sites.map((site) => ({
+	it("counts every row equally, as the fit does, and clusters by person", () => {
+		// Persons have one row and four rows in turn.
+		const findStart = (person: number) => 5 * (person >> 1) + (person % 2);
+		const grouped = sites.map((site) => ({
 			...site,
-			personStarts: Uint32Array.from({ length: site.rows / 2 + 1 }, (_, person) => 2 * person),
+			personStarts: Uint32Array.from({ length: 0.4 * site.rows + 1 }, (_, person) => findStart(person)),
 		}));
-		const ofPersons = runJob(spec, paired, { from: run.fitted });
+		const ofPersons = runJob(spec, grouped, { from: run.fitted });
 		const rows = concatenateRows(scoreSites(run, sites));
-		const units = rows.outcomes.map((_, row) => row >> 1);
-		const direct = measureDirectly({ ...rows, units, weights: weighUnitsEqually(units) }, BINARY);
-		expect(readPooled(ofPersons)).toMatchObject({ records: 950, units: 475 });
+		const units = rows.outcomes.map((_, row) => 2 * Math.floor(row / 5) + Math.min(1, row % 5));
+		const direct = measureDirectly({ ...rows, units }, BINARY);
+		expect(readPooled(ofPersons)).toMatchObject({ records: 950, units: 380 });
 		expectMeasures(readPooled(ofPersons).measures, direct.measures, LEADING);
 	});
 });

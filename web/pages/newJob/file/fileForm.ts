@@ -6,7 +6,7 @@ import { Form, optionsOf, type Typed } from "../../forms/fields.ts";
 import { askStart } from "../start.ts";
 import type { Member } from "../surroundings.ts";
 import { askProtection, askSiteValidation } from "../training.ts";
-import { OUTCOMES, SURVIVAL } from "../trainingTask.ts";
+import { EVENT_HINT, OUTCOMES, SURVIVAL } from "../trainingTask.ts";
 
 interface Entered {
 	readonly file: GivenFile;
@@ -66,20 +66,15 @@ export function buildFileForm({ file, draft, members, typed, answers }: Entered)
 /** Returns the roles of the outcome's columns by name. The name is empty while a column is not chosen. */
 function askTargets(form: Form, names: readonly string[]): Map<string, string> {
 	const options = new Map([["", "Choose a column"], ...optionsOf(names, String)]);
-	if (form.choose({ key: "outcome", partOf: "outcome", label: "Predict" }, OUTCOMES) !== SURVIVAL)
-		return new Map([
-			[
-				form.choose(
-					{
-						key: "label",
-						label: "Label",
-						hint: "The column to predict, which can be categorical or numeric.",
-					},
-					options,
-				),
-				"label",
-			],
-		]);
+	if (form.choose({ key: "outcome", partOf: "outcome", label: "Predict" }, OUTCOMES) !== SURVIVAL) {
+		const hint = "The column to predict, which can be categorical or numeric.";
+		const label = form.choose({ key: "label", label: "Label", hint }, options);
+		const question = { key: "eventClass", partOf: "event", label: "Event" };
+		const usual = "Leave this empty for a number, or for classes such as no/yes, 0/1 or alive/dead.";
+		const event = form.ask("text", { ...question, hint: `${EVENT_HINT} ${usual}` }).trim();
+		if (event) form.values.set("event", event);
+		return new Map([[label, "label"]]);
+	}
 
 	const time = form.choose(
 		{ key: "time", label: "Time", hint: "The column with the time until the event or the end of follow-up." },

@@ -31,9 +31,11 @@ export const censusStage: Stage<State> = {
 		const take = createCursor(totals);
 		const target = settleTarget(setting, state.target, take(countTargetSums(setting, state.target)));
 		const guarded = listGuarded(state);
+		const uncoded = listUncoded(state);
 		const folds = listFolds(state.size).map((fold) => {
 			const weights = take(guarded.length);
-			return { fold, frozen: guarded.filter((_, i) => snapWeight(weights[i]!) < setting.smallestCell) };
+			const isSmall = (i: number) => snapWeight(weights[i]!) < setting.smallestCell;
+			return { fold, frozen: guarded.filter((cell, i) => isSmall(i) || uncoded.has(cell)) };
 		});
 		const layout = layOut({ ...state, target });
 		const lanes = listLosses(setting, target).flatMap((loss) =>
@@ -54,6 +56,17 @@ function listGuarded(state: State): number[] {
 	return terms.flatMap(({ firstCell, cells }, t) =>
 		t < curves.length ? [firstCell + cells - 1] : Array.from({ length: cells }, (_, i) => firstCell + i),
 	);
+}
+
+/**
+ * Returns the cells of the numbers that have no code of their own. Missing values lie in them too, so a score there would
+ * give the effect of being missing to every fraction and rare value.
+ */
+function listUncoded(state: State): Set<number> {
+	const { curves, tables } = state.design;
+	const terms = layOut(state).terms.slice(curves.length);
+	const coded = terms.filter((_, t) => tables[t]?.reads === "bucket");
+	return new Set(coded.map(({ firstCell, cells }) => firstCell + cells - 1));
 }
 
 function startIntercept(loss: Loss, { classShares }: Target): number[] {

@@ -14,6 +14,7 @@ export const MAX_INTERVALS = 24;
 const SKEWED_SPREAD = 0.5;
 /** Frequent events at time 0 get an interval of their own, which is this share of the next one. */
 const INSTANT = 2 ** -14;
+const UNBOUNDED = [-3e38, 3e38] as const;
 const NO_TARGET: Target = { center: 0, scale: 1, ceiling: 0, classShares: [], times: [], logHazards: [] };
 
 /**
@@ -44,15 +45,19 @@ function outlineNumber(ranges: readonly Range[], smallestCell: number): Target {
 }
 
 export function countTargetSums({ task, outputs }: FitSetting, { times }: Pick<Target, "times">): number {
-	if (task === "regression") return 3;
+	if (task === "regression") return 5;
 	return task === "survival" ? 2 * times.length : Math.max(2, outputs);
 }
 
-/** Returns a number's moments, the weight of each class, or the events and the exposure of each interval. */
+/**
+ * Returns a number's moments and the weight beyond each of its bounds, the weight of each class, or the events and the
+ * exposure of each interval.
+ */
 export function sumTarget(site: SiteRows, target: Target): Float64Array {
 	const { setting, weights, records } = site;
 	const sums = new Float64Array(countTargetSums(setting, target));
 	const rows = site.listTraining();
+	const [low, high] = setting.labelBounds ?? UNBOUNDED;
 	for (const row of rows) {
 		const label = records.labels[row]!;
 		if (setting.task === "regression") {
@@ -60,6 +65,7 @@ export function sumTarget(site: SiteRows, target: Target): Float64Array {
 			sums[0]!++;
 			sums[1]! += scaled;
 			sums[2]! += scaled * scaled;
+			if (label < low || label > high) sums[label < low ? 3 : 4]! += weights[row]!;
 		} else if (setting.task !== "survival") sums[label]! += weights[row]!;
 		else if (records.events![row]) sums[findInterval(target, readTime(site, target, row))]! += weights[row]!;
 	}
@@ -72,7 +78,7 @@ export function sumTarget(site: SiteRows, target: Target): Float64Array {
 
 /** @throws AlthingError `training.too_few_records` */
 export function settleTarget(
-	{ task, smallestCell }: FitSetting,
+	{ task, smallestCell, labelBounds = UNBOUNDED }: FitSetting,
 	target: Target,
 	totals: Float64Array,
 ): Target {
@@ -81,8 +87,12 @@ export function settleTarget(
 		const rows = Math.max(1, totals[0]!);
 		const mean = limitSize(totals[1]! / rows, 1);
 		const variance = Math.min(1, Math.max(1e-18, totals[2]! / rows - mean * mean));
+		// Estimated bounds, or another organization's, can be too narrow. The model then follows the labels.
+		const settleBound = (side: 0 | 1) =>
+			snapWeight(totals[3 + side]!) < smallestCell ? labelBounds[side] : UNBOUNDED[side];
 		return {
 			...target,
+			bounds: [settleBound(0), settleBound(1)],
 			center: target.center + mean * target.scale,
 			scale: Math.sqrt(variance) * target.scale,
 		};

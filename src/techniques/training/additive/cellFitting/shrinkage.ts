@@ -75,7 +75,11 @@ export function evidenceOf(
 		),
 	);
 	// Every code that training never saw will lie in the last cell.
-	if (group.axes.length === 1 && mayBeEmpty(group, kept.length - 1)) kept[kept.length - 1] = 0;
+	if (
+		group.axes.length === 1 &&
+		(mayBeEmpty(group, kept.length - 1) || holdsMissingNumbers(terms, state, group))
+	)
+		kept[kept.length - 1] = 0;
 
 	const cap = precisions.toSorted().at(-Math.min(LARGEST_CELLS, precisions.length))!;
 	let [excess, spread, gain] = [0, 0, 0];
@@ -90,6 +94,19 @@ export function evidenceOf(
 		sigmas: excess / Math.sqrt(spread),
 		gain,
 	};
+}
+
+/** Whether missing values are common in the last cell of a number's codes. No fraction or rare value may get their effect. */
+function holdsMissingNumbers(
+	{ codeColumns, gaps }: Terms,
+	state: AdditiveState,
+	{ axes: [axis] }: Group,
+): boolean {
+	if (axis?.kind !== "buckets") return false;
+	const { firstBit } = axis;
+	const gap = gaps.findIndex(({ inputRange: [first, end] }) => first <= firstBit && firstBit < end);
+	const isNumber = codeColumns.some((column) => column.isNumber && column.firstBit === firstBit);
+	return isNumber && gap >= 0 && !state.rareGaps?.includes(gap);
 }
 
 function mayBeEmpty({ curvatures, curvatureNoise }: Group, cell: number): boolean {

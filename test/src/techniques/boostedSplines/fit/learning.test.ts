@@ -85,6 +85,31 @@ describe("boosted splines", { tags: ["slow"] }, () => {
 		expect(Math.max(0, ...scores.map(Math.abs))).toBeLessThan(1e-4);
 	});
 
+	it("give a number without a code its curve's value, and not the effect of being missing", () => {
+		const { model } = explain([{ ...NUMBER, codes: true } as FeatureColumn], 3000, ({ below, flip }) => {
+			const code = below(40);
+			return flip(0) ? { codes: [Number.NaN], mean: 5 } : { codes: [400 + code], mean: (code % 2) - 0.5 };
+		});
+		const [even, near, between, odd, missing] = predict(model, [420, 420.01, 420.5, 421, Number.NaN]);
+		expect(near).toBeCloseTo(even!, 1);
+		expect(odd! - even!).toBeGreaterThan(0.7);
+		expect(Math.abs(between!)).toBeLessThan(0.5);
+		expect(missing).toBeCloseTo(5, 1);
+	});
+
+	it.each([
+		[9, 0],
+		[10, -3e38],
+	])("keep to a bound unless the smallest cell lies beyond it, with %d there", (beyond, lowest) => {
+		const rows = generateRows(200, ({ uniform }, i) => ({
+			codes: [uniform()],
+			label: i < beyond ? -1 : uniform(),
+			isTest: false,
+		}));
+		const setting = { ...createSetting("regression", [NUMBER]), labelBounds: [0, 1] as const };
+		expect(fitSites(setting, [rows]).final.bounds).toEqual([lowest, 1]);
+	});
+
 	it("choose a log link for costs that are mostly zero", () => {
 		const { share, model } = explain([NUMBER, NUMBER, FLAG], 4000, ({ normal, flip, uniform }) => {
 			const codes = [2 * uniform(), normal(), flip(0)];

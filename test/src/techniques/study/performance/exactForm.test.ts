@@ -88,6 +88,9 @@ describe("the result", () => {
 		);
 		expect(exact.csv).toContain("calibrationPersons");
 		expect(run(ROWS, RISK).text).not.toContain("Each person");
+		expect(run(rows, { ...RISK, weightedBy: "rows" }).text).toMatch(
+			/Every row counts equally.*\nRecords \| Predicted/s,
+		);
 
 		// Only the presentation depends on this key here, so the figures stay exact.
 		const privacy = {

@@ -4,7 +4,6 @@ import { metricsText, percentText, scoreText } from "#src/techniques/training/ev
 import {
 	intervalNote,
 	leadMargin,
-	ofRarerClass,
 	qualityRows,
 	verdictsOn,
 } from "#src/techniques/training/evaluation/qualityText.ts";
@@ -181,31 +180,18 @@ it("gives a regression's mean prediction beside the mean label, and warns of a b
 	expect(says(shown(drawn(0, 5000, skewed), { width: 640 }), /too (low|high)/)).toBe(false);
 });
 
-it("describes the rarer of two classes, whichever is listed first", () => {
-	const rare = drawn(2, 5000, () => {
-		const risk = sigmoid(-3 + normal());
-		return [risk / 2, Number(random() < risk)];
+it("describes the risk of the event, also if that is the common class", () => {
+	const common = drawn(2, 5000, () => {
+		const risk = sigmoid(3 + normal());
+		return [(1 + risk) / 2, Number(random() < risk)];
 	});
-	const common = {
-		classes: 2,
-		outputs: rare.outputs.map((risk) => 1 - risk),
-		labels: rare.labels.map((y) => 1 - y),
-	};
-	const described = (predictions: typeof rare, classes: string[]) => {
-		const [metrics, label] = [shown(predictions, { multiplier: 0 }), { kind: "class", classes }];
-		const { calibration, roc } = ofRarerClass(metrics, label);
-		const area =
-			mean(roc!.slice(1).map(([x, y], i) => (x - roc![i]![0]) * (y + roc![i]![1]))) * (roc!.length - 1);
-		expect(area / 2).toBeCloseTo(metrics.auc!, 1);
-		return [
-			qualityRows(metrics, label).find(({ measure }) => measure.includes("risk")),
-			verdictsOn(metrics, label),
-			calibration![0]!.predicted.toFixed(2),
-		];
-	};
-	expect(described(common, ["bad", "good"])).toEqual(described(rare, ["good", "bad"]));
-	expect(described(common, ["bad", "good"])[1]).toEqual([
-		expect.stringContaining('too low: the mean predicted risk of "bad"'),
+	const [metrics, label] = [shown(common, { multiplier: 0 }), { kind: "class", classes: ["bad", "good"] }];
+	expect(qualityRows(metrics, label).find(({ measure }) => measure.includes("risk"))).toMatchObject({
+		measure: 'mean predicted risk of "good"',
+		model: expect.stringMatching(/^9[67]/),
+	});
+	expect(verdictsOn(metrics, label)).toEqual([
+		expect.stringContaining('too high: the mean predicted risk of "good"'),
 	]);
 });
 
@@ -409,7 +395,7 @@ it("keeps trailing zeros, and names the class of an intercept whose sign it has 
 	expect(qualityRows(metrics, { kind: "class", classes: ["sick", "well"] })).toMatchObject([
 		{ model: "0.970 (0.941 to 0.996)" },
 		{ model: "0.20 (0.10 to 0.29)", baseline: "0.600, predicting the base rate" },
-		{ measure: 'mean predicted risk of "sick"' },
-		{ measure: 'calibration intercept for "sick"', model: "-0.30 (-0.50 to -0.10)" },
+		{ measure: 'mean predicted risk of "well"' },
+		{ measure: "calibration intercept", model: "0.30 (0.10 to 0.50)" },
 	]);
 });

@@ -1,0 +1,33 @@
+/** What a training settles about the use of its model, at the node and in every export. Models up to version 0.5.0 lack it. */
+import { traitsOf } from "../../src/catalog/techniques.ts";
+import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
+import { withMissingCodes } from "../../src/data/formats/statedFormats.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { type DescribedRecords, findLabelBounds } from "../../src/learning/formats/describedRecords.ts";
+import { unitOf } from "../../src/privacy/budget/units.ts";
+import { SPLINE_KIND } from "../../src/techniques/training/job/exactTraining.ts";
+import type { ModelSource, ModelSpec } from "./jobModel.ts";
+import type { Usage } from "./records.ts";
+
+/** The schema with which a model predicts and is exported. */
+export type UsedSchema = DatasetSchema & DescribedRecords;
+
+/** @param stated only if one organization trains alone, because all participants must get the same files */
+export function settleUsage(spec: ModelSpec, stated: StatedFormats | undefined): Usage {
+	// Boosted splines hold their own bounds, and a trainer's code computes its own predictions.
+	const isClamped = spec.model.kind !== SPLINE_KIND && spec.model.kind !== "trainer";
+	const clampedTo = isClamped ? findLabelBounds(spec.data.description) : undefined;
+	return { privacy: statePrivacy(spec), ...(clampedTo && { clampedTo }), ...(stated && { stated }) };
+}
+
+function statePrivacy(spec: ModelSpec): string {
+	const { promise } = traitsOf(spec);
+	if (promise === undefined) return "none";
+	const cost = `at most epsilon ${promise.epsilon} at delta ${promise.delta} per ${unitOf(promise).unit}`;
+	return `Trained with differential privacy. The training job cost ${cost}. An estimated schema or a starting model adds to this, and the model card states the total.`;
+}
+
+export function applyUsage({ spec, usage }: Pick<ModelSource<ModelSpec>, "spec" | "usage">): UsedSchema {
+	const { stated = {}, ...settled } = usage ?? {};
+	return { ...withMissingCodes(spec.data.description, stated), ...settled };
+}
