@@ -23,7 +23,7 @@ export function roundFigures(result: ModelPerformance): ModelPerformance {
 		const own = Math.min(outer, (value as { records?: number }).records || outer);
 		return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, roundPart(one, name, own)]));
 	}
-	const warnings = [...result.warnings, createFinding("study.rounded_table", {})];
+	const warnings = [...result.warnings, createFinding("study.rounded_table")];
 	return { ...(roundPart(result, "", units) as ModelPerformance), warnings };
 }
 

@@ -32,7 +32,12 @@ export function findNearFits(
 		const fit = result && findFit(result);
 		if (fit === undefined || result?.flow === undefined) return [];
 		const total = flowTotals(result.flow, specs[at]!, { ...rules, cohort: Number.NaN }).at(-1)!;
-		const outcome = [fit.kind, fit.ratio, specs[at]!.weights, fit.formula.split("~")[0]!.trim()].join();
+		const outcome = [
+			result.kind === "validation" ? result.fit.kind : result.kind,
+			fit.ratio,
+			specs[at]!.weights,
+			fit.formula.split("~")[0]!.trim(),
+		].join();
 		return { at, fit, total, outcome };
 	});
 	const turnOf = ({ at }: Candidate) => Number(!earlier.includes(at));

@@ -20,7 +20,7 @@ export const tableOneCells: SmallCells<TableOne> = {
 		const rows = guardStored(table, rules).rows.map((row) => roundRow(row, table, rules));
 		if (!rules.hasNearSets || !rows.some((row) => row.kind !== "withheld" && row.kind !== "category"))
 			return { rows };
-		return { rows, warnings: [...table.warnings, createFinding("study.rounded_table", {})] };
+		return { rows, warnings: [...table.warnings, createFinding("study.rounded_table")] };
 	},
 };
 
