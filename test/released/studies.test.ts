@@ -84,7 +84,10 @@ function omitMeasures({ analyses }: StudyAnswer): unknown {
 		if (!["apparent", "crossValidated", "performance"].includes(key)) return value;
 		return [value.records, value.persons, value.events, value.calibration.map(({ records }) => records)];
 	};
-	return analyses.map((one) => (isRemeasured(one) ? JSON.parse(JSON.stringify(one), omit) : one));
+	// A meta-analysis's advice no longer spells out the default errors.
+	const omitErrors = (key: string, value: unknown) =>
+		key === "analysis" && typeof value === "string" ? value.replace(', errors: "model"', "") : value;
+	return analyses.map((one) => JSON.parse(JSON.stringify(one), isRemeasured(one) ? omit : omitErrors));
 }
 
 // These validations took other sums for their measures, which changes the plan and the rounds of their studies.

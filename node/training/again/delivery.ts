@@ -184,8 +184,8 @@ export async function deliverNewFiles(
 /** Throws the error of a folder's new files. Without a file, a training does not take `--accept`. */
 function explainAcceptance(error: unknown, name: string): never {
 	if (!hasCode(error, "data.unlikely_values") && !hasCode(error, "data.not_records")) throw error;
-	const advice = `run \`althing data extend ${name} --accept\`, and then train again`;
-	throw new AlthingError(error.code, error.message.replace("pass --accept", advice), error.facts);
+	const advice = `That option belongs to \`althing data extend ${name} --accept\`. Run that, and then train again.`;
+	throw new AlthingError(error.code, `${error.message} ${advice}`, error.facts);
 }
 
 /** Returns the path of a dataset's only file that has changed since it was read. */

@@ -73,7 +73,16 @@ describe("althing train --help", () => {
 	it("starts with the options that most trainings need", () => {
 		expect(groups[0]).toEqual({
 			heading: "Main options",
-			flags: ["--label", "--epsilon", "--exact", "--person", "--federation", "--data", "--output"],
+			flags: [
+				"--label",
+				"--epsilon",
+				"--exact",
+				"--person",
+				"--no-person",
+				"--federation",
+				"--data",
+				"--output",
+			],
 		});
 	});
 

@@ -194,15 +194,18 @@ describe("the memory estimate", () => {
 
 	function neededMiB(job: ReturnType<typeof psi>, dataset: ReturnType<typeof own>): number {
 		const spec = job as never;
-		const policy = { maximumMemoryMiB: 0 } as JobPolicy;
-		const input = {
-			spec,
-			policy,
-			dataset: () => ({ ...dataset, exactSizes: dataset }),
-			self: us,
-			submitter: them,
-		};
-		return Number(refusalByMemory(input, planJob(spec, who), who)?.reason.match(/\d+/));
+		const input = { spec, dataset: () => ({ ...dataset, exactSizes: dataset }), self: us, submitter: them };
+		const plan = planJob(spec, who);
+		// The refusal does not state the estimate, so this finds the least limit that admits the job.
+		const admits = (maximumMemoryMiB: number) =>
+			refusalByMemory({ ...input, policy: { maximumMemoryMiB } as JobPolicy }, plan, who) === undefined;
+		let [low, high] = [0, 2 ** 24];
+		while (high - low > 1) {
+			const middle = (low + high) / 2;
+			if (admits(middle)) high = middle;
+			else low = middle;
+		}
+		return high;
 	}
 
 	it("counts the columns that are derived at this organization", () => {

@@ -9,6 +9,7 @@ import { SITE, SITE_SEPARATOR } from "../formula/columns.ts";
 import { labelOf, levelLabel } from "../presentation/context.ts";
 import { listModelEvents } from "../presentation/groupCounts.ts";
 import type { Figures, GroupFigures, ModelPerformance, SiteFigures } from "./result.ts";
+import { roundFigures } from "./roundedFigures.ts";
 
 /** The fields that count rows, or from which such a count follows at once. */
 const COUNTS = ["records", "persons", "events", "eventFree", "ungrouped"];
@@ -28,18 +29,21 @@ export const performanceCells: SmallCells<ModelPerformance> = {
 			),
 		};
 	},
-	hideFields(result, rules) {
-		const { records, persons, events, dropped, flow, warnings, ...figures } = result;
-		if (
-			rules.size !== undefined ||
-			rules.events !== undefined ||
-			(rules.hasOthers && hidesLateEvents(result))
-		)
-			return { ...blankCounts(figures), hasHiddenCounts: true };
-		if (!hidesGroupCounts(result, rules)) return {};
-		return { ...blankCounts({ groups: result.groups!, ungrouped: 0 }), hasHiddenCounts: true };
+	hideFields(exact, rules) {
+		if (!rules.hasNearSets) return hideCounts(exact, rules);
+		const rounded = roundFigures(exact);
+		const { records, persons, events, dropped, flow, ...figures } = rounded;
+		return { ...figures, ...hideCounts(rounded, rules) };
 	},
 };
+
+function hideCounts(result: ModelPerformance, rules: Rules): Record<string, unknown> {
+	const { records, persons, events, dropped, flow, warnings, ...figures } = result;
+	if (rules.size !== undefined || rules.events !== undefined || (rules.hasOthers && hidesLateEvents(result)))
+		return { ...blankCounts(figures), hasHiddenCounts: true };
+	if (!hidesGroupCounts(result, rules)) return {};
+	return { ...blankCounts({ groups: result.groups!, ungrouped: 0 }), hasHiddenCounts: true };
+}
 
 /** Another analysis may print the total of the events, from which a reader could subtract those up to a horizon. */
 function hidesLateEvents(result: ModelPerformance): boolean {

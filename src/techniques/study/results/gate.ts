@@ -9,7 +9,6 @@ import type { Rules } from "../contract/printedCounts.ts";
 import { kindOf } from "../job/analyses.ts";
 import { recallSetting } from "../job/storedSetting.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
-import { roundFigures } from "../performance/roundedFigures.ts";
 import { type BoundedTotals, boundTotals } from "../presentation/printedTotals.ts";
 import { boundOnExcluded, hasFewDropped, isFewDropped, shownEvents } from "../presentation/smallCells.ts";
 import { restoreSetting } from "../recoding/computedColumns.ts";
@@ -60,8 +59,7 @@ export function gateAnalyses(
 			setting: settings[at]!,
 			externalRecords: counts[at]!.externalRecords,
 		};
-		const isRounded = result.kind === "model_performance" && study.hasNearSets && !study.isPrivate;
-		const gated = gateResult(isRounded ? roundFigures(result) : result, rules, middles);
+		const gated = gateResult(result, rules, middles);
 		const shown = nearFits.has(at) ? roundFit(gated, nearFits.get(at)!) : gated;
 		return { ...shown, bounds: { ...bounds, ...(bounds.size && { sample }) } };
 	}) as AnalysisAnswer[];

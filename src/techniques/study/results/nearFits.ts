@@ -33,7 +33,7 @@ export function findNearFits(
 		if (fit === undefined || result?.flow === undefined) return [];
 		const total = flowTotals(result.flow, specs[at]!, { ...rules, cohort: Number.NaN }).at(-1)!;
 		const outcome = [
-			result.kind === "validation" ? result.fit.kind : result.kind,
+			"fit" in result ? result.fit.kind : result.kind,
 			fit.ratio,
 			specs[at]!.weights,
 			fit.formula.split("~")[0]!.trim(),

@@ -2,6 +2,7 @@
  * Rounds a fit in steps that exceed what one typical record contributes. Of n records, one moves an estimate by about
  * 1/√n standard errors, and a variance by about 1/n of its size.
  */
+import { exp, log, log2, pow } from "#src/statistics/elementary.ts";
 import { cholesky, invertLower, multiply, multiplyVector, transpose } from "#src/statistics/matrices.ts";
 import type { Coefficient, Estimate, Fit } from "../contract/answer.ts";
 import { createFinding } from "../findings/shared.ts";
@@ -52,11 +53,11 @@ function roundTo(value: number, step: number): number {
 
 /** @param step in standard errors, of which the interval has about four */
 function roundInterval(interval: Record<keyof Estimate, number>, step: number, isRatio: boolean): Estimate {
-	const [toScale, fromScale] = isRatio ? [Math.log, Math.exp] : [Number, Number];
+	const [toScale, fromScale] = isRatio ? [log, exp] : [Number, Number];
 	const { estimate, lower, upper } = interval;
 	const width = toScale(upper) - toScale(lower);
 	// A step that followed the width exactly would reveal it.
-	const own = 2 ** Math.ceil(Math.log2((step * width) / 4));
+	const own = pow(2, Math.ceil(log2((step * width) / 4)));
 	const round = (value: number) =>
 		own > 0 && Number.isFinite(own) ? fromScale(roundTo(toScale(value), own)) : value;
 	return { ...interval, estimate: round(estimate), lower: round(lower), upper: round(upper) };
@@ -71,7 +72,7 @@ function roundFactor(lower: Float64Array, step: number): Float64Array {
 	const rounded = new Float64Array(lower.length);
 	for (let row = 0; row < size; row++) {
 		const residual = lower[row * size + row]!;
-		const pivot = Math.exp(roundTo(Math.log(residual), step));
+		const pivot = exp(roundTo(log(residual), step));
 		for (let column = 0; column < row; column++) {
 			let slope = 0;
 			for (let at = column; at < row; at++)
