@@ -326,7 +326,7 @@ export class StudyTrials {
 		const isPlain = (one: OtherJob | typeof study) => "columns" in one && !hasExpressions(one);
 		const { identifying, features } = dataset.description;
 		// Plain programs can still cover different records, because of missing values or their groups.
-		const mayDiffer = !("count" in features) && others.length > 0 && [study, ...others].some(namesColumns);
+		const mayDiffer = !("count" in features) && namesColumns(study) && others.some(namesColumns);
 		if ([study, ...others].every(isPlain) && identifying === undefined && !mayDiffer) return NO_FINDINGS;
 
 		const predictions = findPredictions(job);
@@ -390,7 +390,7 @@ function summarize({ spec, proposal, self: peer }: Job, { description }: Registe
 }
 
 function namesColumns(job: object): boolean {
-	return "columns" in job && job.columns !== undefined;
+	return "columns" in job && Array.isArray(job.columns) && job.columns.length > 0;
 }
 
 function findPredictions({ spec }: Job): ResolvedStudyJob["predictions"] {
