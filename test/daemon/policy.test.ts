@@ -34,7 +34,7 @@ afterEach(async () => {
 	for (const { id, state } of jobs)
 		if (!["completed", "aborted", "rejected"].includes(state))
 			await fleet.node(0).call("job.abort", { job: id });
-	await Promise.all(fleet.nodes.map((node) => setBudget(node, 50)));
+	await Promise.all(fleet.nodes.map((node) => setBudget(node, 24)));
 }, TEST_MS);
 
 async function submit(options: Parameters<typeof digitsJob>[0], changes: Record<string, unknown> = {}) {
@@ -257,7 +257,7 @@ describe("a budget", () => {
 		// The others say what they wait for too.
 		const other = await fleet.node(0).untilJob(job, ({ reason }) => !!reason?.includes("declined or failed"));
 		for (const { organization } of [first, second]) expect(other.reason).toContain(organization);
-		for (const node of [first, second]) await setBudget(node, 50);
+		for (const node of [first, second]) await setBudget(node, 24);
 		await everywhere(job, "completed");
 		expect(new Set(await Promise.all(fleet.nodes.map((node) => node.modelHash(job)))).size).toBe(1);
 	});

@@ -311,7 +311,7 @@ describe("registering", () => {
 				`${name}.csv`,
 				"patient,smoker,outcome",
 				200,
-				(row) => `${patientOf(row)},${flagLine(row)}`,
+				(row) => `P${patientOf(row)},${flagLine(row)}`,
 			);
 			return (
 				(await datasets.add({ name, path, person, description: { ...flags, key: "patient" } })).warnings ?? []
