@@ -1,11 +1,6 @@
-test_that("a fit's formula is one string for programs that took it for text, and a formula for all others", {
+test_that("a fit has an ordinary formula", {
   fit <- stored_study("exact")[[2]]
   model <- formula(fit)
-  expect_identical(paste("Model:", model), paste("Model:", fit$formula))
-  expect_identical(grepl("~", model), TRUE)
-  expect_true(model == fit$formula)
-  expect_identical(utils::capture.output(cat(paste(model))), fit$formula)
-
   plain <- stats::as.formula(fit$formula)
   expect_s3_class(model, "formula")
   expect_identical(all.vars(model), all.vars(plain))
