@@ -213,7 +213,9 @@ print.summary.althing_fit <- function(x, digits = max(3L, getOption("digits") - 
     cat("\n")
     print(table, digits = digits)
   }
-  if (fit$kind != "propensity") print_tables(fit$tables[-1])
+  # Like summary.coxph(), this omits the baseline, which misleads without its centering.
+  others <- fit$tables[-1]
+  if (fit$kind != "propensity") print_tables(others[names(others) != "Baseline hazard"])
   print_footer(fit, c(measure_notes(fit, digits), model_notes(fit), hidden_count_notes(fit), withheld_notes(fit)))
   invisible(x)
 }

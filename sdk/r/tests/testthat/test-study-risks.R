@@ -52,3 +52,11 @@ test_that("the keys get the shapes of a job file", {
   expect_equal(json(standardize = list(list(), c(age = 60))), '{"standardize":[{},{"age":60}]}')
   expect_error(json(standardize = list(age = c(50, 70))), class = "job.invalid")
 })
+
+test_that("a summary omits the baseline hazard", {
+  fit <- study$stratified
+  table <- data.frame(Time = "365", Survival = "0.8000")
+  fit$tables <- list(Coefficients = table, `Baseline hazard` = table, Other = table)
+  printed <- utils::capture.output(summary(fit))
+  expect_identical(intersect(names(fit$tables)[-1], printed), "Other")
+})
