@@ -11,7 +11,7 @@ export const UNNAMED_CLASS = "(other)";
 const EVENT =
 	/^(?:1(?:\.0)?|y|yes|t|true|event|dead|death|died|deceased|pos|positive|present|case|ill|sick|malignant|abnormal)$/i;
 const NO_EVENT =
-	/^(?:0(?:\.0)?|-1|n|no|f|false|none|censored|alive|survived|neg|negative|absent|control|healthy|benign|normal)$/i;
+	/^(?:0(?:\.0)?|-1|n|no|f|false|none|censored|alive|survived|neg|negative|absent|control|healthy|well|benign|normal)$/i;
 const NEGATION = /^(?:no[nt]?)[ _-]?$/i;
 
 /** Returns the event among two classes, if their names leave no doubt. */
