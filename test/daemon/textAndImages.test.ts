@@ -85,7 +85,17 @@ it.concurrent("trains on a folder of images, and names no rare class", TEST, asy
 		i % 2 ? [`red/${i}.png`, red] : [`blue/${i}.png`, blue],
 	);
 	await writeFiles(at("scans"), { ...Object.fromEntries(images), "mr-smith/1.png": "not an image" });
-	const args = ["train", at("scans"), "--encoder", at("colors"), ...EPSILON, "--output", at("colored")];
+	const args = [
+		"train",
+		at("scans"),
+		"--encoder",
+		at("colors"),
+		"--event",
+		"red",
+		...EPSILON,
+		"--output",
+		at("colored"),
+	];
 	expect(await althing(1, ...args)).toMatchObject({ code: "data.bad_image", facts: { epsilonSpent: 0 } });
 
 	await writeFile(at("scans/mr-smith/1.png"), red!);
@@ -110,7 +120,15 @@ it.concurrent("trains on DICOM files in the parts of a split, by patient", TEST,
 		return [`${i < 1000 ? "train" : "test"}/${isBright ? "bright" : "dark"}/IM${i}`, file];
 	});
 	await writeFiles(at("dicom"), Object.fromEntries(scans));
-	const flags = ["--encoder", at("colors"), "--categories", "label=bright,dark", ...EPSILON];
+	const flags = [
+		"--encoder",
+		at("colors"),
+		"--categories",
+		"label=bright,dark",
+		"--event",
+		"dark",
+		...EPSILON,
+	];
 	const { job, unit } = await althing(2, "train", at("dicom"), ...flags, "--output", at("by-patient"));
 	expect(unit).toBe("person");
 

@@ -19,8 +19,7 @@ def summary(estimates: Any, errors: Any) -> list[dict[str, float]]:
 table = pandas.read_csv(FOLDER.parents[1] / "journeys/tables/nafld1.csv.gz")
 table = table.assign(site=table.index % 3).dropna(subset=TERMS)
 terms = " + ".join(TERMS)
-# A schema with a person makes errors robust by default.
-logistic = api.logit(f"status ~ {terms}", table).fit(disp=False, tol=1e-12, cov_type="HC0")
+logistic = api.logit(f"status ~ {terms}", table).fit(disp=False, tol=1e-12)
 cox = api.phreg(f"futime ~ {terms}", table, status="status", strata="site", ties="efron").fit()
 
 references = {
