@@ -3,9 +3,8 @@ import { z } from "zod";
 import { AlthingError } from "#crypto/error.ts";
 import { withMiddles } from "#src/data/features/middles.ts";
 import { type DatasetSchema, registeredSchemaShape } from "#src/data/schema.ts";
-import { readYaml } from "#src/yaml/read.ts";
+import { ANY_MAPPING, readYaml } from "#src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
-import { withoutRowChoice } from "../../data/describing/personChoice.ts";
 import { FILL, openIn, openText } from "../../data/describing/proposal.ts";
 import { readInput } from "../common/inputFile.ts";
 import { dictionarySchema, isDictionary } from "./redcap.ts";
@@ -19,14 +18,18 @@ import { dictionarySchema, isDictionary } from "./redcap.ts";
 export async function readSchemaFile(
 	path: string,
 ): Promise<{ readonly description: DatasetSchema; readonly written: JsonObject }> {
-	const prepare = (value: unknown) => withMiddles(withoutRowChoice(completed(value, path)));
+	const prepare = (value: unknown) => withMiddles(completed(value, path));
 	const schema = z.preprocess(prepare, registeredSchemaShape);
 	const text = (await isDictionary(path)) ? await dictionarySchema(path) : await readInput(path);
-	const { data, written } = readYaml(text, schema, {
-		file: path,
-		code: "data.bad_description",
-	});
-	return { description: data, written: withMiddles(written) as JsonObject };
+	const origin = { file: path, code: "data.bad_description" };
+	const { data, written } = readYaml(text, schema, origin);
+	const whole = withMiddles(written) as JsonObject;
+	// The schema's shape reads every scalar of this key as a column's name, so only an untyped reading finds `false`.
+	if (!/^false$/i.test(data.person ?? "") || readYaml(text, ANY_MAPPING, origin).data.person !== false)
+		return { description: data, written: whole };
+
+	const { person: _, ...description } = data;
+	return { description, written: { ...whole, person: false } };
 }
 
 function completed(value: unknown, path: string): unknown {
