@@ -30,8 +30,7 @@ export type Measuring<Result> = Generator<OwnSum, Result, Float64Array>;
 
 /** @param horizons of a survival model */
 export function buildQuestion(label: Label, horizons: readonly number[]): PooledQuestion {
-	// Grouped times would move the concordance by more than a tenth of its standard error.
-	if (label.kind === "survival") return { task: "survival", horizons, revealTimes: true };
+	if (label.kind === "survival") return { task: "survival", horizons };
 	if (label.kind !== "class") return { task: "regression" };
 	return { task: "classification", outputs: label.classes.length === 2 ? 1 : label.classes.length };
 }

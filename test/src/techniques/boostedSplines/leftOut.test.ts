@@ -47,15 +47,16 @@ function measureDirectly(rows: ScoredRows, question: Question) {
 	return runOnRows(rows, measurePerformance(planFromRows(rows, question)));
 }
 
-/** Every measure that the direct computation has must agree within a tenth of its standard error. */
+/** Every measure that the direct computation has must agree within `tolerance` standard errors. */
 function expectMeasures(
 	actual: Measures | undefined,
 	direct: Measures,
 	names: readonly (keyof Measures)[],
+	tolerance = 0.1,
 ): void {
 	for (const name of names) {
 		const { value, standardError } = direct[name]!;
-		expect(Math.abs(actual![name]!.value - value), name).toBeLessThan(0.1 * standardError);
+		expect(Math.abs(actual![name]!.value - value), name).toBeLessThan(tolerance * standardError);
 		expect(actual![name]!.standardError / standardError, name).toBeCloseTo(1, 1);
 	}
 }
@@ -250,7 +251,8 @@ describe("other labels", () => {
 		const question = { task: "survival", horizons: [365] } as const;
 		const direct = measureDirectly(concatenateRows(scored), question);
 		const { measures, horizons } = readPooled(run);
-		expectMeasures(measures, direct.measures, ["concordance"]);
+		// The direct computation orders single times, which the sites reveal only in groups.
+		expectMeasures(measures, direct.measures, ["concordance"], 0.15);
 		expectMeasures(horizons![0]!.measures, direct.horizons![0]!.measures, ["auc", "brier", "meanObserved"]);
 		const own = measureDirectly(scored[0]!, question);
 		expectMeasures(run.answer.leftOut!.sites[0]!.measures, own.measures, ["concordance"]);

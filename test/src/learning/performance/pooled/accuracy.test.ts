@@ -162,6 +162,20 @@ describe("equals the report of one file", () => {
 		}
 	});
 
+	it.each([undefined, 0.25, 1])(
+		"in the mean concordance of 100 rows with grouped times, at the step %s",
+		(step) => {
+			const question = { task: "survival", horizons: [] } as const;
+			let bias = 0;
+			for (let seed = 1; seed <= 20; seed++) {
+				const rows = drawSurvival(100, seed, { horizons: [], ...(step && { step }) });
+				const [found, expected] = [pool(rows, question), measure(rows, question)];
+				bias += (found.measures.concordance!.value - expected.measures.concordance!.value) / 20;
+			}
+			expect(Math.abs(bias)).toBeLessThan(0.015);
+		},
+	);
+
 	it("for three classes", () => {
 		const rows = drawClasses(1000, 1);
 		expectSameReport(pool(rows, { ...BINARY, outputs: 3 }), measure(rows, CLASSIFIER));
