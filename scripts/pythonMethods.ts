@@ -65,13 +65,22 @@ function jsonSchema(schema: z.ZodType, io: "input" | "output"): JsonSchema {
 	return z.toJSONSchema(schema, { io, target: "draft-2020-12" }) as JsonSchema;
 }
 
+interface Dictionary {
+	readonly name: string;
+	/** The type of each key. */
+	readonly keys: ReadonlyMap<string, string>;
+}
+
+/** Fewer keys can be part of another dictionary by chance. */
+const FEWEST_INHERITED_KEYS = 8;
+
 /** Collects the names and definitions of the dictionary types in results. */
 class PythonTypes {
 	/** Type names by serialized schema, so that equal schemas share one type. */
 	readonly #names = new Map<string, string>();
 	/** The names that the node's own code uses for a shape. */
 	readonly #known = new Map<string, string>();
-	readonly texts: string[] = [];
+	readonly #dictionaries: Dictionary[] = [];
 
 	constructor() {
 		for (const exported of NAMED_SCHEMAS)
@@ -115,17 +124,44 @@ class PythonTypes {
 			const one = this.of(of, name + capitalized(property));
 			return [property, schema.required?.includes(property) ? one : `NotRequired[${one}]`] as const;
 		});
-		this.texts.push(typedDict(name, keys));
+		this.#dictionaries.push({ name, keys: new Map(keys) });
 		return name;
+	}
+
+	/** Writes the definitions. A dictionary that extends another inherits from it, and so follows it. */
+	write(): string {
+		const texts = new Map<Dictionary, string>();
+		const add = (dictionary: Dictionary) => {
+			const base = findBase(dictionary, this.#dictionaries);
+			if (base !== undefined) add(base);
+			texts.set(dictionary, writeTypedDict(dictionary, base));
+		};
+		for (const dictionary of this.#dictionaries) add(dictionary);
+		return [...texts.values()].join("\n\n\n");
 	}
 }
 
-/** Writes a TypedDict. The class syntax does not allow keywords as keys, but the functional syntax does. */
-function typedDict(name: string, keys: readonly (readonly [key: string, type: string])[]): string {
-	if (keys.some(([key]) => KEYWORDS.has(key)))
+/** The class syntax does not allow keywords as keys. The functional syntax does, but cannot inherit. */
+function hasKeyword({ keys }: Dictionary): boolean {
+	return keys.keys().some((key) => KEYWORDS.has(key));
+}
+
+/** Returns the largest other dictionary whose keys and types this one has too. */
+function findBase(dictionary: Dictionary, all: readonly Dictionary[]): Dictionary | undefined {
+	if (hasKeyword(dictionary)) return undefined;
+	return all
+		.filter(({ keys }) => keys.size >= FEWEST_INHERITED_KEYS && keys.size < dictionary.keys.size)
+		.toSorted((a, b) => b.keys.size - a.keys.size)
+		.find(({ keys }) => keys.entries().every(([key, type]) => dictionary.keys.get(key) === type));
+}
+
+function writeTypedDict(dictionary: Dictionary, base: Dictionary | undefined): string {
+	const { name } = dictionary;
+	const keys = [...dictionary.keys].filter(([key]) => !base?.keys.has(key));
+	if (hasKeyword(dictionary))
 		return `${name} = TypedDict("${name}", {\n${keys.map(([key, type]) => `    "${key}": ${literal(type)},\n`).join("")}})`;
 	const lines = keys.map(([key, type]) => `    ${key}: ${type}`);
-	return `class ${name}(TypedDict):\n${lines.length === 0 ? "    pass" : lines.join("\n")}`;
+	return `class ${name}(${base?.name ?? "TypedDict"}):\n${lines.length === 0 ? "    pass" : lines.join("\n")}`;
 }
 
 function literal(value: unknown): string {
@@ -214,7 +250,7 @@ class Group:
         return self._send(method, **{name: value for name, value in parameters.items() if value is not None})
 
 
-${types.texts.join("\n\n\n")}
+${types.write()}
 
 
 ${groups.map(({ text }) => text).join("\n\n\n")}

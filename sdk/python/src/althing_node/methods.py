@@ -560,7 +560,7 @@ class DatasetDetailDeliveriesFileFormats(TypedDict):
     layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]]
 
 
-class DatasetDetailDeliveries(TypedDict):
+class DataExtendResultDelivery(TypedDict):
     first: int
     last: int
     addedAt: str
@@ -570,6 +570,9 @@ class DatasetDetailDeliveries(TypedDict):
     epsilonSpent: NotRequired[float]
     epsilonRemaining: float
     delta: NotRequired[float]
+
+
+class DatasetDetailDeliveries(DataExtendResultDelivery):
     formats: NotRequired[List[DatasetDetailDeliveriesFormats]]
     fileFormats: NotRequired[List[DatasetDetailDeliveriesFileFormats]]
     mapping: NotRequired[dict[str, Any]]
@@ -647,7 +650,7 @@ class DatasetDetailSummary(TypedDict):
     fileWarnings: NotRequired[List[str]]
 
 
-class DatasetDetail(TypedDict):
+class Dataset(TypedDict):
     name: str
     path: str
     description: str
@@ -663,6 +666,9 @@ class DatasetDetail(TypedDict):
     streamed: NotRequired[bool]
     safeHarbor: NotRequired[bool]
     addedAt: str
+
+
+class DatasetDetail(Dataset):
     reading: NotRequired[bool]
     columns: List[DatasetDetailColumns]
     records: NotRequired[dict[str, Any]]
@@ -704,18 +710,6 @@ class DataExtendReplace(TypedDict):
     last: int
 
 
-class DataExtendResultDelivery(TypedDict):
-    first: int
-    last: int
-    addedAt: str
-    capacity: int
-    accounts: List[int]
-    disjoint: bool
-    epsilonSpent: NotRequired[float]
-    epsilonRemaining: float
-    delta: NotRequired[float]
-
-
 class DataExtendResult(TypedDict):
     change: Literal["added", "compacted", "corrected"]
     delivery: DataExtendResultDelivery
@@ -724,24 +718,6 @@ class DataExtendResult(TypedDict):
     rows: int
     summary: DatasetDetailSummary
     warnings: List[str]
-
-
-class Dataset(TypedDict):
-    name: str
-    path: str
-    description: str
-    rows: int
-    heldOutRows: int
-    rowsUnit: NotRequired[Literal["record", "person"]]
-    persons: NotRequired[int]
-    heldOutPersons: NotRequired[int]
-    features: int
-    classes: NotRequired[int]
-    sheet: NotRequired[str]
-    statedRecords: NotRequired[int]
-    streamed: NotRequired[bool]
-    safeHarbor: NotRequired[bool]
-    addedAt: str
 
 
 class DataListResult(TypedDict):
@@ -964,7 +940,7 @@ class SubmittedJobPlan(TypedDict):
     cost: SubmittedJobPlanCost
 
 
-class SubmittedJob(TypedDict):
+class JobSummary(TypedDict):
     id: str
     name: str
     technique: str
@@ -986,8 +962,14 @@ class SubmittedJob(TypedDict):
     finishesEarly: NotRequired[Literal[True]]
     progress: NotRequired[SubmittedJobProgress]
     reason: NotRequired[str]
-    disclosure: NotRequired[SubmittedJobDisclosure]
+
+
+class ErasureRetrainResultJob(JobSummary):
     notices: NotRequired[List[str]]
+
+
+class SubmittedJob(ErasureRetrainResultJob):
+    disclosure: NotRequired[SubmittedJobDisclosure]
     notes: NotRequired[List[str]]
     cannotRun: NotRequired[SubmittedJobCannotRun]
     plan: NotRequired[SubmittedJobPlan]
@@ -1156,30 +1138,6 @@ class JobPlan(TypedDict):
     protocols: List[JobPlanProtocols1 | JobPlanProtocols2]
 
 
-class JobSummary(TypedDict):
-    id: str
-    name: str
-    technique: str
-    techniqueTitle: NotRequired[str]
-    tracked: NotRequired[Literal[True]]
-    singleOrganization: NotRequired[Literal[True]]
-    measuresColumns: NotRequired[Literal[True]]
-    partOf: NotRequired[str]
-    dataset: NotRequired[str]
-    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
-    decision: Literal["pending", "accepted", "rejected"]
-    proposer: str
-    createdAt: str
-    expiresAt: NotRequired[str]
-    awaited: NotRequired[List[str]]
-    without: NotRequired[List[str]]
-    round: int
-    rounds: int
-    finishesEarly: NotRequired[Literal[True]]
-    progress: NotRequired[SubmittedJobProgress]
-    reason: NotRequired[str]
-
-
 class JobListResultOmitted(TypedDict):
     completed: int
     stopped: int
@@ -1275,17 +1233,7 @@ class RoundViewNamedMetrics(TypedDict):
     interval: NotRequired[List[float]]
 
 
-class RoundView(TypedDict):
-    round: int
-    attempt: int
-    term: NotRequired[int]
-    coordinator: NotRequired[str]
-    cohort: List[str]
-    survivors: List[str]
-    excluded: NotRequired[List[str]]
-    leftOut: NotRequired[List[str]]
-    fast: NotRequired[bool]
-    trainingLoss: NotRequired[float]
+class JobCurveResultRoundsFederation(TypedDict):
     evaluationLoss: NotRequired[float]
     evaluationLossInterval: NotRequired[List[float]]
     accuracy: NotRequired[float]
@@ -1334,6 +1282,19 @@ class RoundView(TypedDict):
     meanLabel: NotRequired[float]
     meanLabelInterval: NotRequired[List[float]]
     namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
+
+
+class RoundView(JobCurveResultRoundsFederation):
+    round: int
+    attempt: int
+    term: NotRequired[int]
+    coordinator: NotRequired[str]
+    cohort: List[str]
+    survivors: List[str]
+    excluded: NotRequired[List[str]]
+    leftOut: NotRequired[List[str]]
+    fast: NotRequired[bool]
+    trainingLoss: NotRequired[float]
     epsilonSpent: float
     bytesSent: int
     bytesReceived: int
@@ -1348,17 +1309,7 @@ class JobDetailForecastOutcome(TypedDict):
     verdict: Literal["held", "undecided", "missed"]
 
 
-class JobDetailForecast(TypedDict):
-    measure: Literal["accuracy", "meanAbsoluteError"]
-    value: float
-    band: List[float]
-    basis: Literal["public_records", "earlier_job", "ceiling"]
-    restsOn: str
-    trials: int
-    participants: int
-    trainingRecords: int
-    simulatedRecords: int
-    madeAt: str
+class JobDetailForecast(JobPlanForecast):
     outcome: NotRequired[JobDetailForecastOutcome]
 
 
@@ -1481,28 +1432,7 @@ class JobDetailPresentation(TypedDict):
     result: NotRequired[JobDetailPresentationResult]
 
 
-class JobDetail(TypedDict):
-    id: str
-    name: str
-    technique: str
-    techniqueTitle: NotRequired[str]
-    tracked: NotRequired[Literal[True]]
-    singleOrganization: NotRequired[Literal[True]]
-    measuresColumns: NotRequired[Literal[True]]
-    partOf: NotRequired[str]
-    dataset: NotRequired[str]
-    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
-    decision: Literal["pending", "accepted", "rejected"]
-    proposer: str
-    createdAt: str
-    expiresAt: NotRequired[str]
-    awaited: NotRequired[List[str]]
-    without: NotRequired[List[str]]
-    round: int
-    rounds: int
-    finishesEarly: NotRequired[Literal[True]]
-    progress: NotRequired[SubmittedJobProgress]
-    reason: NotRequired[str]
+class JobDetail(ErasureRetrainResultJob):
     submittedBy: NotRequired[str]
     decidedBy: NotRequired[str]
     spec: dict[str, Any]
@@ -1519,7 +1449,6 @@ class JobDetail(TypedDict):
     keysQueried: NotRequired[int]
     parameters: NotRequired[int]
     deliveries: NotRequired[DataExtendReplace]
-    notices: NotRequired[List[str]]
     codedNotices: NotRequired[List[SubmittedJobCannotRun]]
     resultSplit: NotRequired[JobDetailResultSplit]
     bucketNames: NotRequired[List[JobDetailBucketNames]]
@@ -1582,28 +1511,7 @@ class JobStatusResultNow(TypedDict):
     members: List[JobStatusResultNowMembers]
 
 
-class JobStatusResult(TypedDict):
-    id: str
-    name: str
-    technique: str
-    techniqueTitle: NotRequired[str]
-    tracked: NotRequired[Literal[True]]
-    singleOrganization: NotRequired[Literal[True]]
-    measuresColumns: NotRequired[Literal[True]]
-    partOf: NotRequired[str]
-    dataset: NotRequired[str]
-    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
-    decision: Literal["pending", "accepted", "rejected"]
-    proposer: str
-    createdAt: str
-    expiresAt: NotRequired[str]
-    awaited: NotRequired[List[str]]
-    without: NotRequired[List[str]]
-    round: int
-    rounds: int
-    finishesEarly: NotRequired[Literal[True]]
-    progress: NotRequired[SubmittedJobProgress]
-    reason: NotRequired[str]
+class JobStatusResult(JobSummary):
     now: NotRequired[JobStatusResultNow]
     brokenLinks: NotRequired[List[NodeStatusBrokenLinks]]
     held: NotRequired[JobDetailHeld]
@@ -1614,57 +1522,6 @@ class JobRoundsResult(TypedDict):
     history: List[RoundView]
     finalEvaluation: NotRequired[RoundView]
     ownFigures: bool
-
-
-class JobCurveResultRoundsFederation(TypedDict):
-    evaluationLoss: NotRequired[float]
-    evaluationLossInterval: NotRequired[List[float]]
-    accuracy: NotRequired[float]
-    accuracyInterval: NotRequired[List[float]]
-    meanError: NotRequired[float]
-    meanErrorInterval: NotRequired[List[float]]
-    meanErrorMargin: NotRequired[float]
-    tooNoisy: NotRequired[bool]
-    lossTooNoisy: NotRequired[bool]
-    lossCap: NotRequired[float]
-    lossAtCap: NotRequired[bool]
-    notFinite: NotRequired[List[str]]
-    notMeasured: NotRequired[List[str]]
-    coversSampling: NotRequired[bool]
-    stoppedEarly: NotRequired[bool]
-    testRecords: NotRequired[float]
-    countsPersons: NotRequired[bool]
-    auc: NotRequired[float]
-    aucInterval: NotRequired[List[float]]
-    concordance: NotRequired[float]
-    concordanceInterval: NotRequired[List[float]]
-    riskHorizon: NotRequired[float]
-    majorityAccuracy: NotRequired[float]
-    baselineLoss: NotRequired[float]
-    meanPredicted: NotRequired[float]
-    meanPredictedInterval: NotRequired[List[float]]
-    observedRate: NotRequired[float]
-    observedRateInterval: NotRequired[List[float]]
-    roc: NotRequired[List[List[float]]]
-    calibration: NotRequired[List[RoundViewCalibration]]
-    calibrationIntercept: NotRequired[float]
-    calibrationInterceptInterval: NotRequired[List[float]]
-    calibrationSlope: NotRequired[float]
-    calibrationSlopeInterval: NotRequired[List[float]]
-    thresholds: NotRequired[List[RoundViewThresholds]]
-    r2: NotRequired[float]
-    r2Interval: NotRequired[List[float]]
-    baselineError: NotRequired[float]
-    errorCap: NotRequired[float]
-    gainCap: NotRequired[float]
-    extremeError: NotRequired[float]
-    bias: NotRequired[float]
-    biasInterval: NotRequired[List[float]]
-    meanPrediction: NotRequired[float]
-    meanPredictionInterval: NotRequired[List[float]]
-    meanLabel: NotRequired[float]
-    meanLabelInterval: NotRequired[List[float]]
-    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
 
 
 class JobCurveResultRoundsSite(TypedDict):
@@ -1724,22 +1581,6 @@ class ScheduleAddResultRuns(TypedDict):
     state: NotRequired[Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]]
 
 
-class ScheduleAddResult(TypedDict):
-    name: str
-    spec: dict[str, Any]
-    every: Literal["day", "week", "month", "quarter"]
-    owner: str
-    nextAt: str
-    yearlyLimit: JobDetailLimit
-    committed: JobDetailLimit
-    yearEndsAt: str
-    problem: NotRequired[SubmittedJobCannotRun]
-    missed: int
-    runs: List[ScheduleAddResultRuns]
-    disclosure: NotRequired[SubmittedJobDisclosure]
-    notices: NotRequired[List[str]]
-
-
 class ScheduleListResultSchedules(TypedDict):
     name: str
     spec: dict[str, Any]
@@ -1754,6 +1595,11 @@ class ScheduleListResultSchedules(TypedDict):
     runs: List[ScheduleAddResultRuns]
 
 
+class ScheduleAddResult(ScheduleListResultSchedules):
+    disclosure: NotRequired[SubmittedJobDisclosure]
+    notices: NotRequired[List[str]]
+
+
 class ScheduleListResult(TypedDict):
     schedules: List[ScheduleListResultSchedules]
 
@@ -1765,7 +1611,7 @@ class ModelSummaryAnalysis(TypedDict):
     formula: str
 
 
-class ModelSummary(TypedDict):
+class ModelSummary(JobCurveResultRoundsFederation):
     id: str
     job: str
     name: str
@@ -1774,54 +1620,6 @@ class ModelSummary(TypedDict):
     parameterCount: int
     hash: str
     createdAt: str
-    evaluationLoss: NotRequired[float]
-    evaluationLossInterval: NotRequired[List[float]]
-    accuracy: NotRequired[float]
-    accuracyInterval: NotRequired[List[float]]
-    meanError: NotRequired[float]
-    meanErrorInterval: NotRequired[List[float]]
-    meanErrorMargin: NotRequired[float]
-    tooNoisy: NotRequired[bool]
-    lossTooNoisy: NotRequired[bool]
-    lossCap: NotRequired[float]
-    lossAtCap: NotRequired[bool]
-    notFinite: NotRequired[List[str]]
-    notMeasured: NotRequired[List[str]]
-    coversSampling: NotRequired[bool]
-    stoppedEarly: NotRequired[bool]
-    testRecords: NotRequired[float]
-    countsPersons: NotRequired[bool]
-    auc: NotRequired[float]
-    aucInterval: NotRequired[List[float]]
-    concordance: NotRequired[float]
-    concordanceInterval: NotRequired[List[float]]
-    riskHorizon: NotRequired[float]
-    majorityAccuracy: NotRequired[float]
-    baselineLoss: NotRequired[float]
-    meanPredicted: NotRequired[float]
-    meanPredictedInterval: NotRequired[List[float]]
-    observedRate: NotRequired[float]
-    observedRateInterval: NotRequired[List[float]]
-    roc: NotRequired[List[List[float]]]
-    calibration: NotRequired[List[RoundViewCalibration]]
-    calibrationIntercept: NotRequired[float]
-    calibrationInterceptInterval: NotRequired[List[float]]
-    calibrationSlope: NotRequired[float]
-    calibrationSlopeInterval: NotRequired[List[float]]
-    thresholds: NotRequired[List[RoundViewThresholds]]
-    r2: NotRequired[float]
-    r2Interval: NotRequired[List[float]]
-    baselineError: NotRequired[float]
-    errorCap: NotRequired[float]
-    gainCap: NotRequired[float]
-    extremeError: NotRequired[float]
-    bias: NotRequired[float]
-    biasInterval: NotRequired[List[float]]
-    meanPrediction: NotRequired[float]
-    meanPredictionInterval: NotRequired[List[float]]
-    meanLabel: NotRequired[float]
-    meanLabelInterval: NotRequired[List[float]]
-    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
     evaluatedRounds: NotRequired[int]
     epsilon: NotRequired[float]
     delta: NotRequired[float]
@@ -1835,58 +1633,10 @@ class ModelListResult(TypedDict):
     models: List[ModelSummary]
 
 
-class ModelDetailCheckpoints(TypedDict):
+class ModelDetailCheckpoints(JobCurveResultRoundsFederation):
     id: str
     round: int
     hash: str
-    evaluationLoss: NotRequired[float]
-    evaluationLossInterval: NotRequired[List[float]]
-    accuracy: NotRequired[float]
-    accuracyInterval: NotRequired[List[float]]
-    meanError: NotRequired[float]
-    meanErrorInterval: NotRequired[List[float]]
-    meanErrorMargin: NotRequired[float]
-    tooNoisy: NotRequired[bool]
-    lossTooNoisy: NotRequired[bool]
-    lossCap: NotRequired[float]
-    lossAtCap: NotRequired[bool]
-    notFinite: NotRequired[List[str]]
-    notMeasured: NotRequired[List[str]]
-    coversSampling: NotRequired[bool]
-    stoppedEarly: NotRequired[bool]
-    testRecords: NotRequired[float]
-    countsPersons: NotRequired[bool]
-    auc: NotRequired[float]
-    aucInterval: NotRequired[List[float]]
-    concordance: NotRequired[float]
-    concordanceInterval: NotRequired[List[float]]
-    riskHorizon: NotRequired[float]
-    majorityAccuracy: NotRequired[float]
-    baselineLoss: NotRequired[float]
-    meanPredicted: NotRequired[float]
-    meanPredictedInterval: NotRequired[List[float]]
-    observedRate: NotRequired[float]
-    observedRateInterval: NotRequired[List[float]]
-    roc: NotRequired[List[List[float]]]
-    calibration: NotRequired[List[RoundViewCalibration]]
-    calibrationIntercept: NotRequired[float]
-    calibrationInterceptInterval: NotRequired[List[float]]
-    calibrationSlope: NotRequired[float]
-    calibrationSlopeInterval: NotRequired[List[float]]
-    thresholds: NotRequired[List[RoundViewThresholds]]
-    r2: NotRequired[float]
-    r2Interval: NotRequired[List[float]]
-    baselineError: NotRequired[float]
-    errorCap: NotRequired[float]
-    gainCap: NotRequired[float]
-    extremeError: NotRequired[float]
-    bias: NotRequired[float]
-    biasInterval: NotRequired[List[float]]
-    meanPrediction: NotRequired[float]
-    meanPredictionInterval: NotRequired[List[float]]
-    meanLabel: NotRequired[float]
-    meanLabelInterval: NotRequired[List[float]]
-    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
     best: NotRequired[Literal[True]]
 
 
@@ -1916,70 +1666,7 @@ class ModelDetailPersonal(TypedDict):
     measured: NotRequired[ModelDetailPersonalMeasured]
 
 
-class ModelDetail(TypedDict):
-    id: str
-    job: str
-    name: str
-    analysis: NotRequired[ModelSummaryAnalysis]
-    round: int
-    parameterCount: int
-    hash: str
-    createdAt: str
-    evaluationLoss: NotRequired[float]
-    evaluationLossInterval: NotRequired[List[float]]
-    accuracy: NotRequired[float]
-    accuracyInterval: NotRequired[List[float]]
-    meanError: NotRequired[float]
-    meanErrorInterval: NotRequired[List[float]]
-    meanErrorMargin: NotRequired[float]
-    tooNoisy: NotRequired[bool]
-    lossTooNoisy: NotRequired[bool]
-    lossCap: NotRequired[float]
-    lossAtCap: NotRequired[bool]
-    notFinite: NotRequired[List[str]]
-    notMeasured: NotRequired[List[str]]
-    coversSampling: NotRequired[bool]
-    stoppedEarly: NotRequired[bool]
-    testRecords: NotRequired[float]
-    countsPersons: NotRequired[bool]
-    auc: NotRequired[float]
-    aucInterval: NotRequired[List[float]]
-    concordance: NotRequired[float]
-    concordanceInterval: NotRequired[List[float]]
-    riskHorizon: NotRequired[float]
-    majorityAccuracy: NotRequired[float]
-    baselineLoss: NotRequired[float]
-    meanPredicted: NotRequired[float]
-    meanPredictedInterval: NotRequired[List[float]]
-    observedRate: NotRequired[float]
-    observedRateInterval: NotRequired[List[float]]
-    roc: NotRequired[List[List[float]]]
-    calibration: NotRequired[List[RoundViewCalibration]]
-    calibrationIntercept: NotRequired[float]
-    calibrationInterceptInterval: NotRequired[List[float]]
-    calibrationSlope: NotRequired[float]
-    calibrationSlopeInterval: NotRequired[List[float]]
-    thresholds: NotRequired[List[RoundViewThresholds]]
-    r2: NotRequired[float]
-    r2Interval: NotRequired[List[float]]
-    baselineError: NotRequired[float]
-    errorCap: NotRequired[float]
-    gainCap: NotRequired[float]
-    extremeError: NotRequired[float]
-    bias: NotRequired[float]
-    biasInterval: NotRequired[List[float]]
-    meanPrediction: NotRequired[float]
-    meanPredictionInterval: NotRequired[List[float]]
-    meanLabel: NotRequired[float]
-    meanLabelInterval: NotRequired[List[float]]
-    namedMetrics: NotRequired[List[RoundViewNamedMetrics]]
-    evaluatedRounds: NotRequired[int]
-    epsilon: NotRequired[float]
-    delta: NotRequired[float]
-    unit: NotRequired[Literal["record", "person", "organization"]]
-    sitesPerPerson: NotRequired[int]
-    cost: JobDetailModelCost
-    erasureWarning: NotRequired[str]
+class ModelDetail(ModelSummary):
     checkpoints: NotRequired[List[ModelDetailCheckpoints]]
     architecture: dict[str, Any]
     records: NotRequired[dict[str, Any]]
@@ -2182,44 +1869,6 @@ class ModelEvaluateResultPerformanceGroupsComparison(TypedDict):
     horizons: NotRequired[List[ModelEvaluateResultPerformanceGroupsComparisonHorizons]]
 
 
-class ModelEvaluateResultPerformanceGroups(TypedDict):
-    name: str
-    records: int
-    persons: NotRequired[int]
-    events: NotRequired[int]
-    measures: ModelEvaluateResultPerformanceMeasures
-    calibration: NotRequired[List[ModelEvaluateResultPerformanceCalibration]]
-    thresholds: NotRequired[List[ModelEvaluateResultPerformanceThresholds]]
-    decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
-    classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
-    horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
-    comparison: NotRequired[ModelEvaluateResultPerformanceGroupsComparison]
-
-
-class ModelEvaluateResultPerformance(TypedDict):
-    task: Literal["classification", "regression", "survival"]
-    positiveClass: NotRequired[str]
-    weights: NotRequired[Literal["persons", "rows"]]
-    records: int
-    persons: NotRequired[int]
-    events: NotRequired[int]
-    measures: ModelEvaluateResultPerformanceMeasures
-    calibration: NotRequired[List[ModelEvaluateResultPerformanceCalibration]]
-    thresholds: NotRequired[List[ModelEvaluateResultPerformanceThresholds]]
-    decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
-    classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
-    horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
-    groups: NotRequired[List[ModelEvaluateResultPerformanceGroups]]
-    ungrouped: NotRequired[int]
-
-
-class ModelEvaluateResultComparisonDecisionCurve(TypedDict):
-    threshold: float
-    model: float
-    other: float
-    treatAll: float
-
-
 class ModelEvaluateResultComparisonOther(TypedDict):
     records: int
     persons: NotRequired[int]
@@ -2230,6 +1879,26 @@ class ModelEvaluateResultComparisonOther(TypedDict):
     decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
     classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
     horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
+
+
+class ModelEvaluateResultPerformanceGroups(ModelEvaluateResultComparisonOther):
+    name: str
+    comparison: NotRequired[ModelEvaluateResultPerformanceGroupsComparison]
+
+
+class ModelEvaluateResultPerformance(ModelEvaluateResultComparisonOther):
+    task: Literal["classification", "regression", "survival"]
+    positiveClass: NotRequired[str]
+    weights: NotRequired[Literal["persons", "rows"]]
+    groups: NotRequired[List[ModelEvaluateResultPerformanceGroups]]
+    ungrouped: NotRequired[int]
+
+
+class ModelEvaluateResultComparisonDecisionCurve(TypedDict):
+    threshold: float
+    model: float
+    other: float
+    treatAll: float
 
 
 class ModelEvaluateResultComparison(TypedDict):
@@ -2281,28 +1950,17 @@ class ModelValidateResultExcluded(TypedDict):
     noComparison: NotRequired[int]
 
 
-class ModelValidateResult(TypedDict):
+class ModelValidateExternalResult(ModelEvaluateResultPerformance):
     model: str
-    task: Literal["classification", "regression", "survival"]
-    positiveClass: NotRequired[str]
-    weights: NotRequired[Literal["persons", "rows"]]
-    records: int
-    persons: NotRequired[int]
-    events: NotRequired[int]
-    measures: ModelEvaluateResultPerformanceMeasures
-    calibration: NotRequired[List[ModelEvaluateResultPerformanceCalibration]]
-    thresholds: NotRequired[List[ModelEvaluateResultPerformanceThresholds]]
-    decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
-    classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
-    horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
-    groups: NotRequired[List[ModelEvaluateResultPerformanceGroups]]
-    ungrouped: NotRequired[int]
     rows: int
     excluded: ModelValidateResultExcluded
     comparison: NotRequired[ModelEvaluateResultComparison]
     overlapsTraining: NotRequired[bool]
     warnings: List[SubmittedJobCannotRun]
     notes: List[str]
+
+
+class ModelValidateResult(ModelValidateExternalResult):
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
     versionWarning: NotRequired[str]
@@ -2339,53 +1997,8 @@ class ModelProposeValidationFile(TypedDict):
     accept: NotRequired[bool]
 
 
-class ModelProposeValidationResult(TypedDict):
-    id: str
-    name: str
-    technique: str
-    techniqueTitle: NotRequired[str]
-    tracked: NotRequired[Literal[True]]
-    singleOrganization: NotRequired[Literal[True]]
-    measuresColumns: NotRequired[Literal[True]]
-    partOf: NotRequired[str]
-    dataset: NotRequired[str]
-    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
-    decision: Literal["pending", "accepted", "rejected"]
-    proposer: str
-    createdAt: str
-    expiresAt: NotRequired[str]
-    awaited: NotRequired[List[str]]
-    without: NotRequired[List[str]]
-    round: int
-    rounds: int
-    finishesEarly: NotRequired[Literal[True]]
-    progress: NotRequired[SubmittedJobProgress]
-    reason: NotRequired[str]
+class ModelProposeValidationResult(JobSummary):
     warnings: NotRequired[List[str]]
-
-
-class ModelValidateExternalResult(TypedDict):
-    model: str
-    task: Literal["classification", "regression", "survival"]
-    positiveClass: NotRequired[str]
-    weights: NotRequired[Literal["persons", "rows"]]
-    records: int
-    persons: NotRequired[int]
-    events: NotRequired[int]
-    measures: ModelEvaluateResultPerformanceMeasures
-    calibration: NotRequired[List[ModelEvaluateResultPerformanceCalibration]]
-    thresholds: NotRequired[List[ModelEvaluateResultPerformanceThresholds]]
-    decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
-    classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
-    horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
-    groups: NotRequired[List[ModelEvaluateResultPerformanceGroups]]
-    ungrouped: NotRequired[int]
-    rows: int
-    excluded: ModelValidateResultExcluded
-    comparison: NotRequired[ModelEvaluateResultComparison]
-    overlapsTraining: NotRequired[bool]
-    warnings: List[SubmittedJobCannotRun]
-    notes: List[str]
 
 
 class MlflowStatusResultJobs(TypedDict):
@@ -2653,26 +2266,6 @@ class ApprovalGrantResultJobs(TypedDict):
     share: ApprovalGrantResultLimits
 
 
-class ApprovalGrantResult(TypedDict):
-    id: str
-    purpose: str
-    state: Literal["active", "expired", "revoked", "dataset_removed", "node_restored"]
-    members: List[DataSchemaResultPublishers]
-    dataset: str
-    columns: Literal["all"] | List[str]
-    techniques: List[str]
-    until: str
-    limits: ApprovalGrantResultLimits
-    used: ApprovalGrantResultLimits
-    left: ApprovalGrantResultLimits
-    grantedBy: str
-    grantedAt: str
-    revokedBy: NotRequired[str]
-    revokedAt: NotRequired[str]
-    jobs: List[ApprovalGrantResultJobs]
-    notices: List[str]
-
-
 class ApprovalListResultApprovals(TypedDict):
     id: str
     purpose: str
@@ -2689,6 +2282,11 @@ class ApprovalListResultApprovals(TypedDict):
     grantedAt: str
     revokedBy: NotRequired[str]
     revokedAt: NotRequired[str]
+
+
+class ApprovalGrantResult(ApprovalListResultApprovals):
+    jobs: List[ApprovalGrantResultJobs]
+    notices: List[str]
 
 
 class ApprovalListResult(TypedDict):
@@ -2870,7 +2468,7 @@ class TrainStartResultStarted(TypedDict):
     cohortSize: NotRequired[int]
 
 
-class TrainStartResultProposed(TypedDict):
+class TrainProgressResult(TypedDict):
     name: str
     dataset: str
     measurement: NotRequired[str]
@@ -2880,6 +2478,9 @@ class TrainStartResultProposed(TypedDict):
     plan: NotRequired[SubmittedJobPlan]
     problem: NotRequired[str]
     warnings: List[str]
+
+
+class TrainStartResultProposed(TrainProgressResult):
     earlier: NotRequired[Literal["same", "measured"]]
     notices: List[str]
 
@@ -2983,18 +2584,6 @@ class TrainOutlineResult(TypedDict):
     warnings: List[str]
 
 
-class TrainProgressResult(TypedDict):
-    name: str
-    dataset: str
-    measurement: NotRequired[str]
-    measurementEpsilon: float
-    isMeasured: bool
-    training: NotRequired[str]
-    plan: NotRequired[SubmittedJobPlan]
-    problem: NotRequired[str]
-    warnings: List[str]
-
-
 class BudgetByUnit(TypedDict):
     unit: Literal["record", "person", "organization"]
     epsilon: NotRequired[float]
@@ -3044,47 +2633,6 @@ class BudgetChanges(TypedDict):
     change: str
 
 
-class Budget(TypedDict):
-    account: str
-    kind: Literal["federation", "organization", "unit", "dataset", "job"]
-    parent: NotRequired[str]
-    sharedBy: NotRequired[List[str]]
-    epsilon: float
-    delta: float
-    composition: Literal["adaptive", "planned"]
-    children: Literal["sequential", "disjoint"]
-    unit: NotRequired[Literal["record", "person", "mixed"]]
-    sitesPerPerson: NotRequired[int]
-    requiredUnit: NotRequired[Literal["person"]]
-    byUnit: NotRequired[List[BudgetByUnit]]
-    epsilonSpent: NotRequired[float]
-    method: str
-    epsilonDelegated: float
-    epsilonRemaining: float
-    epsilonLifetime: NotRequired[float]
-    exactResults: NotRequired[int]
-    period: BudgetPeriod
-    delegated: bool
-    frozen: NotRequired[str]
-    frozenBy: NotRequired[BudgetFrozenBy]
-    unattributed: NotRequired[List[str]]
-    expiresAt: NotRequired[str]
-    analysts: List[BudgetAnalysts]
-    openedAt: str
-    deliveries: NotRequired[List[BudgetDeliveries]]
-    dataset: str
-    epsilonPlanned: NotRequired[float]
-    chargeCount: int
-    olderCharges: NotRequired[int]
-    charges: List[BudgetCharges]
-    unaffordableJobs: NotRequired[List[str]]
-    changes: NotRequired[List[BudgetChanges]]
-
-
-class BudgetShowResult(TypedDict):
-    budgets: List[Budget]
-
-
 class BudgetAccount(TypedDict):
     account: str
     kind: Literal["federation", "organization", "unit", "dataset", "job"]
@@ -3113,6 +2661,20 @@ class BudgetAccount(TypedDict):
     analysts: List[BudgetAnalysts]
     openedAt: str
     deliveries: NotRequired[List[BudgetDeliveries]]
+
+
+class Budget(BudgetAccount):
+    dataset: str
+    epsilonPlanned: NotRequired[float]
+    chargeCount: int
+    olderCharges: NotRequired[int]
+    charges: List[BudgetCharges]
+    unaffordableJobs: NotRequired[List[str]]
+    changes: NotRequired[List[BudgetChanges]]
+
+
+class BudgetShowResult(TypedDict):
+    budgets: List[Budget]
 
 
 class BudgetTreeResult(TypedDict):
@@ -3183,34 +2745,7 @@ class UnfrozenAccountMissed(TypedDict):
     withoutToken: NotRequired[List[UnfrozenAccountMissedUnattributedJobs]]
 
 
-class UnfrozenAccount(TypedDict):
-    account: str
-    kind: Literal["federation", "organization", "unit", "dataset", "job"]
-    parent: NotRequired[str]
-    sharedBy: NotRequired[List[str]]
-    epsilon: float
-    delta: float
-    composition: Literal["adaptive", "planned"]
-    children: Literal["sequential", "disjoint"]
-    unit: NotRequired[Literal["record", "person", "mixed"]]
-    sitesPerPerson: NotRequired[int]
-    requiredUnit: NotRequired[Literal["person"]]
-    byUnit: NotRequired[List[BudgetByUnit]]
-    epsilonSpent: NotRequired[float]
-    method: str
-    epsilonDelegated: float
-    epsilonRemaining: float
-    epsilonLifetime: NotRequired[float]
-    exactResults: NotRequired[int]
-    period: BudgetPeriod
-    delegated: bool
-    frozen: NotRequired[str]
-    frozenBy: NotRequired[BudgetFrozenBy]
-    unattributed: NotRequired[List[str]]
-    expiresAt: NotRequired[str]
-    analysts: List[BudgetAnalysts]
-    openedAt: str
-    deliveries: NotRequired[List[BudgetDeliveries]]
+class UnfrozenAccount(BudgetAccount):
     notice: NotRequired[str]
     missed: NotRequired[UnfrozenAccountMissed]
 
@@ -3766,31 +3301,6 @@ class ErasureOrderResult(TypedDict):
     jobs: List[ErasureListResultJobs]
 
 
-class ErasureRetrainResultJob(TypedDict):
-    id: str
-    name: str
-    technique: str
-    techniqueTitle: NotRequired[str]
-    tracked: NotRequired[Literal[True]]
-    singleOrganization: NotRequired[Literal[True]]
-    measuresColumns: NotRequired[Literal[True]]
-    partOf: NotRequired[str]
-    dataset: NotRequired[str]
-    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
-    decision: Literal["pending", "accepted", "rejected"]
-    proposer: str
-    createdAt: str
-    expiresAt: NotRequired[str]
-    awaited: NotRequired[List[str]]
-    without: NotRequired[List[str]]
-    round: int
-    rounds: int
-    finishesEarly: NotRequired[Literal[True]]
-    progress: NotRequired[SubmittedJobProgress]
-    reason: NotRequired[str]
-    notices: NotRequired[List[str]]
-
-
 class ErasureRetrainResult(TypedDict):
     job: ErasureRetrainResultJob
     withOwnRecords: bool
@@ -3864,28 +3374,7 @@ class UploadValidateFile(TypedDict):
     base64: str
 
 
-class UploadValidateResult(TypedDict):
-    model: str
-    task: Literal["classification", "regression", "survival"]
-    positiveClass: NotRequired[str]
-    weights: NotRequired[Literal["persons", "rows"]]
-    records: int
-    persons: NotRequired[int]
-    events: NotRequired[int]
-    measures: ModelEvaluateResultPerformanceMeasures
-    calibration: NotRequired[List[ModelEvaluateResultPerformanceCalibration]]
-    thresholds: NotRequired[List[ModelEvaluateResultPerformanceThresholds]]
-    decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
-    classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
-    horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
-    groups: NotRequired[List[ModelEvaluateResultPerformanceGroups]]
-    ungrouped: NotRequired[int]
-    rows: int
-    excluded: ModelValidateResultExcluded
-    comparison: NotRequired[ModelEvaluateResultComparison]
-    overlapsTraining: NotRequired[bool]
-    warnings: List[SubmittedJobCannotRun]
-    notes: List[str]
+class UploadValidateResult(ModelValidateExternalResult):
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
     versionWarning: NotRequired[str]
