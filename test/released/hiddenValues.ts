@@ -22,18 +22,22 @@ export function hideRecordedValues<Recorded>(recorded: Recorded): Recorded {
 	});
 }
 
-function hideInAnalysis(analysis: { readonly flow?: object }): object {
+function hideInAnalysis(analysis: { readonly flow?: object; readonly records: number }): object {
 	// A private analysis has no flow.
 	if (analysis?.flow === undefined) return analysis;
 	return JSON.parse(JSON.stringify(analysis), (key, value) => {
-		if (key === "means" && value[0]?.column !== undefined) return value.map(roundMean);
+		if (key === "means" && value[0]?.column !== undefined)
+			return value.map((one: Mean) => roundMean(one, analysis.records));
 		return key === "points" && value[0]?.atRisk !== undefined ? value.map(hideTail) : value;
 	});
 }
 
-function roundMean({ column, mean, standardDeviation }: Mean): Mean {
+/** The step is the deviation's third digit, or a round number of at least twice what one record moves the mean by. */
+function roundMean({ column, mean, standardDeviation }: Mean, records: number): Mean {
 	const decimals = 2 - Math.floor(Math.log10(standardDeviation));
-	const round = (value: number) => Number(value.toFixed(decimals));
+	const steps = [1, 2, 5, 10, 20, 50, 100, 200].map((multiple) => multiple / 10 ** decimals);
+	const step = steps.find((one) => one >= (2 * standardDeviation) / records)!;
+	const round = (value: number) => Number((step * Math.round(value / step)).toFixed(decimals));
 	return { column, mean: round(mean), standardDeviation: round(standardDeviation) };
 }
 
