@@ -26,8 +26,7 @@ export class ReplyQuota {
 			this.#periods.delete(key);
 		}
 		const key = `${peer} ${item}`;
-		const period = this.#periods.get(key) ?? { startMs: nowMs, sent: 0 };
-		this.#periods.set(key, period);
+		const period = this.#periods.getOrInsert(key, { startMs: nowMs, sent: 0 });
 		return period.sent++ < this.#copies;
 	}
 }

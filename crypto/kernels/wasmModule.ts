@@ -50,8 +50,7 @@ export function wasmInstance<Exports>(kernel: WasmKernel): Exports {
  * @throws AlthingError `crypto.unsupported_processor`
  */
 export function untestedInstance<Exports>(base64: string): Exports {
-	const module = modules.get(base64) ?? compiled(base64);
-	modules.set(base64, module);
+	const module = modules.getOrInsertComputed(base64, () => compiled(base64));
 	return new WebAssembly.Instance(module).exports as Exports;
 }
 

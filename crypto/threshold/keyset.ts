@@ -67,8 +67,7 @@ export function publicKey(keyset: Keyset, purpose: Purpose): Element {
 export function publicShare(keyset: Keyset, purpose: Purpose, index: number): Element {
 	if (!Number.isInteger(index) || index < 1 || index > keyset.holders.length)
 		throw new RangeError(`A key of ${keyset.holders.length} holders has no share ${index}.`);
-	const shares = publicShares.get(keyset.commitments[purpose]) ?? [];
-	publicShares.set(keyset.commitments[purpose], shares);
+	const shares = publicShares.getOrInsert(keyset.commitments[purpose], []);
 	shares[index] ??= committedValue(keyset.commitments, purpose, index);
 	return shares[index];
 }
@@ -100,10 +99,7 @@ export function copyOf(values: SecretValues): SecretValues {
 const decodedCommitments = new WeakMap<readonly Element[], readonly Point[]>();
 
 function decoded(purpose: Purpose, commitments: readonly Element[]): readonly Point[] {
-	let points = decodedCommitments.get(commitments);
-	if (points === undefined) {
-		points = commitments.map((commitment) => GROUPS[purpose].decode(commitment));
-		decodedCommitments.set(commitments, points);
-	}
-	return points;
+	return decodedCommitments.getOrInsertComputed(commitments, () =>
+		commitments.map((commitment) => GROUPS[purpose].decode(commitment)),
+	);
 }

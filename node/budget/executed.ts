@@ -162,8 +162,7 @@ export class ExecutedReader {
 	}
 
 	#takeOfListedRun(family: string, jobId: string, body: Uint8Array): void {
-		const read = this.#readers.get(family + jobId) ?? RELEASE_READERS.get(family)?.();
-		this.#readers.set(family + jobId, read);
+		const read = this.#readers.getOrInsertComputed(family + jobId, () => RELEASE_READERS.get(family)?.());
 
 		const release = read?.(body);
 		if (release === undefined) return;
@@ -172,8 +171,10 @@ export class ExecutedReader {
 	}
 
 	#takeOfTraining(jobId: string, body: Uint8Array): void {
-		const certified = this.#trainings.get(jobId) ?? new CertifiedRounds(this.#withCohorts.has(jobId));
-		this.#trainings.set(jobId, certified);
+		const certified = this.#trainings.getOrInsertComputed(
+			jobId,
+			() => new CertifiedRounds(this.#withCohorts.has(jobId)),
+		);
 
 		for (const { content, opened, unopened } of certified.take(decodeWriteAhead(body))) {
 			const { round, outcome, survivors, metrics } = content;

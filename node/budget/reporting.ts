@@ -24,9 +24,7 @@ export async function reportOf(
 		const execution = await store.mechanismExecutions.get(charge.chargeId);
 		if (execution === undefined) continue;
 		const key = keyOf({ ...charge, mechanism: mechanismOf(charge.event) });
-		const known = executed.get(key);
-		if (known === undefined) executed.set(key, [execution]);
-		else known.push(execution);
+		executed.getOrInsert(key, []).push(execution);
 	}
 	const rows: BudgetReport["rows"] = [];
 	for (const row of reportRows(charges, filter, deltaOf))

@@ -142,11 +142,15 @@ function grouped(ledger: BudgetLedger, id: string, delivery: number | undefined)
 		// A job's analyst is the submitting peer. A local query's analyst is a token name.
 		const job = analyst === undefined || isPeerId(analyst) ? jobId : undefined;
 		const key = [job ?? "", part ?? ""].join("\u0000");
-		let group = groups.get(key);
-		if (group === undefined) {
-			group = { job, part, events: new Map(), firstAt: at, lastAt: at, charges: 0, extraDelta: 0 };
-			groups.set(key, group);
-		}
+		const group = groups.getOrInsertComputed(key, () => ({
+			job,
+			part,
+			events: new Map(),
+			firstAt: at,
+			lastAt: at,
+			charges: 0,
+			extraDelta: 0,
+		}));
 		group.charges++;
 		group.extraDelta += extraDelta;
 		if (at > group.lastAt) group.lastAt = at;

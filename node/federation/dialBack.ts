@@ -40,8 +40,10 @@ export function serveDialBack(network: Libp2pNetwork): () => void {
 	const allowances = new Map<PeerId, TokenBucket>();
 	return network.onRequest(METHOD, async (from) => {
 		const nowMs = performance.now();
-		const allowance = allowances.get(from) ?? new TokenBucket(DIAL_BACKS_PER_SECOND, DIAL_BACK_BURST, nowMs);
-		allowances.set(from, allowance);
+		const allowance = allowances.getOrInsertComputed(
+			from,
+			() => new TokenBucket(DIAL_BACKS_PER_SECOND, DIAL_BACK_BURST, nowMs),
+		);
 		if (!allowance.take(1, nowMs)) throw new AlthingError("network.busy", "Too many requests to dial back.");
 
 		const deadline = AbortSignal.timeout(network.limits.probeMs);

@@ -162,8 +162,7 @@ export class HeldStudies {
 		const members = membersOfPart(whole);
 		if (members === undefined) return undefined;
 
-		const sinceMs = this.#readySinceMs.get(whole) ?? nowMs();
-		this.#readySinceMs.set(whole, sinceMs);
+		const sinceMs = this.#readySinceMs.getOrInsertComputed(whole, () => nowMs());
 		const { responses, holds } = whole.agreement;
 		const hasHeardAll = responses.length + holds.size === whole.askedMembers.length;
 		return hasHeardAll || nowMs() - sinceMs >= gatherMs ? members : undefined;

@@ -72,9 +72,7 @@ export class JournalRecovery {
 		const records = new Map<string, Uint8Array[]>();
 		for await (const { kind, body } of this.#options.store.journal.replay()) {
 			if (this.#parts.runs.writing(kind) === undefined && !kind.startsWith(`${AGREEMENT}/`)) continue;
-			const known = records.get(kind);
-			if (known === undefined) records.set(kind, [body]);
-			else known.push(body);
+			records.getOrInsert(kind, []).push(body);
 		}
 		return records;
 	}

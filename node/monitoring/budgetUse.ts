@@ -84,8 +84,7 @@ export class BudgetMeter {
 	}
 
 	#useOf(account: Account, nowMs: number): AccountUse {
-		const spent = this.#spent.get(account.id) ?? this.#spentOf(account);
-		this.#spent.set(account.id, spent);
+		const spent = this.#spent.getOrInsertComputed(account.id, () => this.#spentOf(account));
 		// The ledger renews an account only with the next charge; an alert must not last until then.
 		const isDue = (periodEndsAt(account) ?? Infinity) <= nowMs;
 		const [epsilonSpent, used] = isDue ? [0, 0] : [spent.epsilon, spent.newestEpsilon];

@@ -79,9 +79,8 @@ export class Handlers {
 	 */
 	onAnnouncement(topic: string, handler: AnnouncementHandler): () => boolean {
 		checkName(topic);
-		const handlers = this.#topics.get(topic) ?? new Set();
+		const handlers = this.#topics.getOrInsert(topic, new Set());
 		handlers.add(handler);
-		this.#topics.set(topic, handlers);
 		return () => {
 			handlers.delete(handler);
 			if (handlers.size > 0) return false;

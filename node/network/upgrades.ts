@@ -17,8 +17,7 @@ export function upgradeNotes(
 	for (const { name, upgrade } of peers) {
 		if (upgrade === undefined) continue;
 		const key = `${upgrade.who} ${upgrade.to}`;
-		const group = groups.get(key) ?? { upgrade, names: [] };
-		groups.set(key, group);
+		const group = groups.getOrInsert(key, { upgrade, names: [] });
 		group.names.push(name);
 	}
 	return [...groups.values()]

@@ -15,12 +15,9 @@ const keysByMethod = new WeakMap<object, string[][]>();
 
 /** Returns the keys of each of a method's path parameters, such as `["file", "path"]`. */
 export function findPathKeys(method: Pick<Method, "params">): string[][] {
-	let keys = keysByMethod.get(method);
-	if (keys === undefined) {
-		keys = findInSchema(z.toJSONSchema(method.params, { io: "input", unrepresentable: "any" }));
-		keysByMethod.set(method, keys);
-	}
-	return keys;
+	return keysByMethod.getOrInsertComputed(method, () =>
+		findInSchema(z.toJSONSchema(method.params, { io: "input", unrepresentable: "any" })),
+	);
 }
 
 /** Returns the paths and addresses in validated parameters. */

@@ -77,8 +77,6 @@ export class SubjectIndex {
 	}
 
 	#subjectsIn(file: JournalFile): FileSubjects {
-		const known = this.#inFile.get(file) ?? { subjects: new Set(), isComplete: false };
-		this.#inFile.set(file, known);
-		return known;
+		return this.#inFile.getOrInsertComputed(file, () => ({ subjects: new Set(), isComplete: false }));
 	}
 }

@@ -339,8 +339,7 @@ export class AttachedJobs {
 		const thread = this.#threadOf(jobId);
 		const parts = await records.dealt(split);
 		const slots = correlation && (await records.slots(split, correlation.minimumSeparation));
-		const checked = this.#checked.get(attached) ?? new Set();
-		this.#checked.set(attached, checked);
+		const checked = this.#checked.getOrInsert(attached, new Set());
 		let hasFailed = false;
 		const patient = attachments.patient(name, { jobId, round, participants }, attached, ask);
 		const questioning: Answering = {

@@ -122,9 +122,7 @@ export class Attachments implements TrainerRequests {
 	}
 
 	of(name: string): Attachment {
-		const attachment = this.#attachments.get(name) ?? new Attachment(name);
-		this.#attachments.set(name, attachment);
-		return attachment;
+		return this.#attachments.getOrInsertComputed(name, () => new Attachment(name));
 	}
 
 	/** Lets processes learn that one of this scope's jobs has ended. It replaces the scope's earlier lookup. */
@@ -174,8 +172,10 @@ export class Attachments implements TrainerRequests {
 		const log = join(this.#directory, TRAINERS_FOLDER, `${name}.log`);
 		const onLogError = (err: unknown) =>
 			this.#log.warn({ err, trainer: name }, "could not rotate a trainer's log");
-		const process = this.#processes.get(name) ?? new TrainerProcess(start, this.#directory, log, onLogError);
-		this.#processes.set(name, process);
+		const process = this.#processes.getOrInsertComputed(
+			name,
+			() => new TrainerProcess(start, this.#directory, log, onLogError),
+		);
 		return process.start().then((started) => this.watch(name, started));
 	}
 
@@ -246,8 +246,7 @@ export class Attachments implements TrainerRequests {
 
 	/** Resolves when a process next attaches, even if one is attached now or the trainer is approved anew. */
 	nextAttachment(name: string): Promise<void> {
-		const arrival = this.#arrivals.get(name) ?? Promise.withResolvers<void>();
-		this.#arrivals.set(name, arrival);
+		const arrival = this.#arrivals.getOrInsertComputed(name, () => Promise.withResolvers<void>());
 		return arrival.promise;
 	}
 
@@ -333,10 +332,9 @@ export class Attachments implements TrainerRequests {
 	}
 
 	#startsOf(attached: Attached): Starts {
-		const starts =
-			this.#starts.get(attached) ?? hashStarts(attached, this.#parameters.get(attached) as Float32Array);
-		this.#starts.set(attached, starts);
-		return starts;
+		return this.#starts.getOrInsertComputed(attached, () =>
+			hashStarts(attached, this.#parameters.get(attached) as Float32Array),
+		);
 	}
 
 	// --- what processes ask for ---------------------------------------------------------------

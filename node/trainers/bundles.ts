@@ -113,8 +113,7 @@ export class Bundles {
 	 * @throws AlthingError `job.no_code` if the member has no free place, or as `fetch` and {@link receive}
 	 */
 	async obtain(version: JobCode, submitter: PeerId, fetch: () => Promise<Bundle>): Promise<WaitingVersion> {
-		const own = this.#arriving.get(submitter) ?? new Map<string, Promise<WaitingVersion>>();
-		this.#arriving.set(submitter, own);
+		const own = this.#arriving.getOrInsert(submitter, new Map());
 		if (own.size >= MAX_WAITING_PER_MEMBER && !own.has(keyOf(version)))
 			throw new AlthingError(
 				"job.no_code",
@@ -218,10 +217,9 @@ export class Bundles {
 	 * @param onEnded called whenever that process has ended
 	 */
 	sandboxFor(jobId: string, version: JobCode, onEnded?: (words: LastWords) => void): Sandbox {
-		const sandbox =
-			this.#byJob.get(jobId) ?? this.#sandbox(version, `in job ${jobId.slice(0, 12)}`, { onEnded });
-		this.#byJob.set(jobId, sandbox);
-		return sandbox;
+		return this.#byJob.getOrInsertComputed(jobId, () =>
+			this.#sandbox(version, `in job ${jobId.slice(0, 12)}`, { onEnded }),
+		);
 	}
 
 	running(jobId: string): Sandbox | undefined {
@@ -265,9 +263,7 @@ export class Bundles {
 
 	logOf(name: string): TrainerLog {
 		const path = join(this.#options.directory, TRAINERS_FOLDER, `${name}.log`);
-		const log = this.#logs.get(name) ?? new TrainerLog(path);
-		this.#logs.set(name, log);
-		return log;
+		return this.#logs.getOrInsertComputed(name, () => new TrainerLog(path));
 	}
 
 	/** Deletes the output of all trainers, also of removed ones. Stops first the processes that serve no job. */
@@ -341,9 +337,7 @@ function shareWork<T>(
 	work: () => Promise<T>,
 ): Promise<T> {
 	const key = keyOf(version);
-	const result = underWay.get(key) ?? work().finally(() => underWay.delete(key));
-	underWay.set(key, result);
-	return result;
+	return underWay.getOrInsertComputed(key, () => work().finally(() => underWay.delete(key)));
 }
 
 /** @param request the id under which the version waits, if it does */

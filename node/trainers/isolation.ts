@@ -57,8 +57,7 @@ export async function openIsolation(
 	if (config.gpus.length === 0)
 		return { python: await testedPython(options, name, folder), release: () => {} };
 
-	const pool = gpuPools.get(config) ?? new GpuPool(config.gpus);
-	gpuPools.set(config, pool);
+	const pool = gpuPools.getOrInsertComputed(config, () => new GpuPool(config.gpus));
 	const gpu = await pool.take(closed);
 	const release = () => pool.giveBack(gpu);
 	try {

@@ -67,8 +67,7 @@ export class ScriptErrors {
 
 	/** @throws AlthingError `trainer.changed`, `trainer.unreadable_code` */
 	#codeOf(spec: ResolvedSpecification): Promise<Code | undefined> {
-		const code = this.#codes.get(spec) ?? this.#read(spec);
-		this.#codes.set(spec, code);
+		const code = this.#codes.getOrInsertComputed(spec, () => this.#read(spec));
 		code.catch(() => this.#codes.delete(spec));
 		return code;
 	}

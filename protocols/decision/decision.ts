@@ -173,12 +173,9 @@ function note({ own }: DecisionState, statement: Statement): void {
 }
 
 function tallyOf({ heard }: DecisionState, statement: Statement): Tally {
-	const here = heard.get(statement.iteration) ?? new Map<string, Tally>();
-	heard.set(statement.iteration, here);
+	const here = heard.getOrInsert(statement.iteration, new Map());
 	const key = keyOf(statement);
-	const tally = here.get(key) ?? { statement, signatures: new Map() };
-	here.set(key, tally);
-	return tally;
+	return here.getOrInsertComputed(key, () => ({ statement, signatures: new Map() }));
 }
 
 /**

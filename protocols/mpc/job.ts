@@ -522,8 +522,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 
 	#onOutputs(out: Collector, from: PeerId, stage: number, content: Uint8Array): void {
 		if (this.#learned.has(stage)) return;
-		const disclosed = this.#disclosed.get(stage) ?? new Map<PeerId, Uint8Array>();
-		this.#disclosed.set(stage, disclosed);
+		const disclosed = this.#disclosed.getOrInsert(stage, new Map());
 		if (!disclosed.has(from)) disclosed.set(from, content);
 		if (stage === this.round) this.#completeWhenAllStored(out);
 		this.#openWhenEnoughAreThere(out, stage);

@@ -156,16 +156,14 @@ export class ResultComparison {
 		const { round: next } = this.#parts.chain.head;
 		if (number < Math.max(0, next - COMPARED_ROUNDS) || number > next) return undefined;
 
-		const round = this.#rounds.get(number) ?? {
+		return this.#rounds.getOrInsertComputed(number, () => ({
 			number,
 			claims: new Map(),
 			informed: new Set(),
 			asked: new Set(),
 			isDisputed: false,
 			isGathering: false,
-		};
-		this.#rounds.set(number, round);
-		return round;
+		}));
 	}
 
 	/** @param news the claims that have not been compared with this node's result yet */

@@ -250,11 +250,9 @@ const dealt = new WeakMap<Uint8Array, AssignedCohort[]>();
 function cohortsOf(options: TrainingJobOptions): AssignedCohort[] | undefined {
 	const { tree, electorate, seed } = options;
 	if (tree === undefined) return undefined;
-	const cohorts =
-		dealt.get(seed) ??
-		treeProtocolOf(options).assignCohorts({ ...tree, ...electorate, seed: graphSeedOf(seed) });
-	dealt.set(seed, cohorts);
-	return cohorts;
+	return dealt.getOrInsertComputed(seed, () =>
+		treeProtocolOf(options).assignCohorts({ ...tree, ...electorate, seed: graphSeedOf(seed) }),
+	);
 }
 
 export function treeProtocolOf({ treeProtocol }: TrainingJobOptions): TreeProtocol {

@@ -102,9 +102,7 @@ function placesOf(
 		for (const row of done) {
 			if (lastUse[row] !== at) continue;
 			const { lanes } = gates[row] as Gate;
-			const rows = vacant.get(lanes);
-			if (rows === undefined) vacant.set(lanes, [places[row] as number]);
-			else rows.push(places[row] as number);
+			vacant.getOrInsert(lanes, []).push(places[row] as number);
 		}
 	}
 	return { places, lanes: all };

@@ -138,9 +138,7 @@ export class PseudorandomSharing {
 	}
 
 	#knownStreams(owner: number): KnownStreams {
-		const known = this.#known.get(owner) ?? this.#startKnown(owner);
-		this.#known.set(owner, known);
-		return known;
+		return this.#known.getOrInsertComputed(owner, () => this.#startKnown(owner));
 	}
 
 	#nextKnown(owner: number, length: number, ofShares: StreamSum, ofElements: StreamSum): KnownElements {

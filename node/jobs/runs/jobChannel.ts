@@ -119,8 +119,7 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 		send: (packet: Packet) => Promise<void>,
 	): Promise<void> {
 		const { body, blob } = packet;
-		const sending = this.#sending.get(to) ?? new Map<Uint8Array, Uint8Array>();
-		this.#sending.set(to, sending);
+		const sending = this.#sending.getOrInsert(to, new Map());
 		const underWay = sending.get(blob);
 		if (underWay !== undefined && equalBytes(underWay, body)) return;
 		sending.set(blob, body);

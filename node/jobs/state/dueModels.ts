@@ -67,9 +67,7 @@ export class DueModels {
 	}
 
 	#queueOf(jobId: string): Queue {
-		const queue = this.#queues.get(jobId) ?? { inTurn: oneAtATime(), pending: 0, states: [] };
-		this.#queues.set(jobId, queue);
-		return queue;
+		return this.#queues.getOrInsertComputed(jobId, () => ({ inTurn: oneAtATime(), pending: 0, states: [] }));
 	}
 
 	#pin(jobId: string, queue: Queue, states: string[]): Promise<void> {

@@ -166,8 +166,7 @@ export class RecordKeeping {
 		at: string,
 	): Promise<void> {
 		const id = `${job.jobId}/${peer}`;
-		const known = this.#participants.get(job) ?? new Map<PeerId, Participant>();
-		this.#participants.set(job, known);
+		const known = this.#participants.getOrInsert(job, new Map());
 		const before = known.get(peer) ?? (await this.#store.participants.get(id));
 
 		const survived = survivors.includes(peer);

@@ -18,8 +18,12 @@ export class JobUses {
 
 	/** Runs one task of a job and records its times. */
 	async count<R>(job: string, run: (onMeasured: (times: TaskTimes) => void) => Promise<R>): Promise<R> {
-		const use = this.#uses.get(job) ?? { outstanding: 0, tasks: 0, threadSeconds: 0, longestWaitSeconds: 0 };
-		this.#uses.set(job, use);
+		const use = this.#uses.getOrInsert(job, {
+			outstanding: 0,
+			tasks: 0,
+			threadSeconds: 0,
+			longestWaitSeconds: 0,
+		});
 		use.outstanding += 1;
 		try {
 			return await run(({ waitedMs, ranMs }) => {

@@ -322,13 +322,13 @@ export class RoundCharges {
 		const { promise } = traitsOf(spec);
 		if (promise === undefined || promise.filterEpsilon !== undefined) return undefined;
 
-		const allowance =
-			this.#allowances.get(plan) ??
-			new Allowance(promise, withUnit(plan.total, promise), (queries) =>
-				this.#options.budgets.answers(queries, jobId),
-			);
-		this.#allowances.set(plan, allowance);
-		return allowance;
+		return this.#allowances.getOrInsertComputed(
+			plan,
+			() =>
+				new Allowance(promise, withUnit(plan.total, promise), (queries) =>
+					this.#options.budgets.answers(queries, jobId),
+				),
+		);
 	}
 
 	/**

@@ -48,10 +48,9 @@ async function atSite({
 }: Extract<WorkerTask, { kind: "site" }>): Promise<TaskOutcome<WorkerResult>> {
 	freezePrivacyKeys(job.spec);
 	const technique = await techniqueOf(job.spec);
-	const tasks =
-		workerTasks.get(technique) ??
-		uninterrupted(() => technique.workerTasks(sites, helpers) as Promise<WorkerTasks>);
-	workerTasks.set(technique, tasks);
+	const tasks = workerTasks.getOrInsertComputed(technique, () =>
+		uninterrupted(() => technique.workerTasks(sites, helpers) as Promise<WorkerTasks>),
+	);
 	const perform = (await tasks)[name];
 	if (perform === undefined)
 		throw new AlthingError("workers.protocol", `technique ${technique.name} has no task ${name}`);

@@ -29,9 +29,7 @@ export class OutboundTest {
 	}
 
 	probeRelay(address: string): Promise<ProbeResult> {
-		const probe = this.#relays.get(address) ?? this.#network.prober.probe([address]);
-		this.#relays.set(address, probe);
-		return probe;
+		return this.#relays.getOrInsertComputed(address, () => this.#network.prober.probe([address]));
 	}
 
 	/** Also links to a member that has become reachable, without waiting for the next scheduled dial. */

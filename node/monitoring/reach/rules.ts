@@ -63,8 +63,7 @@ export function deriveRules(situation: Situation): FirewallRule[] {
 		const rule = failure && deriveOutboundRule(failure, situation.ownHosts);
 		if (rule === undefined) continue;
 		const key = [rule.kind, rule.destination, rule.port].join(" ");
-		const group = groups.get(key) ?? { rule, targets: new Set() };
-		groups.set(key, group);
+		const group = groups.getOrInsertComputed(key, () => ({ rule, targets: new Set() }));
 		group.targets.add(target);
 	}
 	const outbound = [...groups.values()].map(({ rule, targets }) => ({

@@ -187,9 +187,9 @@ export class LinkPool {
 	#link(peer: PeerId): Promise<Link> {
 		const linked = this.#links.get(peer);
 		if (linked !== undefined) return Promise.resolve(linked);
-		const opening = this.#opening.get(peer) ?? this.#openLink(peer).finally(() => this.#opening.delete(peer));
-		this.#opening.set(peer, opening);
-		return opening;
+		return this.#opening.getOrInsertComputed(peer, () =>
+			this.#openLink(peer).finally(() => this.#opening.delete(peer)),
+		);
 	}
 
 	async #openLink(peer: PeerId): Promise<Link> {

@@ -32,7 +32,5 @@ export async function* visibleEvents(
 }
 
 function fieldsOf(text: string): Fields {
-	const fields = parsed.get(text) ?? parseFields(text);
-	parsed.set(text, fields);
-	return fields;
+	return parsed.getOrInsertComputed(text, () => parseFields(text));
 }

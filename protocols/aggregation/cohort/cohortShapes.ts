@@ -39,10 +39,9 @@ export function cohortShapes(rules: ShapeRules): CohortShape[] {
 	const shapes = new Map<number, CohortShape>();
 	return Array.from({ length: count }, (_, index) => {
 		const size = Math.floor((members - index - 1) / count) + 1;
-		const shape =
-			shapes.get(size) ?? shapeOf(size, corruptionAmong(everybody, size, count), toleratedDropout);
-		shapes.set(size, shape);
-		return shape;
+		return shapes.getOrInsertComputed(size, () =>
+			shapeOf(size, corruptionAmong(everybody, size, count), toleratedDropout),
+		);
 	});
 }
 

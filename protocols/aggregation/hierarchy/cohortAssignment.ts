@@ -43,22 +43,20 @@ function inOrderOf(members: readonly PeerId[], purpose: string, seed: Uint8Array
 
 /** Returns the 32-byte hash of the whole assignment. Every cohort's configuration includes it. */
 export function dealingHash(cohorts: readonly AssignedCohort[]): Uint8Array {
-	const known = hashes.get(cohorts);
-	if (known !== undefined) return known;
-	const hash = hashFields(
-		`${DOMAIN}/dealing`,
-		...cohorts.map(({ electorate, minimumSurvivors, parameters, graphSeed }) =>
-			encodeCanonical([
-				[...electorate.members],
-				electorate.corruption,
-				minimumSurvivors,
-				{ ...parameters },
-				graphSeed,
-			]),
+	return hashes.getOrInsertComputed(cohorts, () =>
+		hashFields(
+			`${DOMAIN}/dealing`,
+			...cohorts.map(({ electorate, minimumSurvivors, parameters, graphSeed }) =>
+				encodeCanonical([
+					[...electorate.members],
+					electorate.corruption,
+					minimumSurvivors,
+					{ ...parameters },
+					graphSeed,
+				]),
+			),
 		),
 	);
-	hashes.set(cohorts, hash);
-	return hash;
 }
 
 const hashes = new WeakMap<readonly AssignedCohort[], Uint8Array>();

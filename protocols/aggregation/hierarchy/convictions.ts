@@ -78,9 +78,10 @@ export class Convictions {
 	}
 
 	#count({ electorate }: AssignedCohort, { offender, signed }: TreeMessageOf<"convictionVote">) {
-		const votes =
-			this.#votes.get(offender) ?? new Attestations(electorate, convictionSlot(this.#config, offender));
-		this.#votes.set(offender, votes);
+		const votes = this.#votes.getOrInsertComputed(
+			offender,
+			() => new Attestations(electorate, convictionSlot(this.#config, offender)),
+		);
 		votes.add(signed);
 		return votes.certificate();
 	}

@@ -28,13 +28,13 @@ export const DOMAIN = "althing/screening/1";
 const graphs = new WeakMap<Sharing, ReadonlyMap<PeerId, ReadonlyMap<PeerId, number>>>();
 
 export function matesOf(sharing: Sharing, member: PeerId): ReadonlyMap<PeerId, number> {
-	let graph = graphs.get(sharing);
-	if (graph === undefined) {
-		graph = new Map(
-			sharing.cohort.map((u) => [u, new Map(maskMates(sharing, u).map((mate, place) => [mate, place]))]),
-		);
-		graphs.set(sharing, graph);
-	}
+	const graph = graphs.getOrInsertComputed(
+		sharing,
+		() =>
+			new Map(
+				sharing.cohort.map((u) => [u, new Map(maskMates(sharing, u).map((mate, place) => [mate, place]))]),
+			),
+	);
 	return graph.get(member) ?? new Map();
 }
 

@@ -204,9 +204,7 @@ export class SecretCollection {
 	}
 
 	#edgesOf(gone: PeerId): Map<PeerId, Uint8Array> {
-		const known = this.#edges.get(gone) ?? new Map<PeerId, Uint8Array>();
-		this.#edges.set(gone, known);
-		return known;
+		return this.#edges.getOrInsert(gone, new Map());
 	}
 
 	/** Returns the complete secrets, or a description of what is missing. */

@@ -394,11 +394,7 @@ const encodedMessages = new WeakMap<AggregationMessage, Uint8Array>();
 
 /** Returns the message's bytes, which must not be modified. */
 export function encodeMessage(message: AggregationMessage): Uint8Array {
-	const known = encodedMessages.get(message);
-	if (known !== undefined) return known;
-	const bytes = encodeCanonical(wireForm(message) as Encodable);
-	encodedMessages.set(message, bytes);
-	return bytes;
+	return encodedMessages.getOrInsertComputed(message, () => encodeCanonical(wireForm(message) as Encodable));
 }
 
 /**
@@ -410,8 +406,7 @@ export function decodeMessage(
 	encoded: Uint8Array,
 	computations: PublicComputations = OWN_COMPUTATIONS,
 ): AggregationMessage {
-	const schema = schemas.get(computations) ?? messageSchema(computations);
-	schemas.set(computations, schema);
+	const schema = schemas.getOrInsertComputed(computations, () => messageSchema(computations));
 	return decodeMessageOf("aggregation", schema, encoded, MAX_MESSAGE_BYTES, "views");
 }
 

@@ -47,20 +47,16 @@ const encoded = new WeakMap<object, Uint8Array>();
  * modified afterward.
  */
 export function canonical(statement: object): Uint8Array {
-	const known = encoded.get(statement);
-	if (known !== undefined) return known;
-	const bytes = encodeCanonical(statement as { [key: string]: Encodable });
-	encoded.set(statement, bytes);
-	return bytes;
+	return encoded.getOrInsertComputed(statement, () =>
+		encodeCanonical(statement as { [key: string]: Encodable }),
+	);
 }
 
 const hashes = new WeakMap<object, Uint8Array>();
 
 /** SHA-256 of a statement's canonical bytes. */
 export function statementHash(statement: object): Uint8Array {
-	const known = hashes.get(statement) ?? sha256(canonical(statement));
-	hashes.set(statement, known);
-	return known;
+	return hashes.getOrInsertComputed(statement, () => sha256(canonical(statement)));
 }
 
 /** The statement inside each {@link carried} schema, for the message tables of the specification. */

@@ -48,9 +48,7 @@ const hashes = new WeakMap<Charter, Uint8Array>();
 
 /** SHA-256 of the canonical encoding, 32 bytes. */
 export function charterHash(charter: Charter): Uint8Array {
-	const known = hashes.get(charter) ?? sha256(encodeCanonical(charter as never));
-	hashes.set(charter, known);
-	return known;
+	return hashes.getOrInsertComputed(charter, () => sha256(encodeCanonical(charter as never)));
 }
 
 /** f = floor(assumed corrupt fraction * members). */

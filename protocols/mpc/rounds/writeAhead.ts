@@ -104,8 +104,11 @@ export function roundsIn(records: readonly Uint8Array[]): RoundsStanding {
 	for (const bytes of records) {
 		const writeAhead = writeAheadSchema.safeParse(decodeCanonical(bytes)).data;
 		if (writeAhead?.kind === "computation" && writeAhead.round === applied.length) {
-			const own = written.get(writeAhead.round) ?? { ...present, records: [], blobs: [] };
-			written.set(writeAhead.round, own);
+			const own = written.getOrInsertComputed(writeAhead.round, () => ({
+				...present,
+				records: [],
+				blobs: [],
+			}));
 			own.records.push(writeAhead.record);
 			if (writeAhead.bytes !== undefined) own.blobs.push(toHex(writeAhead.bytes));
 		} else if (writeAhead?.kind === "applied" && writeAhead.round === applied.length) {

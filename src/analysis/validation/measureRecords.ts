@@ -129,9 +129,7 @@ function listMembers(groups: Float64Array): Map<number, number[]> {
 	const members = new Map<number, number[]>();
 	for (let row = 0; row < groups.length; row++) {
 		const group = groups[row]! | 0;
-		const known = members.get(group);
-		if (known === undefined) members.set(group, [row]);
-		else known.push(row);
+		members.getOrInsert(group, []).push(row);
 	}
 	return members;
 }

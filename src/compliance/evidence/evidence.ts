@@ -210,14 +210,12 @@ export class Evidence {
 	}
 
 	#noteName(id: string, name: string): void {
-		const first = this.#jobsByName.get(name) ?? id;
-		this.#jobsByName.set(name, first);
+		const first = this.#jobsByName.getOrInsertComputed(name, () => id);
 		if (first !== id) for (const namesake of [first, id]) this.#activity(namesake).hasNamesake = true;
 	}
 
 	#keep(key: string, entry: Entry): void {
-		const kept = this.#kept.get(key) ?? [];
-		this.#kept.set(key, kept);
+		const kept = this.#kept.getOrInsert(key, []);
 
 		const before = kept.at(-1);
 		if (before !== undefined && this.#replaces(entry, before)) kept.pop();

@@ -308,21 +308,17 @@ export class History {
 	}
 
 	#dataset(name: string): DatasetHistory {
-		const dataset = this.datasets.get(name) ?? { name, statements: [] };
-		this.datasets.set(name, dataset);
-		return dataset;
+		return this.datasets.getOrInsert(name, { name, statements: [] });
 	}
 
 	#job(id: string): JobHistory {
-		const job = this.jobs.get(id) ?? {
+		return this.jobs.getOrInsertComputed(id, () => ({
 			id,
 			participants: new Map(),
 			ownPeers: new Set(),
 			exports: [],
 			releases: 0,
-		};
-		this.jobs.set(id, job);
-		return job;
+		}));
 	}
 }
 

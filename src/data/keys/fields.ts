@@ -120,8 +120,8 @@ const placeholders = new WeakMap<KeyField, ReadonlySet<Reading>>();
 
 /** The normal forms of the values that the job declares missing. */
 function placeholdersOf(field: KeyField): ReadonlySet<Reading> {
-	const known =
-		placeholders.get(field) ?? new Set(field.missing?.map((text) => readValue(text, field, true)));
-	placeholders.set(field, known);
-	return known;
+	return placeholders.getOrInsertComputed(
+		field,
+		() => new Set(field.missing?.map((text) => readValue(text, field, true))),
+	);
 }

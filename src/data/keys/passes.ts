@@ -93,8 +93,7 @@ function compiled({ fields, passes }: MatchRules): CompiledPasses {
 
 /** A record's match keys in the order of the passes. Each begins with the number of its pass. */
 export function matchKeysOf(readings: readonly Reading[], forms: MatchRules): string[] {
-	const known = compiledPasses.get(forms) ?? compiled(forms);
-	compiledPasses.set(forms, known);
+	const known = compiledPasses.getOrInsertComputed(forms, () => compiled(forms));
 	const values = known.terms.map((term) => term(readings));
 	return known.passes.flatMap((terms, pass) => {
 		const agreed = terms.map((term) => values[term]);

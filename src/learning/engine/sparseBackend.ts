@@ -46,8 +46,7 @@ export function createSparseBackend(model: Model): Backend {
 		async run(kind, { size, features, parameters }) {
 			if (kind !== "logits")
 				throw new AlthingError("learning.invalid_argument", "The sparse backend computes no gradients.");
-			const program = programs.get(parameters) ?? compileProgram(layers, parameters);
-			programs.set(parameters, program);
+			const program = programs.getOrInsertComputed(parameters, () => compileProgram(layers, parameters));
 
 			const logits = runProgram(model, layers.at(-1)!, program, features, size);
 			return { logits, gradients: [], squaredNorms: new Float32Array(0) };

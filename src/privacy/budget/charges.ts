@@ -111,8 +111,7 @@ export class ChargeBook {
 	get state(): ChargesState {
 		const places = new Map<PricedEvent, number>();
 		const charges = Array.from(this.#charges.values(), ({ priced, record, ...charge }) => {
-			const price = places.get(priced) ?? places.size;
-			places.set(priced, price);
+			const price = places.getOrInsertComputed(priced, () => places.size);
 			const { event: _event, ...rest } = record;
 			return JSON.stringify({ ...charge, record: rest, price } satisfies StoredCharge);
 		});
@@ -163,12 +162,9 @@ export class ChargeBook {
 	}
 
 	#roundsOf(jobId: string): Map<number, Charge[]> {
-		let rounds = this.#byRound.get(jobId);
-		if (rounds === undefined) {
-			rounds = Map.groupBy(this.#byJob.get(jobId) ?? [], ({ record }) => record.round);
-			this.#byRound.set(jobId, rounds);
-		}
-		return rounds;
+		return this.#byRound.getOrInsertComputed(jobId, () =>
+			Map.groupBy(this.#byJob.get(jobId) ?? [], ({ record }) => record.round),
+		);
 	}
 
 	/**
@@ -272,9 +268,7 @@ function withoutAttempt(attempts: readonly number[], attempt: number): readonly 
 }
 
 function addTo<Key>(groups: Map<Key, Charge[]>, key: Key, charge: Charge): void {
-	const group = groups.get(key);
-	if (group === undefined) groups.set(key, [charge]);
-	else group.push(charge);
+	groups.getOrInsert(key, []).push(charge);
 }
 
 /** Whether a charge costs nothing. It records a contribution of noise alone. */

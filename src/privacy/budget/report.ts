@@ -76,9 +76,7 @@ export function reportRows(
 	for (const charge of charges) {
 		if (!passes(charge, filter)) continue;
 		const key = [charge.dataset, charge.jobId, mechanismOf(charge.event), charge.partition].join("\u0000");
-		const group = groups.get(key);
-		if (group === undefined) groups.set(key, [charge]);
-		else group.push(charge);
+		groups.getOrInsert(key, []).push(charge);
 	}
 	const prices = new PriceList();
 	return [...groups.values()].map((group) => rowOf(group, deltaOf, prices));

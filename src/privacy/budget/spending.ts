@@ -26,12 +26,11 @@ export class PriceList {
 	/** @throws AlthingError `privacy.unsupported_event` for an event without a Renyi bound */
 	price(event: PrivacyEvent, extraDelta: number): PricedEvent {
 		const key = `${eventKey(event)}/${extraDelta}`;
-		let priced = this.#known.get(key);
-		if (priced === undefined) {
-			priced = { key, event, loss: { curve: rdpOf(event), slackDelta: extraDelta } };
-			this.#known.set(key, priced);
-		}
-		return priced;
+		return this.#known.getOrInsertComputed(key, () => ({
+			key,
+			event,
+			loss: { curve: rdpOf(event), slackDelta: extraDelta },
+		}));
 	}
 }
 

@@ -58,11 +58,7 @@ export class Window {
 		dealing?: string,
 		deliveries?: readonly number[],
 	): void {
-		let spending = this.#datasets.get(dataset);
-		if (spending === undefined) {
-			spending = new DeliverySpending();
-			this.#datasets.set(dataset, spending);
-		}
+		const spending = this.#datasets.getOrInsertComputed(dataset, () => new DeliverySpending());
 		let growth = spending.add(partition, priced, dealing, deliveries);
 		if (growth === undefined) {
 			this.#invalidateAbove(dataset);

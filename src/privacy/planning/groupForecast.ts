@@ -54,9 +54,9 @@ export function timeLeftInGroup(group: GroupState, windowMs: number): Map<string
 			loss.add(pace, (hours * HOUR_MS) / windowMs);
 			return adaptiveEpsilon(loss, { ...limits, epsilon: filterEpsilon }, filterWeights) <= limits.epsilon;
 		};
-		const hours = known.get(pace) ?? (fits(HORIZON_HOURS) ? Infinity : largestFitting(fits, HORIZON_HOURS)!);
-		known.set(pace, hours);
-		return hours;
+		return known.getOrInsertComputed(pace, () =>
+			fits(HORIZON_HOURS) ? Infinity : largestFitting(fits, HORIZON_HOURS)!,
+		);
 	}
 
 	const left = new Map<string, number>();

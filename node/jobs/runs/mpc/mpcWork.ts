@@ -171,10 +171,9 @@ export class MpcWork {
 	}
 
 	#computation(jobId: string): Computation {
-		const known = this.#computations.get(jobId);
-		if (known !== undefined) return known;
-		const computation = { thread: partyThread(), shared: new Map() };
-		this.#computations.set(jobId, computation);
-		return computation;
+		return this.#computations.getOrInsertComputed(jobId, () => ({
+			thread: partyThread(),
+			shared: new Map(),
+		}));
 	}
 }

@@ -157,11 +157,9 @@ export class PsiKeys {
 	}
 
 	#of(jobId: string): UnderWay {
-		const known = this.#underWay.get(jobId);
-		if (known !== undefined) return known;
-		const underWay = { files: new PsiFiles(this.#site.directoryOf(jobId)) };
-		this.#underWay.set(jobId, underWay);
-		return underWay;
+		return this.#underWay.getOrInsertComputed(jobId, () => ({
+			files: new PsiFiles(this.#site.directoryOf(jobId)),
+		}));
 	}
 
 	/** Charges for every result, this organization's own too, before anything that depends on its keys leaves the node. */

@@ -234,8 +234,7 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 	#openedIn(stage: number): Promise<Uint8Array> {
 		const known = this.#machine.opened.get(stage);
 		if (known !== undefined) return Promise.resolve(known);
-		const waiting = this.#waiting.get(stage) ?? Promise.withResolvers<Uint8Array>();
-		this.#waiting.set(stage, waiting);
+		const waiting = this.#waiting.getOrInsertComputed(stage, () => Promise.withResolvers<Uint8Array>());
 		return waiting.promise;
 	}
 

@@ -226,10 +226,9 @@ export class SharedTrainingWork {
 	}
 
 	#trainingOf(jobId: string): Training {
-		const known = this.#trainings.get(jobId);
-		if (known !== undefined) return known;
-		const training = { thread: partyThread(), contributions: new Map() };
-		this.#trainings.set(jobId, training);
-		return training;
+		return this.#trainings.getOrInsertComputed(jobId, () => ({
+			thread: partyThread(),
+			contributions: new Map(),
+		}));
 	}
 }

@@ -51,10 +51,8 @@ export class TrafficMeter {
 	 * before the muxer's would swallow the first frames.
 	 */
 	track(peer: PeerId, connection: MultiaddrConnection): void {
-		const traffic = this.#peers.get(peer) ?? { ...NO_TRAFFIC };
-		this.#peers.set(peer, traffic);
-		const paths = this.#pathsSeenMs.get(peer) ?? new Map();
-		this.#pathsSeenMs.set(peer, paths);
+		const traffic = this.#peers.getOrInsertComputed(peer, () => ({ ...NO_TRAFFIC }));
+		const paths = this.#pathsSeenMs.getOrInsert(peer, new Map());
 		const path = lastRelayOf(connection.remoteAddr.toString());
 		// The handshake has just been answered.
 		paths.set(path, this.#nowMs());

@@ -186,8 +186,9 @@ export class PayloadSender {
 /** @param replyTo the id of the request that the payload answers, or 0 */
 export async function offerOf(blob: Uint8Array, replyTo: number): Promise<Offer> {
 	const { length } = blob;
-	const hashed = hashing.get(blob) ?? hashInSlices(blob).finally(() => hashing.delete(blob));
-	hashing.set(blob, hashed);
+	const hashed = hashing.getOrInsertComputed(blob, () =>
+		hashInSlices(blob).finally(() => hashing.delete(blob)),
+	);
 	return { transfer: randomBytes(16), length, sha256: await hashed, replyTo };
 }
 

@@ -155,9 +155,7 @@ class TextNodes {
 	}
 
 	#constant(key: string, add: (name: string) => string): string {
-		const known = this.#constants.get(key) ?? add(`buckets.${key}`);
-		this.#constants.set(key, known);
-		return known;
+		return this.#constants.getOrInsertComputed(key, () => add(`buckets.${key}`));
 	}
 
 	/** Whether a flag is set at or before each place in a row, or with `reverse` at or after it. */

@@ -45,10 +45,9 @@ export class ExpressionWriter {
 	 * a cube, and that can change the result.
 	 */
 	constant(value: number): string {
-		const known =
-			this.#constants.get(value) ?? this.#emit("Expand", this.#writer.doubles([value]), this.#shape);
-		this.#constants.set(value, known);
-		return known;
+		return this.#constants.getOrInsertComputed(value, () =>
+			this.#emit("Expand", this.#writer.doubles([value]), this.#shape),
+		);
 	}
 
 	#step(step: Step, values: readonly string[], columns: ReadonlyMap<string, string>): string {

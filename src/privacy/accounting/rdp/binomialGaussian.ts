@@ -29,9 +29,7 @@ export function binomialGaussianRdp(parameters: BinomialParameters, orders: read
 	const step = integrationStep(parameters.noiseMultiplier);
 	const losses = new Map<number, number>();
 	const lossAt = (point: number): number => {
-		const loss = losses.get(point) ?? preciseLoss(mixture, point * step);
-		losses.set(point, loss);
-		return loss;
+		return losses.getOrInsertComputed(point, () => preciseLoss(mixture, point * step));
 	};
 	const grid = { step, lossAt, largestMean: mixture.means.at(-1)! };
 	return Float64Array.from(orders, (order) => integratedMoment(grid, order) / (order - 1));

@@ -79,9 +79,9 @@ export const treeStage: Stage<State> = {
 const requested = new WeakMap<State, ReturnType<typeof requestLane>[]>();
 
 function requestLanes(setting: FitSetting, state: State) {
-	const requests = requested.get(state) ?? state.lanes.map((lane) => requestLane(setting, state, lane));
-	requested.set(state, requests);
-	return requests;
+	return requested.getOrInsertComputed(state, () =>
+		state.lanes.map((lane) => requestLane(setting, state, lane)),
+	);
 }
 
 /** Each pilot is validated on one fold of the rows outside the test set, which is about a fifth. */

@@ -117,9 +117,7 @@ export class ScoreWriter {
 	/** Returns what `readSource` does. */
 	#source(source: Source): string {
 		const name = `${source.column} ${source.reads}`;
-		const known = this.#sources.get(name) ?? this.#read(source);
-		this.#sources.set(name, known);
-		return known;
+		return this.#sources.getOrInsertComputed(name, () => this.#read(source));
 	}
 
 	#read({ column, reads }: Source): string {

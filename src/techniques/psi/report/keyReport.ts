@@ -77,8 +77,7 @@ class Shapes {
 
 	add(written: string, reading: Reading): void {
 		const outcome = outcomeOf(reading);
-		const shapes = this.#byOutcome.get(outcome) ?? new Map<string, KeyShape>();
-		this.#byOutcome.set(outcome, shapes);
+		const shapes = this.#byOutcome.getOrInsert(outcome, new Map());
 		const shape = shapeOf(written);
 		const known = shapes.get(shape);
 		if (known !== undefined) known.records++;

@@ -134,9 +134,7 @@ const decodedTrees = new WeakMap<Uint8Array, Tree>();
 
 /** @throws AlthingError `training.bad_state` */
 export function decodeTree(encoded: Uint8Array): Tree {
-	const tree = decodedTrees.get(encoded) ?? decoded(treeSchema, encoded);
-	decodedTrees.set(encoded, tree);
-	return tree;
+	return decodedTrees.getOrInsertComputed(encoded, () => decoded(treeSchema, encoded));
 }
 
 function decoded<Value>(schema: z.ZodType<Value>, encoded: Uint8Array): Value {

@@ -55,11 +55,10 @@ export class SiteLane {
 
 	/** Moves the rows down a tree as far as it has grown, and returns each row's node. */
 	place(tree: number, nodes: readonly object[]): Uint8Array {
-		const known = this.#places.get(tree) ?? {
+		const known = this.#places.getOrInsertComputed(tree, () => ({
 			places: new Uint8Array(this.#count),
 			passed: new Set<number>(),
-		};
-		this.#places.set(tree, known);
+		}));
 		const { places, passed } = known;
 
 		const table = new Int32Array(4 * nodes.length);

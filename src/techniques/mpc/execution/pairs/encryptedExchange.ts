@@ -179,8 +179,7 @@ class Multiplying extends Exchanging {
 				for (const [reply, { terms }] of pass.replies.entries()) {
 					const own = terms.get(vector);
 					if (own === undefined) continue;
-					const sum = sums.get(reply) ?? multiplier.sum();
-					sums.set(reply, sum);
+					const sum = sums.getOrInsertComputed(reply, () => multiplier.sum());
 					sum.add(factor, elementsAt(this.ring, factors, own));
 				}
 				factor.free();
