@@ -13,12 +13,15 @@ export function joined(bytes: ByteParts): Uint8Array {
 	return writtenInto(new Uint8Array(sizeOf(bytes)), bytes);
 }
 
-export function sizeOf(parts: readonly Uint8Array[]): number {
+export function sizeOf(parts: readonly ArrayLike<unknown>[]): number {
 	return parts.reduce((size, { length }) => size + length, 0);
 }
 
 /** Writes the parts consecutively into `target`, and returns it. */
-export function writtenInto(target: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
+export function writtenInto<Item, Target extends { set(items: ArrayLike<Item>, at: number): void }>(
+	target: Target,
+	parts: readonly ArrayLike<Item>[],
+): Target {
 	let at = 0;
 	for (const part of parts) {
 		target.set(part, at);

@@ -1,7 +1,7 @@
 /** SHA-256 (FIPS 180-4), both plain and over an injective, domain-separated encoding of a list of fields. */
 import { createHash, hash } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { type ByteParts, partsOf } from "../encoding/byteParts.ts";
+import { type ByteParts, partsOf, sizeOf as totalSize, writtenInto } from "../encoding/byteParts.ts";
 import { AlthingError } from "../error.ts";
 
 /** Inputs of at least this size are hashed without concatenation, and their hashes can be cached. */
@@ -85,15 +85,7 @@ function digest(data: Uint8Array): Uint8Array {
 
 /** Joins the parts, because one hash call is several times faster than one call per short field. */
 function concatenated(parts: readonly Uint8Array[]): Uint8Array {
-	let size = 0;
-	for (const part of parts) size += part.length;
-	const joined = roomFor(size);
-	let at = 0;
-	for (const part of parts) {
-		joined.set(part, at);
-		at += part.length;
-	}
-	return joined;
+	return writtenInto(roomFor(totalSize(parts)), parts);
 }
 
 const TYPE = { domain: 0, bytes: 1, text: 2, integer: 3 } as const;

@@ -13,6 +13,7 @@ import { WRITE_AHEAD_KIND } from "../federation/membershipDriver.ts";
 import { SEAT } from "../federation/seat.ts";
 import { LINKS, storedChain } from "../federation/storedChain.ts";
 import { TICKETS } from "../federation/storedTickets.ts";
+import { exists } from "../files.ts";
 import { keepFormerJobs } from "../jobs/formerJobs.ts";
 import { JobStates } from "../jobs/state/jobStates.ts";
 import { type Keystore, openKeystore } from "../keystore/keystore.ts";
@@ -23,7 +24,7 @@ import { removeDurably, replaceFile } from "../store/durableFiles.ts";
 import { openStore, rewriteStore, STORE_FOLDER, type Store, type StoreOptions } from "../store/index.ts";
 import { KEY_WRITE_AHEAD_KIND, Keyring } from "../threshold/keyring.ts";
 import { isCharterSignature } from "../threshold/requests/signatures.ts";
-import { copyIfThere, exists } from "./copying.ts";
+import { copyIfThere } from "./copying.ts";
 import { type FormerNode, readFormerNode, UNFINISHED } from "./formerNode.ts";
 
 export interface Abandoned {

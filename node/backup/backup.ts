@@ -3,6 +3,7 @@ import { readdir, rename, rm, stat, truncate, writeFile } from "node:fs/promises
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { CheckedFiles } from "../api/operations/backups.ts";
+import { exists } from "../files.ts";
 import { KEYSTORE_FILE } from "../keystore/keystore.ts";
 import { leaveBackupNote } from "../lifecycle/backupNotes.ts";
 import {
@@ -15,7 +16,7 @@ import { syncDirectory } from "../store/directorySync.ts";
 import { createFolder, settleTree } from "../store/durableFiles.ts";
 import { STORE_FOLDER } from "../store/index.ts";
 import { VERSION } from "../version.ts";
-import { copyIfThere, exists, keptEntries, measureFolder } from "./copying.ts";
+import { copyIfThere, keptEntries, measureFolder } from "./copying.ts";
 import { digestsOf, type Manifest, SEALED } from "./manifest.ts";
 import { otherFilesAmong } from "./rules.ts";
 import { checkWithoutKey } from "./verification.ts";

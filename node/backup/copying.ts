@@ -3,6 +3,7 @@ import { constants } from "node:fs";
 import { copyFile, mkdir, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { DATA_FILES } from "../api/restoreRules.ts";
+import { exists, isAbsent } from "../files.ts";
 import { STORE_FOLDER } from "../store/index.ts";
 
 /** The entries that a backup holds under the same name. The store has its own place. */
@@ -31,15 +32,8 @@ export async function copyIfThere(
 				await copyIfThere(join(from, entry.name), join(to, entry.name), isWanted, copy);
 	} catch (error) {
 		// The same code can mean that the target's disk is gone.
-		if ((error as NodeJS.ErrnoException).code !== "ENOENT" || (await exists(from))) throw error;
+		if (!isAbsent(error) || (await exists(from))) throw error;
 	}
-}
-
-export function exists(path: string): Promise<boolean> {
-	return stat(path).then(
-		() => true,
-		(error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? false : Promise.reject(error)),
-	);
 }
 
 /** Returns the total size of a folder's files, in bytes. */

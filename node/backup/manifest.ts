@@ -1,10 +1,8 @@
-/** The description of a backup, in plaintext. */
-import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
 import { lstat, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
+import { hashFile } from "../files.ts";
 import { BACKUP_FILE } from "../lifecycle/dataDirectory.ts";
 import { keptEntries } from "./copying.ts";
 
@@ -69,9 +67,7 @@ export async function digestsOf(backup: string): Promise<Record<string, string>>
 		}
 		if (!stats.isFile()) throw linkRefused(backup, path);
 
-		const hash = createHash("sha256");
-		for await (const bytes of createReadStream(whole)) hash.update(bytes);
-		digests[path] = hash.digest("hex");
+		digests[path] = await hashFile(whole);
 	}
 
 	for (const name of await readdir(backup)) if ([SEALED, ...keptEntries()].includes(name)) await add(name);

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import { MAX_PIXELS, MIN_PIXELS, NEWEST_RULES } from "../../src/data/features/embeddedColumns.ts";
+import { orIfAbsent } from "../files.ts";
 import { weightFilesOf, withWeightsInside } from "./externalWeights.ts";
 import { type Graph, openGraph } from "./graph.ts";
 import { imageEncoder } from "./imageEncoder.ts";
@@ -52,11 +53,7 @@ const preprocessorSchema = z.object({
 });
 
 export function filesInFolder(folder: string): ModelFiles {
-	return (path) =>
-		readFile(join(folder, path)).catch((error: NodeJS.ErrnoException) => {
-			if (error.code === "ENOENT") return undefined;
-			throw error;
-		});
+	return (path) => readFile(join(folder, path)).catch(orIfAbsent(undefined));
 }
 
 /**

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { EmbeddedColumn, PinnedEncoder } from "../../src/data/features/embeddedColumns.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
+import { orIfAbsent } from "../files.ts";
 import { createFolder, putInPlace, removeDurably, settleTree } from "../store/durableFiles.ts";
 import {
 	type EncoderFiles,
@@ -141,11 +142,4 @@ async function verifiedFile(
 		`${path} is missing or has changed. Delete its folder, and add the encoder ${name} again.`,
 		{ name, path },
 	);
-}
-
-function orIfAbsent<T>(fallback: T): (error: NodeJS.ErrnoException) => T {
-	return (error) => {
-		if (error.code === "ENOENT") return fallback;
-		throw error;
-	};
 }

@@ -4,7 +4,7 @@
  *     const keystore = await createKeystore({ directory, passphrase });
  *     keystore.identitySeed, keystore.storeKey, keystore.peer
  */
-import { lstat, readFile, stat } from "node:fs/promises";
+import { lstat, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
@@ -20,6 +20,7 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import { quotePath } from "../../src/shell.ts";
 import { CONFIG_FILE } from "../api/paths.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
+import { exists } from "../files.ts";
 import { hasRunBefore } from "../lifecycle/dataDirectory.ts";
 import { asOwnerOf } from "../lifecycle/directoryOwner.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
@@ -65,7 +66,7 @@ export async function createKeystore(options: {
 	const path = join(options.directory, KEYSTORE_FILE);
 	await createFolder(options.directory);
 	await refuseOpenToOthers(options.directory);
-	if (await exists(path)) {
+	if (await exists(path).catch((cause) => Promise.reject(unreadable(path, cause)))) {
 		throw new AlthingError(
 			"keystore.exists",
 			`${options.directory} already contains a keystore. Replacing it would destroy the node's identity. For a new node, choose another directory with --data-dir. To keep this node, put back its ${CONFIG_FILE} or write a new one, and run \`althing start\`.`,
@@ -206,16 +207,6 @@ async function writeWhole(directory: string, sealed: Uint8Array): Promise<void> 
 			{ directory },
 			{ cause },
 		);
-	}
-}
-
-async function exists(path: string): Promise<boolean> {
-	try {
-		await stat(path);
-		return true;
-	} catch (cause) {
-		if ((cause as NodeJS.ErrnoException).code === "ENOENT") return false;
-		throw unreadable(path, cause);
 	}
 }
 

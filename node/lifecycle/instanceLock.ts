@@ -5,13 +5,14 @@
  * directory.
  */
 import { readFileSync } from "node:fs";
-import { link, readFile, unlink, writeFile } from "node:fs/promises";
+import { link, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
+import { orIfAbsent, readIfPresent } from "../files.ts";
 
 export interface InstanceLock {
 	readonly path: string;
@@ -48,14 +49,14 @@ export async function acquireInstanceLock(
 		await writeFile(prepared, JSON.stringify(own), { mode: 0o600, flag: "wx" });
 		for (let attempt = 0; attempt < MAX_TRIES; attempt += 1) {
 			if (await linked(prepared, path)) return new FileLock(path, own, tookOver);
-			const text = await readIfThere(path);
+			const text = await readIfPresent(path);
 			if (text === undefined) continue;
 			const owner = parseOwner(text);
 			if (owner && isRunning(owner)) throw alreadyRunning(directory, owner.pid);
 			tookOver = (await takeOver(path, text, prepared)) || tookOver;
 		}
 	} finally {
-		await unlinkIfThere(prepared);
+		await unlink(prepared).catch(orIfAbsent(undefined));
 	}
 	throw alreadyRunning(directory, undefined);
 }
@@ -72,7 +73,7 @@ class FileLock implements InstanceLock {
 	}
 
 	async release(): Promise<void> {
-		const text = await readIfThere(this.path);
+		const text = await readIfPresent(this.path);
 		if (text !== undefined && parseOwner(text)?.token === this.#own.token) await unlink(this.path);
 	}
 }
@@ -85,26 +86,19 @@ class FileLock implements InstanceLock {
 async function takeOver(path: string, expected: string, prepared: string): Promise<boolean> {
 	const guard = `${path}.takeover`;
 	if (!(await linked(prepared, guard))) {
-		const text = await readIfThere(guard);
+		const text = await readIfPresent(guard);
 		const holder = text === undefined ? undefined : parseOwner(text);
 		// The guard's holder died inside this function.
-		if (text !== undefined && !(holder && isRunning(holder))) await unlinkIfThere(guard);
+		if (text !== undefined && !(holder && isRunning(holder)))
+			await unlink(guard).catch(orIfAbsent(undefined));
 		return false;
 	}
 	try {
-		if ((await readIfThere(path)) !== expected) return false;
+		if ((await readIfPresent(path)) !== expected) return false;
 		await unlink(path);
 		return true;
 	} finally {
-		await unlinkIfThere(guard);
-	}
-}
-
-async function unlinkIfThere(path: string): Promise<void> {
-	try {
-		await unlink(path);
-	} catch (error) {
-		if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+		await unlink(guard).catch(orIfAbsent(undefined));
 	}
 }
 
@@ -114,15 +108,6 @@ async function linked(from: string, to: string): Promise<boolean> {
 		return true;
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code === "EEXIST") return false;
-		throw error;
-	}
-}
-
-async function readIfThere(path: string): Promise<string | undefined> {
-	try {
-		return await readFile(path, "utf8");
-	} catch (error) {
-		if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
 		throw error;
 	}
 }

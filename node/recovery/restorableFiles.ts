@@ -1,6 +1,4 @@
-/** Authenticates the encrypted files that a restore needs: the journal with its archive, the blobs and the embeddings. */
-import { createHash } from "node:crypto";
-import { createReadStream, existsSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { CheckedFiles } from "../api/operations/backups.ts";
@@ -12,6 +10,7 @@ import {
 	type StoredEmbeddings,
 	storedEmbeddingsSchema,
 } from "../data/sources/embeddingFile.ts";
+import { hashFile, orIfAbsent } from "../files.ts";
 import { CHANGE_KIND, decodeChange, STORE_FOLDER } from "../store/index.ts";
 import type { ArchivedRecord } from "../store/journalArchive.ts";
 import { verifyBlobs, verifyJournal } from "../store/verification.ts";
@@ -62,15 +61,9 @@ export async function checkRestorableFiles(
 	const digests: Record<string, string> = {};
 	async function addDigest(path: string, sizeBytes = Infinity): Promise<void> {
 		signal?.throwIfAborted();
-		const hash = createHash("sha256");
-		try {
-			for await (const bytes of createReadStream(join(directory, path), { end: sizeBytes - 1 }))
-				hash.update(bytes);
-			digests[path] = hash.digest("hex");
-		} catch (error) {
-			// A running node deletes the blobs of past rounds.
-			if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-		}
+		// A running node deletes the blobs of past rounds.
+		const digest = await hashFile(join(directory, path), sizeBytes).catch(orIfAbsent(undefined));
+		if (digest !== undefined) digests[path] = digest;
 	}
 
 	if (archiveBytes > 0) await addDigest(`${storeFolder}/journal.archive`, archiveBytes);

@@ -6,7 +6,6 @@
  * (mode 0600), created for the CLI at first start. Anyone who can read that file already controls the node.
  */
 
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
@@ -22,6 +21,7 @@ import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { isTokenEnding } from "../api/endingSoon.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
+import { readIfPresent } from "../files.ts";
 import type { DiskSpace } from "../store/diskSpace.ts";
 import { replaceFile } from "../store/durableFiles.ts";
 import { tokenEntries } from "./auditEntries.ts";
@@ -264,15 +264,6 @@ export async function openTokenStore(options: {
 function viewOf(record: TokenRecord): TokenView {
 	const { sha256: _, ...view } = record;
 	return view;
-}
-
-async function readIfPresent(path: string): Promise<string | undefined> {
-	try {
-		return await readFile(path, "utf8");
-	} catch (error) {
-		if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-		throw error;
-	}
 }
 
 async function readRecords(path: string): Promise<TokenRecord[]> {

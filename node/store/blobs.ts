@@ -16,6 +16,7 @@ import { blobName } from "../../crypto/primitives/blobName.ts";
 import { hashInTurns, LARGE_BYTES } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { DiskFull, isDiskFull } from "../api/diskFull.ts";
+import { isAbsent, orIfAbsent } from "../files.ts";
 import { syncDescriptor, syncDirectory } from "./directorySync.ts";
 import type { DiskSpace } from "./diskSpace.ts";
 import { createFolder } from "./durableFiles.ts";
@@ -387,14 +388,6 @@ function associatedData(hash: string): Uint8Array {
 	return new TextEncoder().encode(`althing/store/blob/v1|${hash}`);
 }
 
-async function remove(path: string): Promise<void> {
-	try {
-		await unlink(path);
-	} catch (cause) {
-		if (!isAbsent(cause)) throw cause;
-	}
-}
-
-function isAbsent(error: unknown): boolean {
-	return (error as NodeJS.ErrnoException | undefined)?.code === "ENOENT";
+function remove(path: string): Promise<void> {
+	return unlink(path).catch(orIfAbsent(undefined));
 }

@@ -4,6 +4,7 @@ import { lstat, mkdir, open, readdir, rename, rm, stat, writeFile } from "node:f
 import { dirname, join, resolve } from "node:path";
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { orIfAbsent } from "../files.ts";
 import { syncDirectory } from "./directorySync.ts";
 
 type Owner = Pick<Stats, "uid" | "gid">;
@@ -41,9 +42,7 @@ export async function createFolder(path: string): Promise<void> {
 /** Removes a file or a folder with its contents, if it exists. */
 export async function removeDurably(path: string): Promise<void> {
 	await rm(path, { recursive: true, force: true });
-	await syncDirectory(dirname(path)).catch((error: NodeJS.ErrnoException) => {
-		if (error.code !== "ENOENT") throw error;
-	});
+	await syncDirectory(dirname(path)).catch(orIfAbsent(undefined));
 }
 
 /**

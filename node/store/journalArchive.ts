@@ -15,6 +15,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import zlib, { crc32 } from "node:zlib";
 import type { AlthingError } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { orIfAbsent } from "../files.ts";
 import { corruptStore } from "./corruption.ts";
 import { createFile, readExactly, writeFully } from "./fileBytes.ts";
 import { LINK_BYTES } from "./journalFormat.ts";
@@ -93,13 +94,10 @@ export class JournalArchive {
 		key: Uint8Array,
 		{ isReadOnly = false } = {},
 	): Promise<JournalArchive | undefined> {
-		let file: FileHandle;
-		try {
-			file = await open(path, isReadOnly ? constants.O_RDONLY : constants.O_RDWR);
-		} catch (cause) {
-			if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-			throw cause;
-		}
+		const file = await open(path, isReadOnly ? constants.O_RDONLY : constants.O_RDWR).catch(
+			orIfAbsent(undefined),
+		);
+		if (file === undefined) return undefined;
 		const header = await readExactly(file, 0, FILE_HEADER_BYTES);
 		const { size } = await file.stat();
 		if (

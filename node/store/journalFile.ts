@@ -1,6 +1,7 @@
 /** The active journal file, which receives appends until its records move to the archive. */
 import { type FileHandle, open } from "node:fs/promises";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { orIfAbsent } from "../files.ts";
 import { corruptStore } from "./corruption.ts";
 import type { DiskSpace } from "./diskSpace.ts";
 import { createFile, openDurable, readExactly, writeDurably } from "./fileBytes.ts";
@@ -54,13 +55,8 @@ export class JournalFile {
 		key: Uint8Array,
 		{ isReadOnly = false } = {},
 	): Promise<{ readonly file?: JournalFile; readonly truncatedBytes: number }> {
-		let file: FileHandle;
-		try {
-			file = await (isReadOnly ? open(path, "r") : openDurable(path));
-		} catch (cause) {
-			if ((cause as NodeJS.ErrnoException).code === "ENOENT") return { truncatedBytes: 0 };
-			throw cause;
-		}
+		const file = await (isReadOnly ? open(path, "r") : openDurable(path)).catch(orIfAbsent(undefined));
+		if (file === undefined) return { truncatedBytes: 0 };
 		try {
 			const { size } = await file.stat();
 			const header = decodeFileHeader(

@@ -12,6 +12,7 @@ import { mkdir, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { Encodable } from "../../crypto/encoding/cborWriter.ts";
+import { orIfAbsent } from "../files.ts";
 import type { Blobs } from "./blobs.ts";
 import { syncDirectory } from "./directorySync.ts";
 import type { SealedIndex } from "./encryptedIndex.ts";
@@ -118,7 +119,7 @@ export async function migrate(
 export async function finishMigration(directory: string): Promise<void> {
 	await rm(join(directory, WRITING), { recursive: true, force: true });
 	const whole = join(directory, WHOLE);
-	for (const name of await namesIn(whole)) {
+	for (const name of await readdir(whole).catch(orIfAbsent([]))) {
 		await rm(join(directory, name), { recursive: true, force: true });
 		await rename(join(whole, name), join(directory, name));
 		await syncDirectory(directory);
@@ -179,13 +180,4 @@ async function changedRecord(
 
 async function changedValue(step: Migration, stored: StoredValue, blobs: StoredBytes): Promise<unknown> {
 	return step.value === undefined ? stored.value : await step.value(stored, blobs);
-}
-
-async function namesIn(directory: string): Promise<string[]> {
-	try {
-		return await readdir(directory);
-	} catch (cause) {
-		if ((cause as NodeJS.ErrnoException).code === "ENOENT") return [];
-		throw cause;
-	}
 }

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { isDiskFull } from "../api/diskFull.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
+import { orIfAbsent } from "../files.ts";
 import { writeFully } from "./fileBytes.ts";
 
 const RESERVE_FILE = defineDataFile("disk.reserve", "discard");
@@ -20,12 +21,7 @@ export class ReserveFile {
 
 	/** Returns undefined if the file does not exist. */
 	async measure(): Promise<number | undefined> {
-		try {
-			return (await stat(this.#path)).size;
-		} catch (error) {
-			if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-			throw error;
-		}
+		return (await stat(this.#path).catch(orIfAbsent(undefined)))?.size;
 	}
 
 	/** Grows the file to this size, or until the disk is full. Returns whether it reached the size. */

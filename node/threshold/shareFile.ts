@@ -14,6 +14,7 @@ import { encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { open as openSealed, seal } from "../../crypto/primitives/aead.ts";
 import { deriveKey } from "../../crypto/primitives/keyAgreement.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { orIfAbsent } from "../files.ts";
 import { syncDirectory } from "../store/directorySync.ts";
 import type { DiskSpace } from "../store/diskSpace.ts";
 import { createFolder } from "../store/durableFiles.ts";
@@ -101,14 +102,8 @@ export class ShareFile {
 	}
 
 	async #read(name: Name): Promise<Found | "empty" | "damaged"> {
-		let bytes: Buffer;
-		try {
-			bytes = await readFile(join(this.#directory, name));
-		} catch (error) {
-			if ((error as NodeJS.ErrnoException).code === "ENOENT") return "empty";
-			throw error;
-		}
-		if (bytes.every((byte) => byte === 0)) return "empty";
+		const bytes = await readFile(join(this.#directory, name)).catch(orIfAbsent(undefined));
+		if (bytes === undefined || bytes.every((byte) => byte === 0)) return "empty";
 		try {
 			const sequence = Number(bytes.readBigUInt64BE(0));
 			const length = bytes.readUInt32BE(SEQUENCE_BYTES + NONCE_BYTES);

@@ -10,6 +10,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
+import { orIfAbsent } from "../files.ts";
 import type { Logger } from "../logging/logger.ts";
 import { defineCollection } from "../store/collection.ts";
 import { createFolder, removeDurably, replaceFile } from "../store/durableFiles.ts";
@@ -151,10 +152,7 @@ export class Approvals {
 
 	/** Reads a trainer's token, and replaces a lost one. Processes read the file when they attach. */
 	async #tokenOf(name: string): Promise<string> {
-		const token = await readFile(this.#tokenPath(name), "utf8").catch((error: NodeJS.ErrnoException) => {
-			if (error.code === "ENOENT") return "";
-			throw error;
-		});
+		const token = await readFile(this.#tokenPath(name), "utf8").catch(orIfAbsent(""));
 		if (TOKEN.test(token.trim())) return token.trim();
 		this.#options.log.warn(
 			{ trainer: name },

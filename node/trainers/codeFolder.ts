@@ -1,9 +1,9 @@
 /** Identifies a trainer's code by one hash over all files in its folder. */
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
+import { hashFile } from "../files.ts";
 import { explainHiddenPath } from "../lifecycle/hiddenPaths.ts";
 
 const COMPILED = "__pycache__";
@@ -64,12 +64,6 @@ export async function filesIn(folder: string, below: string): Promise<string[]> 
 		if (files.length > MAX_FILES) throw unreadable(folder, `it has more than ${MAX_FILES} files`);
 	}
 	return files;
-}
-
-async function hashFile(path: string): Promise<string> {
-	const hash = createHash("sha256");
-	for await (const piece of createReadStream(path)) hash.update(piece as Buffer);
-	return hash.digest("hex");
 }
 
 function whyNotListed({ code, message }: NodeJS.ErrnoException): string {

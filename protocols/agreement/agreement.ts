@@ -182,7 +182,7 @@ export class JobAgreement {
 	}
 
 	start(nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		const { electorate, recipient } = this.#options;
 		const { submitter } = this.proposal;
 		if (
@@ -230,7 +230,7 @@ export class JobAgreement {
 		publicSize?: number,
 		facts: AcceptanceFacts = {},
 	): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (!this.#awaitsOwnAnswer) return {};
 		const { self, proposal, random, characteristics } = this.#options;
 		const nonce = random(32);
@@ -256,7 +256,7 @@ export class JobAgreement {
 	/** Tells the members what keeps this one from accepting. It is not stored, so repeat it after a restart. */
 	hold(hold: Hold): Step {
 		if (!this.#awaitsOwnAnswer) return {};
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (this.#notices.addHold(this.#options.self.peer, hold)) out.output({ kind: "hold" });
 		out.sendAll(this.#audience, { kind: "hold", hold });
 		this.#resending.hurry();
@@ -270,7 +270,7 @@ export class JobAgreement {
 		const { submitter } = this.proposal;
 		const isNews = this.#notices.misfits.get(peer) !== misfit && peer !== submitter;
 		if (!isNews || !this.#notices.addMisfit(peer, misfit)) return {};
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		out.send(submitter, { kind: "misfit", ...(misfit && { misfit }) });
 		this.#resending.hurry();
 		this.#keepTime(out);
@@ -281,7 +281,7 @@ export class JobAgreement {
 	abort(reason: string): Step {
 		const { self } = this.#options;
 		if (this.#abort !== undefined || !this.mayAbort(self.peer)) return {};
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		const abort = signAbort(this.proposal, self, { jobId: this.jobId, reason: shortenedReason(reason) });
 		this.#acceptAbort(out, abort);
 		out.sendAll(this.#audience, this.#abortMessage(abort));
@@ -301,7 +301,7 @@ export class JobAgreement {
 
 	/** Marks the job as finished here, and notifies members that have not answered. */
 	end(): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		const undecided = [...this.#others].filter(
 			(peer) => this.#isUndecided(peer) && !this.#participants.has(peer),
 		);
@@ -312,14 +312,14 @@ export class JobAgreement {
 
 	/** Asks a member for starts that it appears to know and this member does not. */
 	ask(holder: PeerId): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (this.#others.has(holder)) this.#catchUp.stateGeneration(out, holder);
 		return out.effects();
 	}
 
 	/** Updates a member's link state. A member that reconnects gets the messages it may have missed. */
 	connectivity(peer: PeerId, connected: boolean): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (!this.#audience.has(peer)) return {};
 		this.#resending.connectivity(peer, connected);
 		if (connected) {
@@ -339,7 +339,7 @@ export class JobAgreement {
 
 	/** Notes that a message did not reach a connected member. */
 	undelivered(peer: PeerId): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		this.#resending.owe(peer);
 		this.#keepTime(out);
 		return out.effects();
@@ -347,7 +347,7 @@ export class JobAgreement {
 
 	/** Call when the members that dropped the proposal may have room for it now. */
 	offerAgain(): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		this.#resending.retrySoon();
 		this.#keepTime(out);
 		return out.effects();
@@ -355,14 +355,14 @@ export class JobAgreement {
 
 	/** Call when {@link JobAgreementOptions.hasLeft} or `boundTo` has changed. */
 	reconsider(nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		this.#advance(out, nowMs);
 		return out.effects();
 	}
 
 	receive(from: PeerId, message: AgreementMessage, nowMs: number): Step {
 		if (!this.#isCurrent) return {};
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (!this.#audience.has(from)) {
 			out.fault({
 				peer: from,
@@ -439,7 +439,7 @@ export class JobAgreement {
 	}
 
 	expired(_timerId: string, nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		const isUrgent = this.isDeciding;
 		const isSettled = this.#isSettled;
 		const isWanted = (peer: PeerId) =>
@@ -756,9 +756,5 @@ export class JobAgreement {
 			message: `${from} sent a ${what} of job ${this.jobId} that does not verify`,
 			proof: false,
 		});
-	}
-
-	#collector(): Collector {
-		return new EffectCollector();
 	}
 }

@@ -95,7 +95,7 @@ export class GossipJob
 	}
 
 	start(_nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (this.done) this.#finish(out);
 		else if (this.#released === undefined) this.#begin(out);
 		else this.#exchange(out);
@@ -106,7 +106,7 @@ export class GossipJob
 	/** Updates a neighbor's link state. A neighbor that reconnects gets this node's position. */
 	connectivity(peer: PeerId, connected: boolean, _nowMs: number): Step {
 		if (!this.#neighbourhood.has(peer)) return {};
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		this.#neighbourhood.link(peer, connected);
 		if (connected) this.#show(out, peer);
 		this.#advance(out);
@@ -114,7 +114,7 @@ export class GossipJob
 	}
 
 	receive(from: PeerId, message: GossipMessage, _nowMs: number, blob?: Uint8Array): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (!this.#neighbourhood.has(from)) {
 			out.fault({
 				peer: from,
@@ -144,7 +144,7 @@ export class GossipJob
 	}
 
 	expired(timerId: string, _nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (timerId === "tick") {
 			if (this.#phase === "exchanging")
 				for (const peer of this.#neighbourhood.missing(this.#round))
@@ -162,7 +162,7 @@ export class GossipJob
 	}
 
 	completed(workId: string, result: GossipTaskResult | Error, _nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		const [kind, round] = workId.split("/");
 		if (Number(round) !== this.#round || this.done) return {};
 		if (kind === "train" && this.#phase === "training") this.#afterTraining(out, result);
@@ -346,9 +346,5 @@ export class GossipJob
 			"gossip.lost_state",
 			`this organization's model ${toHex(hash).slice(0, 12)} is damaged or missing on disk, and no other node has a copy. The other participants continue without this one`,
 		);
-	}
-
-	#collector(): Collector {
-		return new EffectCollector();
 	}
 }

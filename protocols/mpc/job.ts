@@ -108,7 +108,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	}
 
 	start(_nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		// The attempt died with this node's last process, unless its shares were stored.
 		if (this.#restarts.hasShared && this.#stored === undefined)
 			this.#restarts.charge(out, this.#options.self);
@@ -121,14 +121,14 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 
 	connectivity(peer: PeerId, connected: boolean, _nowMs: number): Step {
 		if (!connected || !this.#isParty(peer) || this.#isOver) return {};
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (this.round < this.#options.stages) this.#sayWhere(out, [peer], true);
 		this.#turns?.ask(out);
 		return out.effects();
 	}
 
 	receive(from: PeerId, message: MpcMessage, _nowMs: number, blob?: Uint8Array): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (!this.#isParty(from)) {
 			const what = `${from} is not a party to the computation of job ${this.#options.jobId}`;
 			out.fault({ peer: from, code: "mpc.stranger", message: what, proof: false });
@@ -163,7 +163,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	}
 
 	expired(timerId: string, _nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (this.#isOver) return {};
 		if (timerId === "tick") {
 			this.#askAgain(out);
@@ -176,7 +176,7 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 	}
 
 	completed(workId: string, result: MpcTaskResult | Error, _nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		const [kind, of] = workId.split("/");
 		if (this.#isOver) return {};
 		// The attempt was abandoned while the task ran.
@@ -662,9 +662,5 @@ export class MpcJob implements Machine<MpcMessage, MpcTask, MpcTaskResult, MpcOu
 			"mpc.lost_state",
 			`result ${toHex(hash).slice(0, 12)} of this computation is damaged or missing on this node's disk`,
 		);
-	}
-
-	#collector(): Collector {
-		return new EffectCollector();
 	}
 }

@@ -26,7 +26,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 		["analysis", "compliance"],
 	],
 	node: [
-		["api", "build.ts", "installation.ts", "version.ts"],
+		["api", "build.ts", "files.ts", "installation.ts", "version.ts"],
 		[
 			"store",
 			"workers",

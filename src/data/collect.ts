@@ -1,5 +1,6 @@
 /** Loads a record source into memory. The records are bit for bit the same as those of a streamed pass. */
 
+import { writtenInto } from "../../crypto/encoding/byteParts.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { Rows } from "./batches/plannedBatches.ts";
 import { type Part, passOver } from "./batches/streamedPass.ts";
@@ -189,8 +190,8 @@ export async function collectRecords(
 		}
 	}
 	const records = {
-		features: joined(features, new Float64Array(rows * width)),
-		labels: joined(labels, new Float64Array(rows)),
+		features: writtenInto(new Float64Array(rows * width), features),
+		labels: writtenInto(new Float64Array(rows), labels),
 		rows,
 		columns: source.columns,
 		labelNames: labelNamesOf(label),
@@ -198,16 +199,7 @@ export async function collectRecords(
 	};
 	// A source without rows yields no chunk, so only the schema shows that it has persons.
 	if (persons.length === 0 && (person === undefined || rows > 0)) return records;
-	return groupedByPerson(records, joined(persons, new Uint32Array(rows * PERSON_WORDS)));
-}
-
-function joined<Values extends Float64Array | Uint32Array>(parts: readonly Values[], whole: Values): Values {
-	let at = 0;
-	for (const part of parts) {
-		whole.set(part, at);
-		at += part.length;
-	}
-	return whole;
+	return groupedByPerson(records, writtenInto(new Uint32Array(rows * PERSON_WORDS), persons));
 }
 
 function duplicateKey(source: string, key: DatasetSchema["key"]): AlthingError {

@@ -3,7 +3,6 @@
  * lifecycle/serviceCopies.ts describes their folders.
  */
 
-import { createHash } from "node:crypto";
 import {
 	appendFileSync,
 	createReadStream,
@@ -17,6 +16,7 @@ import {
 import { chmod, chown, mkdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { AlthingError } from "#crypto/error.ts";
+import { hashFile } from "../../files.ts";
 import { isHeld, listHeldCopies, listWithCatalogs } from "../../lifecycle/serviceCopies.ts";
 import { IMAGE_TABLE } from "./imageTable.ts";
 import { writePrivate } from "./outputFiles.ts";
@@ -122,12 +122,6 @@ export async function checkOriginal(copy: string): Promise<"same" | "changed" | 
 
 async function haveSameBytes(one: string, other: string): Promise<boolean> {
 	return (await hashFile(one)) === (await hashFile(other));
-}
-
-async function hashFile(path: string): Promise<string> {
-	const hash = createHash("sha256");
-	for await (const chunk of createReadStream(path)) hash.update(chunk as Buffer);
-	return hash.digest("hex");
 }
 
 /** Deletes the copies that no other command holds, and returns them. */

@@ -1,10 +1,5 @@
-/**
- * `althing compliance attest|withdraw|profile|exclude|include|agreement|review`: records declarations in the
- * audit log.
- */
-import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
 import type { Command } from "commander";
+import { hashFile } from "../../files.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { parseInteger, parseTime } from "../common/arguments.ts";
 import { unreadableFile } from "../common/inputFile.ts";
@@ -118,13 +113,11 @@ function withDocument(command: Command): Command {
 }
 
 async function hashed({ document, reference }: DocumentOptions) {
-	const hash = createHash("sha256");
 	try {
-		for await (const chunk of createReadStream(document)) hash.update(chunk);
+		return { documentSha256: await hashFile(document), reference };
 	} catch (cause) {
 		throw unreadableFile(document, cause);
 	}
-	return { documentSha256: hash.digest("hex"), reference };
 }
 
 function declaredText({ entry }: { entry: number }): string {

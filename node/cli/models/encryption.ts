@@ -10,6 +10,7 @@ import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
 import { AlthingError } from "#crypto/error.ts";
 import type { OpeningView } from "../../api/federation/decryption.ts";
 import type { ModelFormat, ModelWarnings } from "../../api/jobs/models.ts";
+import { hashFile } from "../../files.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import {
 	fileName,
@@ -108,17 +109,12 @@ export async function openSealed(
 	} finally {
 		key.fill(0);
 	}
-	const { createHash } = await import("node:crypto");
 	return await Promise.all(
-		targets.map(async (target, i) => {
-			const hashing = createHash("sha256");
-			for await (const chunk of createReadStream(target)) hashing.update(chunk as Uint8Array);
-			return {
-				path: target,
-				sizeBytes: heading.description.files[i]?.sizeBytes ?? 0,
-				sha256: hashing.digest("hex"),
-			};
-		}),
+		targets.map(async (target, i) => ({
+			path: target,
+			sizeBytes: heading.description.files[i]?.sizeBytes ?? 0,
+			sha256: await hashFile(target),
+		})),
 	);
 }
 

@@ -8,6 +8,7 @@ import { buffer } from "node:stream/consumers";
 import { costOf } from "#crypto/primitives/passphraseEncryption.ts";
 import type { FactsOf } from "#src/audit/entry.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../../api/paths.ts";
+import { orIfAbsent } from "../../files.ts";
 import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
 import { STORE_FOLDER } from "../../store/index.ts";
 
@@ -45,7 +46,7 @@ async function filesWith(store: string, texts: readonly string[]): Promise<strin
 	for (const { name, stats } of await present(store, ["journal", "journal.archive", ...index])) {
 		const start = Math.max(0, stats.size - SEARCHED_BYTES);
 		const end = await buffer(createReadStream(join(store, name), { start, end: stats.size })).catch(
-			unlessGone,
+			orIfAbsent(undefined),
 		);
 		if (texts.some((text) => end?.includes(text))) found.push(name);
 	}
@@ -58,12 +59,8 @@ async function present(
 ): Promise<{ name: string; stats: Stats }[]> {
 	const found = [];
 	for (const name of names) {
-		const stats = await stat(join(directory, name)).catch(unlessGone);
+		const stats = await stat(join(directory, name)).catch(orIfAbsent(undefined));
 		if (stats !== undefined) found.push({ name, stats });
 	}
 	return found;
-}
-
-function unlessGone(error: NodeJS.ErrnoException): undefined {
-	if (error.code !== "ENOENT") throw error;
 }

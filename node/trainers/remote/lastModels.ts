@@ -5,6 +5,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TrainerMessage } from "#src/techniques/training/local/trainerMessage.ts";
+import { orIfAbsent } from "../../files.ts";
 import { removeDurably, replaceFile } from "../../store/durableFiles.ts";
 import { TRAINERS_FOLDER } from "../approvals.ts";
 import { packMessage, unpackMessage } from "../trainerMessage.ts";
@@ -28,9 +29,7 @@ export class LastModels {
 
 	/** @throws AlthingError `trainer.bad_message` if the file is damaged */
 	async read(name: string): Promise<TrainerMessage | undefined> {
-		const bytes = await readFile(this.#locate(name)).catch((error: NodeJS.ErrnoException) => {
-			if (error.code !== "ENOENT") throw error;
-		});
+		const bytes = await readFile(this.#locate(name)).catch(orIfAbsent(undefined));
 		// A small file shares its buffer with others, and a job takes over the buffer.
 		return bytes ? unpackMessage(new Uint8Array(bytes)) : undefined;
 	}

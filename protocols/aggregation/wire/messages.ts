@@ -14,7 +14,7 @@ import {
 	SHARE_LEAF_BYTES,
 	SHARE_SALT_BYTES,
 } from "#crypto/sharing/verifiableSharing.ts";
-import { decodeMessageOf } from "../../wire.ts";
+import { bytes, bytesUpTo, decodeMessageOf } from "../../wire.ts";
 import { OWN_COMPUTATIONS, type PublicComputations } from "./computations.ts";
 import { LENGTH_CLASSES, MAX_COHORT, MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "./limits.ts";
 import { canonical, carried } from "./statements.ts";
@@ -22,16 +22,6 @@ import { canonical, carried } from "./statements.ts";
 /** The maximum size of an encoded message. Vectors are sent alongside it as blobs. */
 export const MAX_MESSAGE_BYTES = 1024 * 1024;
 
-const bytesUpTo = (limit: number) =>
-	z.custom<Uint8Array>(
-		(value) => value instanceof Uint8Array && value.length <= limit,
-		`must be at most ${limit} bytes`,
-	);
-const bytes = (length: number) =>
-	z.custom<Uint8Array>(
-		(value) => value instanceof Uint8Array && value.length === length,
-		`must be ${length} bytes`,
-	);
 const hash = bytes(32);
 const peer = z.string().min(40).max(64);
 /** Sibling hashes in a tree over what was dealt, joined (crypto/primitives/merkle.ts). */

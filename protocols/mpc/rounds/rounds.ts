@@ -136,7 +136,7 @@ export class MpcRounds
 	}
 
 	start(nowMs: number): RoundStep {
-		const out = this.#collector();
+		const out: RoundCollector = new EffectCollector();
 		this.#isUnderWay = true;
 		if (this.#previous !== undefined) this.#take(out, this.#previous, this.#previous.job.start(nowMs), nowMs);
 		const current = this.#current;
@@ -174,7 +174,7 @@ export class MpcRounds
 		if (!this.#isUnderWay || current === undefined || !this.#mayGiveUp(current)) return {};
 		const silent = departed.filter((peer) => current.parties.includes(peer));
 		if (silent.length === 0 || this.lacks(silent).length > 0) return {};
-		const out = this.#collector();
+		const out: RoundCollector = new EffectCollector();
 		const reason = `${silent[0]} is no longer a member of the federation. Propose the job again`;
 		this.#giveUp(out, current, { code: "mpc.silent", reason, cheaters: [], silent }, nowMs);
 		return out.effects();
@@ -186,7 +186,7 @@ export class MpcRounds
 		if ("decision" in received) return this.#hearDecision(from, received.trial, received.decision, nowMs);
 		const { round, trial, message } = received;
 		const [current, latest] = [this.#current, this.#latest];
-		const out = this.#collector();
+		const out: RoundCollector = new EffectCollector();
 		const aftermath = this.#aftermaths.get(trial);
 		if (
 			message.kind === "end" &&
@@ -221,7 +221,7 @@ export class MpcRounds
 		const [name, id] = split(timerId);
 		if (name === SILENCE) return this.#leaveBehind(nowMs);
 		if (name !== AFTERMATH) return this.#each(nowMs, (job) => job.expired(id, nowMs), computationOf(name));
-		const out = this.#collector();
+		const out: RoundCollector = new EffectCollector();
 		const latest = this.#latest;
 		const aftermath = latest && this.#aftermaths.get(latest.trial);
 		if (!this.#isUnderWay || latest === undefined || aftermath === undefined) return {};
@@ -249,7 +249,7 @@ export class MpcRounds
 		if (aftermath !== undefined && !(result instanceof Error) && result.kind === "shared") return {};
 		if (id !== "apply")
 			return this.#each(nowMs, (job) => job.completed(id, result as MpcTaskResult | Error, nowMs), of);
-		const out = this.#collector();
+		const out: RoundCollector = new EffectCollector();
 		if (!this.#isUnderWay || of.round !== this.round) return {};
 		if (result instanceof Error) this.#end(out, result);
 		else if (result.kind === "applied") this.#apply(out, result, nowMs);
@@ -290,7 +290,7 @@ export class MpcRounds
 		step: (job: MpcJob) => Step,
 		of?: Pick<Computation, "round"> & { readonly trial: number },
 	): RoundStep {
-		const out = this.#collector();
+		const out: RoundCollector = new EffectCollector();
 		if (!this.#isUnderWay) return {};
 		for (const computation of [this.#previous, this.#current]) {
 			if (computation === undefined) continue;
@@ -440,7 +440,7 @@ export class MpcRounds
 
 	/** Proposes to continue without parties that have been silent for too long, if enough remain. */
 	#leaveBehind(nowMs: number): RoundStep {
-		const out = this.#collector();
+		const out: RoundCollector = new EffectCollector();
 		const current = this.#current;
 		if (!this.#isUnderWay || current === undefined || this.#waitingSinceMs === undefined) return {};
 		const missing = current.job.missing.filter(
@@ -482,7 +482,7 @@ export class MpcRounds
 	}
 
 	#hearDecision(from: PeerId, trial: number, message: DecisionMessage, nowMs: number): RoundStep {
-		const out = this.#collector();
+		const out: RoundCollector = new EffectCollector();
 		const latest = this.#latest;
 		const isPresent = latest?.trial === trial;
 		// An excluded party cannot stop the others.
@@ -630,10 +630,6 @@ export class MpcRounds
 			"mpc.lost_state",
 			`the next round's starting state ${toHex(hash).slice(0, 12)} is damaged or missing on this node's disk`,
 		);
-	}
-
-	#collector(): RoundCollector {
-		return new EffectCollector();
 	}
 }
 

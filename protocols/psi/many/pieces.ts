@@ -1,4 +1,5 @@
 /** Receives a list in pieces, with a few requests outstanding at a time. */
+import { joined } from "#crypto/encoding/byteParts.ts";
 
 /** The number of pieces in flight. More would wait in memory, and fewer would leave a worker idle. */
 export const WINDOW = 4;
@@ -61,14 +62,4 @@ export class Pieces {
 		if (count === undefined || this.#content.size < count) return undefined;
 		return joined(Array.from({ length: count }, (_, piece) => this.#content.get(piece) as Uint8Array));
 	}
-}
-
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
-	const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));
-	let at = 0;
-	for (const piece of pieces) {
-		whole.set(piece, at);
-		at += piece.length;
-	}
-	return whole;
 }

@@ -93,7 +93,7 @@ export abstract class Side
 	protected abstract missing(silent: ReadonlySet<PeerId>): readonly PeerId[];
 
 	start(nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		this.#startedMs = nowMs;
 		if (this.#isDone) out.output({ kind: "done" });
 		else {
@@ -104,14 +104,14 @@ export abstract class Side
 	}
 
 	connectivity(peer: PeerId, connected: boolean, _nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (connected && this.peers.includes(peer) && !this.#isDone && this.#end === undefined)
 			this.repeat(out, new Set([peer]));
 		return out.effects();
 	}
 
 	receive(from: PeerId, message: SideMessage, nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (!this.peers.includes(from)) {
 			const what = `${from} is not a counterpart of this organization in the set intersection of job ${this.options.jobId}`;
 			out.fault({ peer: from, code: "psi.stranger", message: what, proof: false });
@@ -126,7 +126,7 @@ export abstract class Side
 	}
 
 	expired(_timerId: string, nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		if (this.#isDone || this.#end !== undefined) return {};
 		this.repeat(out, this.#silentFor(TICK_MS, nowMs));
 		const missing = this.missing(this.#silentFor(this.options.phaseTimeoutMs, nowMs));
@@ -138,7 +138,7 @@ export abstract class Side
 	}
 
 	completed(workId: string, result: ManyTaskResult | Error, _nowMs: number): Step {
-		const out = this.#collector();
+		const out: Collector = new EffectCollector();
 		const underWay = this.#tasks.get(workId);
 		if (underWay === undefined || this.#end !== undefined) return {};
 		const { task, use, from } = underWay;
@@ -295,9 +295,5 @@ export abstract class Side
 	#silentFor(durationMs: number, nowMs: number): ReadonlySet<PeerId> {
 		const isSilent = (peer: PeerId) => nowMs - (this.#heardMs.get(peer) ?? this.#startedMs) >= durationMs;
 		return new Set(this.peers.filter(isSilent));
-	}
-
-	#collector(): Collector {
-		return new EffectCollector();
 	}
 }

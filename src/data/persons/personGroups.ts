@@ -3,6 +3,7 @@
  * files by person, and so is each file that is still too large.
  */
 import { tmpdir } from "node:os";
+import { writtenInto } from "#crypto/encoding/byteParts.ts";
 import { chunksUntil, passEnded } from "../cancellation.ts";
 import type { ColumnChunk, RecordSource } from "../columns.ts";
 import type { CodedRecords } from "../dataset.ts";
@@ -95,12 +96,7 @@ class HeldEntries {
 
 	takeJoined(): Uint32Array {
 		const whole = new Uint32Array(this.bytes / Uint32Array.BYTES_PER_ELEMENT);
-		let at = 0;
-		for (const piece of this.take()) {
-			whole.set(piece, at);
-			at += piece.length;
-		}
-		return whole;
+		return writtenInto(whole, this.take());
 	}
 }
 

@@ -3,6 +3,8 @@
  * logits, in single precision, and skips the zero weights and the units that no output reads. Its time depends on the
  * parameters and the number of rows, but not on the rows' values.
  */
+
+import { sizeOf, writtenInto } from "#crypto/encoding/byteParts.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { wasmInstance } from "#crypto/kernels/wasmModule.ts";
 import { type Model, outputUnits, parameterLayout } from "../model.ts";
@@ -88,12 +90,7 @@ function compileProgram(layers: readonly DenseLayer[], parameters: Float32Array)
 		for (const place of places) isRead[Math.floor(place / units)] = 1;
 	}
 
-	const program = new Int32Array(parts.reduce((words, part) => words + part.length, 0));
-	parts.reduce((at, part) => {
-		program.set(part, at);
-		return at + part.length;
-	}, 0);
-	return program;
+	return writtenInto(new Int32Array(sizeOf(parts)), parts);
 }
 
 /** Returns the places of a kernel's nonzero weights into the units that are read, in ascending order. */

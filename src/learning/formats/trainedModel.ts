@@ -1,4 +1,6 @@
 /** A model with its parameters, as the file formats in this folder export and import it. */
+
+import { sizeOf, writtenInto } from "#crypto/encoding/byteParts.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { allFinite } from "../finite.ts";
 import { type Model, requireParameterCount, type Task } from "../model.ts";
@@ -33,13 +35,7 @@ export function requireTrainedModel(trained: TrainedModel): TrainedModel {
 
 /** Joins tensors into the flat parameter vector. */
 export function joinTensors(tensors: readonly Float32Array[]): Float32Array {
-	const parameters = new Float32Array(tensors.reduce((count, tensor) => count + tensor.length, 0));
-	let offset = 0;
-	for (const tensor of tensors) {
-		parameters.set(tensor, offset);
-		offset += tensor.length;
-	}
-	return parameters;
+	return writtenInto(new Float32Array(sizeOf(tensors)), tensors);
 }
 
 /** @throws AlthingError `learning.computed_elsewhere` for a network of which only the weights are known */

@@ -1,4 +1,6 @@
 /** What the stages of a fit have in common. */
+
+import { sizeOf, writtenInto } from "#crypto/encoding/byteParts.ts";
 import { AlthingError } from "#crypto/error.ts";
 import type { FitSetting, FitSum } from "./contract.ts";
 import type { SiteRows } from "./siteRows.ts";
@@ -39,10 +41,7 @@ export function createCursor(vector: Float64Array): (length: number) => Float64A
 }
 
 export function concatenate(parts: readonly ArrayLike<number>[]): Float64Array {
-	const whole = new Float64Array(parts.reduce((length, part) => length + part.length, 0));
-	const take = createCursor(whole);
-	for (const part of parts) take(part.length).set(part);
-	return whole;
+	return writtenInto(new Float64Array(sizeOf(parts)), parts);
 }
 
 /** @param need what is lacking, as a noun phrase that follows the number, such as `events` */

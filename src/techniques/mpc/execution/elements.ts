@@ -1,4 +1,5 @@
 /** Splits, joins and reorders vectors of field elements, each `words` 64-bit words long. */
+import { sizeOf, writtenInto } from "#crypto/encoding/byteParts.ts";
 
 /** Returns the elements at these indices. */
 export function gathered(vector: BigUint64Array, words: 1 | 2, places: readonly number[]): BigUint64Array {
@@ -15,13 +16,7 @@ export function gathered(vector: BigUint64Array, words: 1 | 2, places: readonly 
 
 /** Concatenates vectors. */
 export function joined(parts: readonly BigUint64Array[]): BigUint64Array {
-	const result = new BigUint64Array(parts.reduce((sum, { length }) => sum + length, 0));
-	let at = 0;
-	for (const part of parts) {
-		result.set(part, at);
-		at += part.length;
-	}
-	return result;
+	return writtenInto(new BigUint64Array(sizeOf(parts)), parts);
 }
 
 /** Splits a vector into parts with the lengths of `like`. */

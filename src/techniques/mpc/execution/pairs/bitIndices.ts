@@ -2,6 +2,8 @@
  * Identifies the registers that hold random bits or products of them, which two parties can preprocess
  * cheaply.
  */
+
+import { sizeOf, writtenInto } from "#crypto/encoding/byteParts.ts";
 import type { TableIndex } from "#crypto/mpc/products/selections.ts";
 import type { Circuit, Register } from "../../circuit.ts";
 
@@ -55,11 +57,5 @@ export class BitIndices {
 }
 
 function joinedIndices(parts: readonly Int32Array[]): Int32Array {
-	const all = new Int32Array(parts.reduce((sum, { length }) => sum + length, 0));
-	let at = 0;
-	for (const part of parts) {
-		all.set(part, at);
-		at += part.length;
-	}
-	return all;
+	return writtenInto(new Int32Array(sizeOf(parts)), parts);
 }

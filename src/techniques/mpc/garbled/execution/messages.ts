@@ -1,5 +1,6 @@
 /** Message layout, label ownership and errors, shared by all parties of a garbled computation. */
 
+import { sizeOf, writtenInto } from "#crypto/encoding/byteParts.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { forEachChunk } from "#crypto/masking/maskStream.ts";
 import type { BooleanCircuit } from "#crypto/mpc/circuits/circuit.ts";
@@ -88,13 +89,7 @@ export function outputLabels(evaluation: Evaluation, circuit: BooleanCircuit): U
 }
 
 export function joined(parts: readonly Uint8Array[]): Uint8Array {
-	const all = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
-	let at = 0;
-	for (const part of parts) {
-		all.set(part, at);
-		at += part.length;
-	}
-	return all;
+	return writtenInto(new Uint8Array(sizeOf(parts)), parts);
 }
 
 export function sized(received: readonly Uint8Array[], from: number, bytes: number): Uint8Array {
