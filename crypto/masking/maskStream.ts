@@ -21,7 +21,6 @@ export const ALIGNMENT = 2 * BLOCK_WORDS;
 export const CHUNK_WORDS = 16 * 1024;
 const zeros = new Uint8Array(CHUNK_WORDS * 4);
 const counter = Buffer.alloc(16);
-const littleEndianHost = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;
 /** The number of masks applied per pass over a chunk, which keeps the chunk in the cache. */
 const KEYS_AT_ONCE = 64;
 
@@ -51,9 +50,7 @@ export function applyMasks(
 ): void {
 	if (modulusBits > 16) {
 		const bytes = Buffer.from(values.buffer, values.byteOffset, values.byteLength);
-		if (!littleEndianHost) bytes.swap32();
 		maskPacked(bytes, modulusBits === WIDE_BITS ? WIDE_BITS : 32, add, subtract, first);
-		if (!littleEndianHost) bytes.swap32();
 		return;
 	}
 	const packed = packRing(values, 16);
@@ -144,7 +141,6 @@ export function forEachChunk(
 	for (let offset = 0; offset < length; offset += CHUNK_WORDS) {
 		const count = Math.min(CHUNK_WORDS, length - offset);
 		const stream = cipher.update(zeros.subarray(0, count * 4));
-		if (!littleEndianHost) stream.swap32();
 		const aligned = stream.byteOffset % 4 === 0 ? stream : Uint8Array.from(stream);
 		use(offset, new Uint32Array(aligned.buffer, aligned.byteOffset, count));
 		releaseMemory(stream);

@@ -112,8 +112,7 @@ export function packedWords(bytes: Uint8Array, modulusBits: ModulusBits, length:
 	return (first, into) => {
 		const start = (first * wordBits) / 8;
 		const some = bytes.subarray(start, start + packedSize(into.length, wordBits));
-		if (wordBits === 32 && littleEndianHost)
-			new Uint8Array(into.buffer, into.byteOffset, some.length).set(some);
+		if (wordBits === 32) new Uint8Array(into.buffer, into.byteOffset, some.length).set(some);
 		else unpackInto(into, { packed: [some] }, wordBits);
 	};
 }
@@ -126,7 +125,6 @@ function wordBitsOf(modulusBits: ModulusBits): number {
 function unpackInto(values: Uint32Array, summands: Summands, modulusBits: ModulusBits): Uint32Array {
 	const length = values.length / wordCount(1, modulusBits);
 	forEachBlock(summands, modulusBits, length, (bits, first, count) => {
-		if (!littleEndianHost) swap(bits.values);
 		values.set(bits.values.subarray(0, count), first);
 	});
 	return values;
@@ -152,7 +150,6 @@ function forEachBlock(
 		const count = Math.min(bits.values.length, words - first);
 		if (values === undefined) bits.values.fill(0, 0, count);
 		else bits.values.set(values.subarray(first, first + count));
-		if (!littleEndianHost) swap(bits.values);
 		const start = (first * wordBits) / 8;
 		for (const bytes of packed) {
 			bits.packed.set(bytes.subarray(start, start + packedSize(count, wordBits)));
@@ -166,8 +163,6 @@ function forEachBlock(
 	bits.values.fill(0, 0, words);
 	bits.packed.fill(0, 0, packedSize(length, modulusBits));
 }
-
-const littleEndianHost = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 
 /** The per-thread instance of ringPackingBits.wat. */
 interface Bits {
@@ -199,9 +194,4 @@ function instantiate(): Bits {
 	const { buffer } = memory;
 	const values = new Uint32Array(buffer, valuesAt.value, blockValues.value);
 	return { values, packed: new Uint8Array(buffer, packedAt.value, values.byteLength), ...functions };
-}
-
-/** WebAssembly memory is little-endian on every host. */
-function swap(values: Uint32Array): void {
-	Buffer.from(values.buffer, values.byteOffset, values.byteLength).swap32();
 }

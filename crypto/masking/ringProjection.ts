@@ -14,8 +14,6 @@ import { addWide, toWide, WIDE_BITS } from "./wideRing.ts";
 
 export const PROJECTIONS = 128;
 
-const littleEndianHost = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
-
 /**
  * The number of coordinates processed together. Their 256 subset sums cost less than 8 x 128 conditional
  * additions.
@@ -38,7 +36,7 @@ export function projectRing(
 	modulusBits: ModulusBits,
 	before = 0,
 ): Uint32Array {
-	if (modulusBits <= 16 && littleEndianHost) return projectShort(seed32, values, modulusBits, before);
+	if (modulusBits <= 16) return projectShort(seed32, values, modulusBits, before);
 	const [projections] =
 		modulusBits === WIDE_BITS
 			? projectWide(seed32, [wordsOf(values)], values.length / 2, before)
@@ -63,7 +61,7 @@ function projectPacked(
 	requirePacked(packed, modulusBits, length);
 	const { buffer, byteOffset } = packed;
 	// At 16 bits, the packed layout is the in-memory layout.
-	if (modulusBits === 16 && littleEndianHost && byteOffset % 2 === 0)
+	if (modulusBits === 16 && byteOffset % 2 === 0)
 		return projectShort(seed32, new Uint16Array(buffer, byteOffset, length), 16, before);
 
 	const values = unpackRing(packed, modulusBits, length);

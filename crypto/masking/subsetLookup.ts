@@ -19,7 +19,6 @@ interface WasmExports {
 
 /** The maximum number of groups per call. */
 const CALL_GROUPS = 128;
-const littleEndianHost = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;
 
 interface Lookup extends Pick<WasmExports, "subsets" | "signs"> {
 	readonly values: Uint32Array;
@@ -79,7 +78,6 @@ export function chosenSums(
 		for (const [i, read] of vectors.entries()) {
 			const total = totals[i] as Uint32Array;
 			read(first, block);
-			if (!littleEndianHost) swap(block);
 			lookup.sums.set(total);
 			for (let done = 0; done < groups; done += CALL_GROUPS)
 				lookup[kind](done, Math.min(CALL_GROUPS, groups - done));
@@ -91,11 +89,5 @@ export function chosenSums(
 
 	// The buffer may have held a mask.
 	lookup.values.fill(0, 0, length);
-	if (!littleEndianHost) totals.forEach(swap);
 	return totals;
-}
-
-/** WebAssembly memory is little-endian on every host. */
-function swap(values: Uint32Array): void {
-	Buffer.from(values.buffer, values.byteOffset, values.byteLength).swap32();
 }

@@ -3,8 +3,6 @@ import { maskAddition } from "./maskAddition.ts";
 import { type ModulusBits, packedWords } from "./ringPacking.ts";
 import { WIDE_BITS, wordCount } from "./wideRing.ts";
 
-const littleEndianHost = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;
-
 /**
  * Whether subtracting all inputs from `sum` leaves zero, mod 2^modulusBits.
  * @throws AlthingError `crypto.bad_length` unless each is the encoding of `length` values
@@ -27,11 +25,9 @@ export function isSumOf(
 		for (const [i, read] of readers.entries()) {
 			const { buffer, byteOffset } = i === 0 ? kernel.total : kernel.stream;
 			read(first, new Uint32Array(buffer, byteOffset, count));
-			if (!littleEndianHost) Buffer.from(buffer, byteOffset, 4 * count).swap32();
 			if (i > 0) subtract(4 * count);
 		}
 		const { buffer, byteOffset } = kernel.total;
-		if (!littleEndianHost) Buffer.from(buffer, byteOffset, 4 * count).swap32();
 		seen |= bitsIn(new Int32Array(buffer, byteOffset, count));
 	}
 	kernel.wipe();

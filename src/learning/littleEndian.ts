@@ -1,33 +1,22 @@
 /**
  * Encodes floating-point vectors as little-endian bytes, the only form in which they are hashed, stored and
- * exported.
+ * exported. That is also the byte order of every supported processor.
  */
 import { AlthingError } from "../../crypto/error.ts";
 
-/** Whether the host byte order matches the stored one, which saves a copy of each vector. */
-const IS_LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
-
 /** Encodes each value as 4 little-endian bytes. */
 export function float32ToBytes(values: Float32Array): Uint8Array {
-	if (IS_LITTLE_ENDIAN) return memoryOf(values).slice();
-	const bytes = new Uint8Array(values.length * 4);
-	const view = new DataView(bytes.buffer);
-	for (let i = 0; i < values.length; i++) view.setFloat32(4 * i, values[i]!, true);
-	return bytes;
+	return memoryOf(values).slice();
 }
 
-/** Like {@link float32ToBytes}, but read-only: the result usually shares memory with `values`. */
+/** Like {@link float32ToBytes}, but read-only: the result shares memory with `values`. */
 export function float32AsBytes(values: Float32Array): Uint8Array {
-	return IS_LITTLE_ENDIAN ? memoryOf(values) : float32ToBytes(values);
+	return memoryOf(values);
 }
 
 /** @throws AlthingError `learning.invalid_bytes` when the length is not a multiple of 4. */
 export function float32FromBytes(bytes: Uint8Array): Float32Array {
-	const view = viewOf(bytes, 4);
-	const values = new Float32Array(bytes.length / 4);
-	if (IS_LITTLE_ENDIAN) memoryOf(values).set(bytes);
-	else for (let i = 0; i < values.length; i++) values[i] = view.getFloat32(4 * i, true);
-	return values;
+	return new Float32Array(copyValues(bytes, 4));
 }
 
 /**
@@ -36,33 +25,25 @@ export function float32FromBytes(bytes: Uint8Array): Float32Array {
  */
 export function float32InBytes(bytes: Uint8Array): Float32Array {
 	const { buffer, byteOffset, length } = bytes;
-	if (!IS_LITTLE_ENDIAN || byteOffset % 4 !== 0 || length % 4 !== 0) return float32FromBytes(bytes);
+	if (byteOffset % 4 !== 0 || length % 4 !== 0) return float32FromBytes(bytes);
 	return new Float32Array(buffer, byteOffset, length / 4);
 }
 
 /** Encodes each value as 8 little-endian bytes. */
 export function float64ToBytes(values: Float64Array): Uint8Array {
-	if (IS_LITTLE_ENDIAN) return memoryOf(values).slice();
-	const bytes = new Uint8Array(values.length * 8);
-	const view = new DataView(bytes.buffer);
-	for (let i = 0; i < values.length; i++) view.setFloat64(8 * i, values[i]!, true);
-	return bytes;
+	return memoryOf(values).slice();
 }
 
 /** @throws AlthingError `learning.invalid_bytes` when the length is not a multiple of 8. */
 export function float64FromBytes(bytes: Uint8Array): Float64Array {
-	const view = viewOf(bytes, 8);
-	const values = new Float64Array(bytes.length / 8);
-	if (IS_LITTLE_ENDIAN) memoryOf(values).set(bytes);
-	else for (let i = 0; i < values.length; i++) values[i] = view.getFloat64(8 * i, true);
-	return values;
+	return new Float64Array(copyValues(bytes, 8));
 }
 
 function memoryOf({ buffer, byteOffset, byteLength }: Float32Array | Float64Array): Uint8Array {
 	return new Uint8Array(buffer, byteOffset, byteLength);
 }
 
-function viewOf(bytes: Uint8Array, elementBytes: number): DataView {
+function copyValues(bytes: Uint8Array, elementBytes: number): ArrayBuffer {
 	if (bytes.length % elementBytes !== 0) {
 		throw new AlthingError(
 			"learning.invalid_bytes",
@@ -70,5 +51,5 @@ function viewOf(bytes: Uint8Array, elementBytes: number): DataView {
 			{ sizeBytes: bytes.length, elementBytes },
 		);
 	}
-	return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+	return new Uint8Array(bytes).buffer;
 }
