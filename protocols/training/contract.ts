@@ -5,7 +5,13 @@
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
-import type { ApplyTask, ContributeTask, NarrowRound, RoundOutput } from "../../src/jobs/sumRounds.ts";
+import type {
+	AppliedSum,
+	ApplyTask,
+	ContributeTask,
+	NarrowRound,
+	RoundOutput,
+} from "../../src/jobs/sumRounds.ts";
 import type { Noised, Released } from "../../src/privacy/kernel/opaque.ts";
 import type { SelectionRule } from "../../src/techniques/training/selection/select.ts";
 import type { ValidationRules } from "../aggregation/configuration/validationRules.ts";
@@ -72,19 +78,7 @@ export type TrainingTaskResult =
 	| { readonly kind: "prepared" }
 	/** Has an output if the task had one. */
 	| { readonly kind: "charged"; readonly output?: Released<RoundOutput> | undefined }
-	| {
-			readonly kind: "applied";
-			readonly state: Uint8Array;
-			readonly metrics: Readonly<Record<string, number>>;
-			/** The indices of the survivors that a robust aggregation rule left out. */
-			readonly leftOut?: readonly number[];
-			/** Whether the job ends with this state. */
-			readonly finished?: boolean;
-			/** Whether the sum did not fit its narrow ring. */
-			readonly isDiscarded?: boolean;
-			/** Whether that ring has rounded it more coarsely than bfloat16 would. */
-			readonly isCoarse?: boolean;
-	  }
+	| ({ readonly kind: "applied" } & Omit<AppliedSum, "hashes">)
 	| { readonly kind: "drawn"; readonly beacon: Uint8Array }
 	| { readonly kind: "aggregated"; readonly result: AggregationTaskResult };
 

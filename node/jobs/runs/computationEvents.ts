@@ -2,6 +2,7 @@
 import { AlthingError } from "#crypto/error.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
+import type { ManyOutput } from "#protocols/psi/many/index.ts";
 import type { JobPlan } from "#src/jobs/jobPlan.ts";
 import type { ChargeView } from "#src/privacy/budget/charges.ts";
 import { organizationOf } from "./jobEvents.ts";
@@ -18,14 +19,7 @@ import {
 const PSI_SESSION = "psi";
 
 /** The outputs that these protocols have in common. */
-type ComputationOutput =
-	/** A party restarted, so all parties do. */
-	| { readonly kind: "again" }
-	/** These parties have been silent for longer than expected. */
-	| { readonly kind: "waits"; readonly missing: readonly PeerId[] }
-	| { readonly kind: "continues" }
-	/** @property by the party that ended the computation; its reason is unverified */
-	| { readonly kind: "ended"; readonly by: PeerId; readonly code: string; readonly reason: string };
+type ComputationOutput = Exclude<ManyOutput, { kind: "done" }>;
 
 /**
  * Reports a computation's output as a run event.

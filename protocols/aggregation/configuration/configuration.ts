@@ -4,35 +4,19 @@ import { MIN_PROJECTED_COORDINATES } from "#crypto/aggregation/leakageBound.ts";
 import { MIN_HONEST, minSafeSurvivors, PAIR } from "#crypto/aggregation/limits.ts";
 import type { ByteParts } from "#crypto/encoding/byteParts.ts";
 import { AlthingError } from "#crypto/error.ts";
-import { isModulusBits, type ModulusBits } from "#crypto/masking/ringPacking.ts";
+import { isModulusBits } from "#crypto/masking/ringPacking.ts";
 import { largestProjectedNorm } from "#crypto/masking/signProjection.ts";
 import { WIDE_BITS } from "#crypto/masking/wideRing.ts";
 import { isPeerId, type SigningKey } from "#crypto/primitives/identity.ts";
 import type { PeerId, RandomBytes } from "../../contract.ts";
-import { type Electorate, quorum } from "../../decision/index.ts";
+import { quorum } from "../../decision/index.ts";
 import type { BufferRules, IdleSeats } from "../cohort/admission.ts";
-import type { CohortParameters } from "../cohort/cohortParameters.ts";
 import type { PublicComputations } from "../wire/computations.ts";
 import { MAX_COHORT } from "../wire/limits.ts";
+import type { SessionParameters } from "./sessionParameters.ts";
 import { projectionBits, type ValidationOutcome, type ValidationRules } from "./validationRules.ts";
 
-export interface AggregationConfig {
-	/** Hex id of the federation. */
-	readonly federationId: string;
-	readonly jobId: string;
-	readonly round: number;
-	/** The consensus iteration. Each iteration has its own session. */
-	readonly iteration: number;
-	/** 32 bytes. Members with different models derive different sessions, so their masks never cancel. */
-	readonly modelHash: Uint8Array;
-	/**
-	 * A 32-byte hash of all other settings that the members must agree on (encoding, privacy, hyperparameters).
-	 */
-	readonly configHash: Uint8Array;
-	/** The job's participants. All of them vote, and all may contribute unless `selected` is set. */
-	readonly electorate: Electorate;
-	/** The sorted members that may contribute. Defaults to the whole electorate. */
-	readonly selected?: readonly PeerId[] | undefined;
+export interface AggregationConfig extends SessionParameters {
 	/** The number of inputs after which the coordinator stops waiting. Defaults to all. */
 	readonly enoughInputs?: number | undefined;
 	/** The leader of this iteration. */
@@ -42,25 +26,13 @@ export interface AggregationConfig {
 	readonly buffer?: BufferRules | undefined;
 	/** In buffered rounds, the members that the coordinator seats last. May grow during the session. */
 	readonly idleSeats?: IdleSeats | undefined;
-	/** Smallest survivor set whose sum may be released; at least 2. */
-	readonly minimumSurvivors: number;
 	/** The smallest roster, if it is larger than `minimumSurvivors`. In a roster of two, each holds the other's secrets. */
 	readonly minimumRoster?: number | undefined;
-	/** The graph parameters for the eligible members, from `cohortParameters`. */
-	readonly cohort: CohortParameters;
-	/** A 32-byte seed, derived from a beacon (`graphSeedOf`), that orders the members of a sparse cohort. */
-	readonly graphSeed: Uint8Array;
-	/** The length d of the vector. */
-	readonly length: number;
-	/** The ring is the integers mod 2^modulusBits. */
-	readonly modulusBits: ModulusBits;
 	readonly phaseTimeoutMs: number;
 	/**
 	 * The timeout of the input phase, during which members may still be training. Defaults to `phaseTimeoutMs`.
 	 */
 	readonly contributionTimeoutMs?: number | undefined;
-	/** The size of each input's unmasked part, if it has one. */
-	readonly publicBytes?: number | undefined;
 	/** The input validation rules. Inputs that fail are excluded from the sum. */
 	readonly screening?: ValidationRules | undefined;
 	/**

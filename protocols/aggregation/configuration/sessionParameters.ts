@@ -8,23 +8,33 @@ import type { CohortParameters } from "../cohort/cohortParameters.ts";
 import { DOMAIN } from "../wire/sessionId.ts";
 
 export interface SessionParameters {
+	/** Hex id of the federation. */
 	readonly federationId: string;
 	readonly jobId: string;
 	readonly round: number;
 	/** The consensus iteration. Each iteration has its own session. */
 	readonly iteration: number;
+	/** 32 bytes. Members with different models derive different sessions, so their masks never cancel. */
 	readonly modelHash: Uint8Array;
+	/**
+	 * A 32-byte hash of all other settings that the members must agree on (encoding, privacy, hyperparameters).
+	 */
 	readonly configHash: Uint8Array;
+	/** The job's participants. All of them vote, and all may contribute unless `selected` is set. */
 	readonly electorate: Electorate;
-	/** The members that may contribute. Defaults to the whole electorate. */
+	/** The sorted members that may contribute. Defaults to the whole electorate. */
 	readonly selected?: readonly PeerId[] | undefined;
+	/** Smallest survivor set whose sum may be released; at least 2. */
 	readonly minimumSurvivors: number;
-	/** The parameters of the masking graph. */
+	/** The graph parameters for the eligible members, from `cohortParameters`. */
 	readonly cohort: CohortParameters;
-	/** A 32-byte seed that orders the members of a sparse cohort. */
+	/** A 32-byte seed, derived from a beacon (`graphSeedOf`), that orders the members of a sparse cohort. */
 	readonly graphSeed: Uint8Array;
+	/** The length d of the vector. */
 	readonly length: number;
+	/** The ring is the integers mod 2^modulusBits. */
 	readonly modulusBits: ModulusBits;
+	/** The size of each input's unmasked part, if it has one. */
 	readonly publicBytes?: number | undefined;
 }
 

@@ -211,17 +211,22 @@ export function withNoise(
 	};
 }
 
+/** The setting of an MPC program. */
+export interface ProgramSetting {
+	readonly spec: ResolvedMpcJob;
+	/** The number of computing parties. */
+	readonly parties: number;
+	readonly participants: number;
+	/** This node's index among the participants. Computing parties come first. */
+	readonly party: number;
+	readonly threshold: number;
+}
+
 /**
  * Creates one participant's host, in the worker thread that holds its vectors.
  * @param of the job with its caps filled in (`sizedJob`); computing parties have the first indices
  */
-export async function partyHost(of: {
-	readonly spec: ResolvedMpcJob;
-	readonly parties: number;
-	readonly participants: number;
-	readonly party: number;
-	readonly threshold: number;
-}): Promise<ComputingHost> {
+export async function partyHost(of: ProgramSetting): Promise<ComputingHost> {
 	const { spec, parties, participants, party, threshold } = of;
 	if (spec.protocol === "garbled_circuits") return new GarbledHost(writtenCircuit(spec, parties), party);
 	const contributors = spec.data.from?.length ?? participants;

@@ -5,8 +5,7 @@ import { AlthingError } from "#crypto/error.ts";
 import { serveTasks } from "#node/workers/serveTasks.ts";
 import type { EncryptedSetting } from "#src/techniques/homomorphic/regression/party.ts";
 import { type ComputingHost, PartyHost, type Turn } from "#src/techniques/mpc/execution/host.ts";
-import { partyHost } from "#src/techniques/mpc/plan.ts";
-import type { ResolvedMpcJob } from "#src/techniques/mpc/specification.ts";
+import { type ProgramSetting, partyHost } from "#src/techniques/mpc/plan.ts";
 import type { SharedRounds } from "#src/techniques/training/plan/sharedRounds.ts";
 import { SHARED_RULES } from "#src/techniques/training/robustness/shares/allRules.ts";
 import { uninterrupted } from "#src/uninterrupted.ts";
@@ -15,17 +14,6 @@ import { uninterrupted } from "#src/uninterrupted.ts";
 export type PartySetting = ComputingSetting | RuleSetting;
 /** The setting of a job that is a single computation. */
 export type ComputingSetting = ProgramSetting | EncryptedSetting;
-
-/** The setting of an MPC program. */
-export interface ProgramSetting {
-	readonly spec: ResolvedMpcJob;
-	/** The number of computing parties. */
-	readonly parties: number;
-	readonly participants: number;
-	/** This node's index among the participants. Computing parties come first. */
-	readonly party: number;
-	readonly threshold: number;
-}
 
 /** The setting of training under MPC. */
 export interface RuleSetting {

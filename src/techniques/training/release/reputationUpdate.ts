@@ -5,6 +5,7 @@
 
 import { nextReputations, nextStandings } from "#crypto/aggregation/directionReputation.ts";
 import { AlthingError } from "#crypto/error.ts";
+import type { InputRules } from "#src/jobs/sumRounds.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { RobustnessChoice } from "../robustness/robustnessChoice.ts";
 import { norm } from "../robustness/vectors.ts";
@@ -24,12 +25,7 @@ function reputationOf({ robustness }: Pick<ResolvedJobSpec, "robustness">): Repu
 export function reputationRules(
 	{ attackers }: Reputation,
 	{ reputations, standings, lastAggregate }: Kept,
-): {
-	readonly attackers: number;
-	readonly scores: Float64Array;
-	readonly standings?: Float64Array;
-	readonly direction?: Float64Array;
-} {
+): NonNullable<InputRules["reputation"]> {
 	const before = {
 		scores: reputations ?? new Float64Array(),
 		...(standings === undefined ? {} : { standings }),
