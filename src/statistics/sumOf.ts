@@ -7,3 +7,10 @@ export function sumOf(values: ArrayLike<number>): number {
 	for (let index = 0; index < values.length; index++) sum += values[index]!;
 	return sum;
 }
+
+/** Adds the squares in the same order as {@link sumOf}. */
+export function sumOfSquares(values: ArrayLike<number>): number {
+	let sum = 0;
+	for (let i = 0; i < values.length; i++) sum += values[i]! * values[i]!;
+	return sum;
+}

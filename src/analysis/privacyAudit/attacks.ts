@@ -4,6 +4,7 @@ import { AlthingError } from "#crypto/error.ts";
 import type { Batch } from "../../learning/batch.ts";
 import { sitesOf } from "../../privacy/planning/severalSites.ts";
 import { inDoubles } from "../../privacy/values.ts";
+import { dot } from "../../statistics/matrices.ts";
 import { isAutomatic } from "../../techniques/training/job/automaticChoice.ts";
 import { recordRate, type SharedNoise } from "../../techniques/training/job/privacyChoice.ts";
 import { logBinomialMass } from "./binomial.ts";
@@ -104,10 +105,6 @@ function shareIn(samples: number, privacy: SharedNoise): number {
 
 function asBatch({ features, label }: ExampleCanary): Batch {
 	return { features, labels: Float32Array.of(label), rows: 1 };
-}
-
-function dot(shorter: Float64Array, longer: Float64Array): number {
-	return shorter.reduce((sum, value, i) => sum + value * longer[i]!, 0);
 }
 
 /**

@@ -8,12 +8,9 @@ import { series } from "#src/compliance/sentences.ts";
 import { formatCommand } from "../../common/commandLine.ts";
 import type { Output } from "../../common/output.ts";
 import { type Ask, askingOnTerminal, isAttended } from "../../common/prompt.ts";
+import { spellFlag } from "../formatOptions.ts";
 import { GROUNDS, type Grounds, statementIn } from "./flags.ts";
 import { askGrounds, missingGrounds } from "./questions.ts";
-
-function flagOf(key: string): string {
-	return `--${key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
-}
 
 function nounsOf(keys: readonly (keyof Statement)[]): string {
 	return series(keys.map((key) => STATEMENT_NOUNS[key]));
@@ -22,7 +19,7 @@ function nounsOf(keys: readonly (keyof Statement)[]): string {
 /** Returns the arguments that state these grounds. */
 export function groundsArguments(grounds: Grounds): string[] {
 	return Object.entries(grounds).flatMap(([key, value]) => [
-		flagOf(key),
+		spellFlag(key),
 		Array.isArray(value) ? value.join(",") || "none" : `${value}`,
 	]);
 }
@@ -37,7 +34,7 @@ export function givenGrounds(flags: Grounds): Statement | undefined {
 	if (issue !== undefined)
 		throw new AlthingError(
 			"usage.invalid",
-			`${flagOf(String(issue.path[0]))} is not valid. ${issue.message}.`,
+			`${spellFlag(String(issue.path[0]))} is not valid. ${issue.message}.`,
 		);
 	if (given?.specialCondition !== undefined && given.specialCategories?.length === 0)
 		throw new AlthingError(
@@ -77,7 +74,7 @@ export async function completeBy(
 	if (statement !== undefined) stated = await node.call("processing.state", { dataset, statement });
 	const missing = missingGrounds(stated);
 	if (missing.length === 0) return;
-	const flags = missing.map((key) => `${flagOf(key)} ...`).join(" ");
+	const flags = missing.map((key) => `${spellFlag(key)} ...`).join(" ");
 	out.note(
 		`hint: For compliance reports, state the dataset's ${nounsOf(missing)} before it is used: ${formatCommand(["compliance", "processing", dataset])} ${flags}`,
 	);

@@ -1,5 +1,6 @@
 /** Computes the model's outputs and residuals for a row, and what its gradient is made of. */
 import type { Row } from "#src/jobs/kernel/statistic.ts";
+import { sumOfSquares } from "#src/statistics/sumOf.ts";
 import { softmaxInPlace } from "../automatic/calibration.ts";
 import { type AdditiveState, coordinateCount, NO_VALUES } from "./additiveState.ts";
 import { createLocator, type Locator } from "./cells/locator.ts";
@@ -77,10 +78,10 @@ export function scorerOf(
 
 		if (coordinates !== undefined) {
 			coordinates[coordinates.length - 1] = bias;
-			squares[0] = mapper.squares[1]! + sumSquares(ofPairs) + bias * bias;
+			squares[0] = mapper.squares[1]! + sumOfSquares(ofPairs) + bias * bias;
 		} else if (candidates.length > 0) {
 			writeCandidates(ofFactors, inputs);
-			squares[0] = sumSquares(inputs);
+			squares[0] = sumOfSquares(inputs);
 		}
 	};
 	return { inputs, squares, scores, residuals, curvatures, locator, score };
@@ -134,12 +135,6 @@ function createResiduals({ outputs, label }: Terms, state: AdditiveState) {
 	return { residuals, curvatures: intervals?.curvatures ?? NO_VALUES, writeResiduals };
 }
 
-function sumSquares(vector: Float64Array): number {
-	let squares = 0;
-	for (let i = 0; i < vector.length; i++) squares += vector[i]! * vector[i]!;
-	return squares;
-}
-
 export function normOf(vector: Float64Array): number {
-	return Math.sqrt(sumSquares(vector));
+	return Math.sqrt(sumOfSquares(vector));
 }

@@ -1,4 +1,5 @@
 /** The spectral gap of a mixing matrix, which determines how fast gossip converges. */
+import { norm } from "../robustness/vectors.ts";
 
 /** One row of a symmetric, doubly stochastic matrix, without its diagonal. */
 export type MixingRow = readonly { readonly other: number; readonly weight: number }[];
@@ -43,10 +44,4 @@ function normalize(vector: Float64Array): boolean {
 	if (length < 1e-12) return false;
 	for (let i = 0; i < vector.length; i++) vector[i]! /= length;
 	return true;
-}
-
-function norm(vector: Float64Array): number {
-	let squares = 0;
-	for (const value of vector) squares += value * value;
-	return Math.sqrt(squares);
 }

@@ -14,6 +14,7 @@ import { fromWide, toWide } from "#crypto/masking/wideRing.ts";
 import { allFinite } from "#src/learning/finite.ts";
 import { diverged } from "#src/learning/localTraining.ts";
 import { forEachBlock, normOf, valuesOf } from "#src/privacy/values.ts";
+import { sumOfSquares } from "#src/statistics/sumOf.ts";
 import { namedMetricsOf } from "../evaluation/namedMetrics.ts";
 import { countCoordinates, decodeRealSums, encodeRealSums } from "../evaluation/realSums.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
@@ -61,7 +62,7 @@ export function encodeStep(
 	if (memory !== undefined) encodeBits(memory, words.subarray(2 * parameters.length));
 
 	const sketch = sketchStep(parameters, model ?? parameters);
-	const checks = [1, Number(stops === true), ...sketch, squaredNorm(sketch)];
+	const checks = [1, Number(stops === true), ...sketch, sumOfSquares(sketch)];
 	toWide(encodeRealSums(checks, LIMB_BITS), words.subarray(-2 * CHECK_COORDINATES));
 }
 
@@ -110,7 +111,7 @@ export function applyServerRound(
 /** Compares the variance of the participants' sketches with the tolerance. @param sums ends with the squared norms' sum */
 function agree(sums: readonly number[], members: number, parameters: Float32Array): boolean {
 	const meanSquare = sums[SKETCH_LENGTH]! / members;
-	const variance = meanSquare - squaredNorm(sums.slice(0, SKETCH_LENGTH).map((total) => total / members));
+	const variance = meanSquare - sumOfSquares(sums.slice(0, SKETCH_LENGTH).map((total) => total / members));
 	const tolerance = STEP_TOLERANCE * Math.sqrt(meanSquare) + MODEL_TOLERANCE * normOf(valuesOf(parameters));
 	return variance <= tolerance * tolerance;
 }
@@ -124,10 +125,6 @@ function sketchStep(before: Float32Array, after: Float32Array): number[] {
 		sketch[i % SKETCH_LENGTH]! += sign * (after[i]! - before[i]!);
 	}
 	return [...sketch];
-}
-
-function squaredNorm(values: readonly number[]): number {
-	return values.reduce((total, value) => total + value * value, 0);
 }
 
 /** Maps float32 values to integers in the same order, so that the mean of neighbors lies between them. */

@@ -5,6 +5,7 @@
 import { AlthingError } from "#crypto/error.ts";
 import { allFinite } from "#src/learning/finite.ts";
 import { dot } from "#src/statistics/matrices.ts";
+import { sumOfSquares } from "#src/statistics/sumOf.ts";
 
 /** One vector of equal length for each participant, in an order that all nodes share. */
 export type Vectors = readonly Float64Array[];
@@ -28,14 +29,8 @@ export function requireVectors(vectors: Vectors): number {
 	return length;
 }
 
-function squaredNorm(vector: Float64Array): number {
-	let sum = 0;
-	for (let i = 0; i < vector.length; i++) sum += vector[i]! * vector[i]!;
-	return sum;
-}
-
 export function norm(vector: Float64Array): number {
-	return Math.sqrt(squaredNorm(vector));
+	return Math.sqrt(sumOfSquares(vector));
 }
 
 export function squaredDistance(one: Float64Array, other: Float64Array): number {

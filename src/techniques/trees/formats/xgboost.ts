@@ -7,6 +7,7 @@ import { needsDerivation } from "#src/learning/formats/derivationJson.ts";
 import { type DescribedRecords, recordMetadata } from "#src/learning/formats/describedRecords.ts";
 import { gainOf } from "../explanation/leafWeights.ts";
 import type { TreeModel } from "../model/treeModel.ts";
+import { startsOf } from "../state/step.ts";
 import { ensembleOf, type ListedNode } from "./ensemble.ts";
 
 /** The first XGBoost version that keeps category names. Earlier versions ignore them. */
@@ -44,7 +45,7 @@ export function exportXgboost(model: TreeModel, records: DescribedRecords): stri
 			model: {
 				cats: categoryNames(columns),
 				gbtree_model_param: { num_parallel_tree: "1", num_trees: String(trees.length) },
-				iteration_indptr: offsetsOf(ensemble.map(() => outputs)),
+				iteration_indptr: startsOf(ensemble.map(() => outputs)),
 				tree_info: trees.map(({ id }) => id % outputs),
 				trees,
 			},
@@ -90,10 +91,10 @@ function categoryNames(columns: readonly FeatureColumn[]): object {
 	if (!/^[ -~]+$/.test(lists.flat().join(""))) return { enc: [], feature_segments: [], sorted_idx: [] };
 	return {
 		enc: lists.map((names) => ({
-			offsets: names.length === 0 ? [] : offsetsOf(names.map(({ length }) => length)),
+			offsets: names.length === 0 ? [] : startsOf(names.map(({ length }) => length)),
 			values: [...new TextEncoder().encode(names.join(""))],
 		})),
-		feature_segments: offsetsOf(lists.map(({ length }) => length)),
+		feature_segments: startsOf(lists.map(({ length }) => length)),
 		sorted_idx: lists.flatMap((names) => [...names.keys()].sort((a, b) => (names[a]! < names[b]! ? -1 : 1))),
 	};
 }
@@ -124,7 +125,7 @@ function structureOf(nodes: readonly ListedNode[], columns: number): object {
 		),
 		categories: sets.flatMap(({ places }) => places),
 		categories_nodes: sets.map(({ id }) => id),
-		categories_segments: offsetsOf(sizes).slice(0, -1),
+		categories_segments: startsOf(sizes).slice(0, -1),
 		categories_sizes: sizes,
 		// SHAP values weight the two sides of a split by this.
 		sum_hessian: Float32Array.from(nodes, ({ records }) => records),
@@ -142,13 +143,6 @@ function valuesOf(nodes: readonly ListedNode[], output: number): object {
 			split === undefined ? 0 : gainOf(nodes[split.left]!, nodes[split.left + 1]!, output),
 		),
 	};
-}
-
-/** Returns the start offset of each part, followed by the end of the last. */
-function offsetsOf(sizes: readonly number[]): number[] {
-	const offsets = [0];
-	for (const size of sizes) offsets.push(offsets.at(-1)! + size);
-	return offsets;
 }
 
 /** XGBoost distinguishes floats from integers by their notation. Nine digits round-trip a float32 exactly. */

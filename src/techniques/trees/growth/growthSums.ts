@@ -3,11 +3,11 @@
  * what each record adds.
  */
 
-import { sumOf } from "#src/statistics/sumOf.ts";
+import { sumOf, sumOfSquares } from "#src/statistics/sumOf.ts";
 import { cutAxis, wholeAxis } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import { type Axis, leafOf, mapLeaves, type Tree } from "../model/treeModel.ts";
-import { type Draw, drawsOf, onGrid, type Step, stratified, sumOfSquares, weighted } from "../state/step.ts";
+import { type Draw, drawsOf, onGrid, type Step, stratified, weighted } from "../state/step.ts";
 import type { Bud, TreeState } from "../state/treeState.ts";
 import type { Shape } from "./shape.ts";
 

@@ -10,13 +10,14 @@ import { exampleLoss, exampleScore } from "#src/learning/loss.ts";
 import type { QualityRecords } from "#src/learning/measures/quality/qualityTally.ts";
 import type { Task } from "#src/learning/model.ts";
 import type { Evaluation } from "#src/learning/trainer.ts";
+import { sumOfSquares } from "#src/statistics/sumOf.ts";
 import { addExactly } from "../../training/evaluation/exactEvaluation.ts";
 import { LOSS_BOUND } from "../../training/evaluation/metrics.ts";
 import { binned } from "../bins/binnedRecords.ts";
 import type { Table } from "../job/table.ts";
 import { treeRecordCap } from "../job/treeJob.ts";
 import { addScores, applyLink } from "../model/treeModel.ts";
-import { type Example, gridFor, NEWTON_FACTOR, onGrid, type Step, sumOfSquares } from "../state/step.ts";
+import { type Example, gridFor, NEWTON_FACTOR, onGrid, type Step } from "../state/step.ts";
 import { decodeTree, type TreeState } from "../state/treeState.ts";
 import { forEachUnit, type PersonRows } from "./units.ts";
 

@@ -76,12 +76,6 @@ export function weighted({ weight, grid }: Example, value: number): number {
 	return onGrid(weight * value, grid);
 }
 
-export function sumOfSquares(values: ArrayLike<number>): number {
-	let sum = 0;
-	for (let i = 0; i < values.length; i++) sum += values[i]! * values[i]!;
-	return sum;
-}
-
 /** Returns the start offset of each consecutive part, followed by the total length. */
 export function startsOf(lengths: readonly number[]): number[] {
 	const starts = [0];

@@ -2,9 +2,11 @@
  * A participant's contribution to a round of explainable boosting: histograms of residuals by term and cell,
  * summed along contrasts.
  */
+
+import { sumOfSquares } from "#src/statistics/sumOf.ts";
 import type { Table } from "../job/table.ts";
 import { cellOf } from "../model/treeModel.ts";
-import { onGrid, type Step, startsOf, sumOfSquares, weighted } from "../state/step.ts";
+import { onGrid, type Step, startsOf, weighted } from "../state/step.ts";
 import type { TreeState } from "../state/treeState.ts";
 import { type Contrasts, squaredReach } from "./contrasts.ts";
 

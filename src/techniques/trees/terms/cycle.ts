@@ -4,9 +4,9 @@
  * momentum, so that a cycle takes one round.
  */
 
-import { sumOf } from "#src/statistics/sumOf.ts";
+import { sumOf, sumOfSquares } from "#src/statistics/sumOf.ts";
 import type { Table } from "../job/table.ts";
-import { drawsOf, type Step, type StepSize, sumOfSquares } from "../state/step.ts";
+import { drawsOf, type Step, type StepSize } from "../state/step.ts";
 import type { MovingTerm, TreeState } from "../state/treeState.ts";
 import { contrastSums } from "./contrastSums.ts";
 import { type Contrasts, contrastsOf, maxContrasts, normalized } from "./contrasts.ts";

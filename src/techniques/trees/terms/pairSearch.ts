@@ -3,10 +3,10 @@
  * 2013). The model is frozen during these rounds, so their sums accumulate.
  */
 
-import { sumOf } from "#src/statistics/sumOf.ts";
+import { sumOf, sumOfSquares } from "#src/statistics/sumOf.ts";
 import { coarseAxis, largest } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
-import { drawsOf, type Step, type StepSize, sumOfSquares } from "../state/step.ts";
+import { drawsOf, type Step, type StepSize } from "../state/step.ts";
 import type { TreeState } from "../state/treeState.ts";
 import { contrastSums } from "./contrastSums.ts";
 import { contrastsOf, maxContrasts, normalized } from "./contrasts.ts";

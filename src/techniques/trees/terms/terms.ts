@@ -1,8 +1,9 @@
 /** The terms of an explainable model while it is trained. */
+
+import { sumOfSquares } from "#src/statistics/sumOf.ts";
 import { cellShares, coarseAxis, wholeAxis } from "../bins/axes.ts";
 import type { Table } from "../job/table.ts";
 import type { ColumnBins, Term } from "../model/treeModel.ts";
-import { sumOfSquares } from "../state/step.ts";
 import type { MovingTerm, TreeState } from "../state/treeState.ts";
 
 /** The number of cells along each column of a pair, excluding the cell for the rest. */

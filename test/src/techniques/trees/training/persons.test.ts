@@ -5,7 +5,7 @@ import { type Dataset, gather } from "#src/data/dataset.ts";
 import { MAX_ROWS_PER_PERSON } from "#src/jobs/keys/personLimits.ts";
 import { composed } from "#src/privacy/accounting/events.ts";
 import { pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
-import { sumOf } from "#src/statistics/sumOf.ts";
+import { sumOf, sumOfSquares } from "#src/statistics/sumOf.ts";
 import { tableOf } from "#src/techniques/trees/job/table.ts";
 import { TREE_KINDS } from "#src/techniques/trees/job/treeJob.ts";
 import { isCalibrating } from "#src/techniques/trees/rounds/calibration.ts";
@@ -13,7 +13,7 @@ import { initialTreeState, largestStep } from "#src/techniques/trees/rounds/sche
 import { TreeParticipant } from "#src/techniques/trees/rounds/treeParticipant.ts";
 import { METRIC_COUNT, planTrees } from "#src/techniques/trees/rounds/treePlan.ts";
 import { applySum, Contributor } from "#src/techniques/trees/rounds/treeRound.ts";
-import { gridFor, sumOfSquares } from "#src/techniques/trees/state/step.ts";
+import { gridFor } from "#src/techniques/trees/state/step.ts";
 import { decodeTreeState } from "#src/techniques/trees/state/treeState.ts";
 import { trees } from "#src/techniques/trees/technique.ts";
 import { isSearching } from "#src/techniques/trees/terms/pairSearch.ts";

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { trainTrees } from "#src/analysis/simulation/trees.ts";
 import { gather } from "#src/data/dataset.ts";
+import { sumOfSquares } from "#src/statistics/sumOf.ts";
 import { tableOf } from "#src/techniques/trees/job/table.ts";
 import { TREE_KINDS } from "#src/techniques/trees/job/treeJob.ts";
 import { Examples } from "#src/techniques/trees/rounds/examples.ts";
@@ -8,7 +9,6 @@ import { RoundSums } from "#src/techniques/trees/rounds/roundSums.ts";
 import { initialTreeState } from "#src/techniques/trees/rounds/schedule.ts";
 import { METRIC_COUNT, planTrees } from "#src/techniques/trees/rounds/treePlan.ts";
 import { applySum, Contributor } from "#src/techniques/trees/rounds/treeRound.ts";
-import { sumOfSquares } from "#src/techniques/trees/state/step.ts";
 import { decodeTreeState } from "#src/techniques/trees/state/treeState.ts";
 import { trees } from "#src/techniques/trees/technique.ts";
 import { contrastSums } from "#src/techniques/trees/terms/contrastSums.ts";
