@@ -12,7 +12,8 @@ import {
 	robustAggregate,
 } from "../../src/techniques/training/robustness/robustAggregate.ts";
 import { nextNormBound } from "../../src/techniques/training/robustness/runningBound.ts";
-import { alignment, mean, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
+import { mean, norm, type Vectors } from "../../src/techniques/training/robustness/vectors.ts";
+import { alignment } from "../../test/src/techniques/training/robustness/alignment.ts";
 
 interface Combined {
 	readonly aggregate: Float64Array;

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { trainNetwork } from "../../src/analysis/simulation/networks.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import { prepare } from "../../src/data/schema.ts";
-import { splitHeldOut } from "../../src/data/split/partition.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import {
@@ -14,6 +13,7 @@ import {
 import { HELD_OUT_FRACTION, type LocalData } from "../../src/techniques/training/local/localData.ts";
 import { planTraining } from "../../src/techniques/training/plan/plan.ts";
 import { splitShareOf, widestFastSet } from "../../src/techniques/training/plan/trainingPlan.ts";
+import { splitHeldOut } from "../../test/src/data/split/splitHeldOut.ts";
 import { sliceDataset } from "../../testnet/dataSlices.ts";
 import type { Bench, Cell } from "../bench.ts";
 import { JOB_OPTIONS, type JobOptions, jobFiles } from "./mnistJob.ts";

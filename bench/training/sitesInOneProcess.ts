@@ -5,7 +5,6 @@ import { trainNetwork } from "../../src/analysis/simulation/networks.ts";
 import { shuffledRows } from "../../src/analysis/simulation/partition.ts";
 import { type Dataset, gather } from "../../src/data/dataset.ts";
 import { prepare } from "../../src/data/schema.ts";
-import { splitHeldOut } from "../../src/data/split/partition.ts";
 import { dirichletPartitionForTestnets } from "../../src/data/testnetPartition.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
 import { createTrainer, type Trainer } from "../../src/learning/trainer.ts";
@@ -14,6 +13,7 @@ import { HELD_OUT_FRACTION, type LocalData } from "../../src/techniques/training
 import { INITIAL_LOCAL_STATE } from "../../src/techniques/training/local/localState.ts";
 import { globalModels } from "../../src/techniques/training/local/localSteps.ts";
 import { planTraining } from "../../src/techniques/training/plan/plan.ts";
+import { splitHeldOut } from "../../test/src/data/split/splitHeldOut.ts";
 
 /**
  * Splits a shipped dataset among participants at random. `seed` also determines each participant's test set.

@@ -20,7 +20,6 @@ export {
 	CharterChain,
 	charterSlot,
 	type ForkProof,
-	verifyForkProof,
 } from "./charter/chain.ts";
 export { type ChangeRequest, requestIdOf } from "./charter/changeRequest.ts";
 export {

@@ -1,6 +1,6 @@
 /** Publicly verifiable proofs that a member violated the key protocol, made of its own signed messages. */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
+import { encodeCanonical, equalBytes } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Keyset } from "../../crypto/threshold/keyset.ts";
 import type { Fault } from "../contract.ts";
@@ -67,12 +67,4 @@ export function faultOf(proof: Proof, { peer, what }: Conviction): Fault {
 		proof: true,
 		evidence: [encodeCanonical(proof as never)],
 	};
-}
-
-/**
- * Parses a fault's evidence.
- * @throws Error if it is malformed
- */
-export function decodeProof(evidence: Uint8Array): Proof {
-	return proofSchema.parse(decodeCanonical(evidence));
 }

@@ -4,7 +4,6 @@
  */
 
 import { CONTROL_STATES, type ControlState, LAWS } from "../audit/declarations/laws.ts";
-import type { Entry } from "../audit/entry.ts";
 import type {
 	Assessment,
 	AssessmentRequest,
@@ -20,19 +19,9 @@ import type { Examined } from "./checks/check.ts";
 import { exactJobsOf } from "./checks/exposure.ts";
 import { GUIDANCE, remedyOf } from "./checks/guidance.ts";
 import { verdictOf } from "./checks/verdict.ts";
-import { Evidence } from "./evidence/evidence.ts";
+import type { Evidence } from "./evidence/evidence.ts";
 import { subjectsOf } from "./evidence/subjects.ts";
 import { resultText } from "./result.ts";
-
-/**
- * @param entries in order, from index 0, because earlier declarations and configuration still apply within a
- *   period
- */
-export function assess(entries: Iterable<Entry>, request: AssessmentRequest): Assessment {
-	const evidence = new Evidence(request.scope);
-	for (const entry of entries) evidence.add(entry);
-	return assessEvidence(evidence, request);
-}
 
 /**
  * Assesses evidence gathered from a stream of entries.

@@ -213,13 +213,8 @@ function requireLengths(
 	);
 }
 
-/** Canonical bytes of a state, for checkpoints and hashes. */
-export function encodeOptimizerState(state: OptimizerState): Uint8Array {
-	return Buffer.concat(optimizerStateParts(state));
-}
-
 /**
- * Returns the bytes of {@link encodeOptimizerState} in parts, without copying the moments: canonical CBOR of
+ * Returns a state's bytes in parts, without copying the moments: canonical CBOR of
  * `step`, `squares` if present, and `velocity`.
  */
 export function optimizerStateParts({ step, velocity, squares }: OptimizerState): Uint8Array[] {

@@ -23,7 +23,7 @@ export interface EncodingRequest {
 	 * C + r.
 	 */
 	readonly clippingNorm: number;
-	/** Rounding to nearest ({@link encode}), or stochastic rounding with `roundStochastically` before encoding. */
+	/** Rounding to nearest, or stochastic rounding with `roundStochastically` before encoding. */
 	readonly rounding?: "nearest" | "random" | undefined;
 	/**
 	 * The number of separately rounded vectors that one record affects (default 1). `clippingNorm` bounds its
@@ -200,33 +200,6 @@ function requireValid(request: EncodingRequest): void {
 			`modulusBits must be an integer from ${MIN_MODULUS_BITS} to ${MAX_MODULUS_BITS}, not ${request.modulusBits}`,
 		);
 	}
-}
-
-/**
- * Scales a vector, rounds it to nearest and clamps it to the plan's coordinate bound.
- * @throws AlthingError `privacy.wrong_length`, or `privacy.not_finite` for a NaN or infinity
- */
-export function encode(values: Float64Array | Float32Array, plan: EncodingPlan): Int32Array {
-	if (values.length !== plan.length) {
-		throw new AlthingError(
-			"privacy.wrong_length",
-			`The vector has ${values.length} coordinates, but the plan expects ${plan.length}.`,
-		);
-	}
-	const { scale, coordinateBound } = plan;
-	const encoded = new Int32Array(values.length);
-	for (let i = 0; i < values.length; i++) {
-		const value = values[i]!;
-		if (!Number.isFinite(value)) {
-			throw new AlthingError(
-				"privacy.not_finite",
-				`Coordinate ${i} of the vector to encode is not a finite number. Non-finite gradients must be replaced by zeros before they are summed.`,
-				{ coordinate: i },
-			);
-		}
-		encoded[i] = Math.max(-coordinateBound, Math.min(coordinateBound, Math.round(value * scale)));
-	}
-	return encoded;
 }
 
 /** Converts integers to ring elements, in two's complement modulo 2^modulusBits. */

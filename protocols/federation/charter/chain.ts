@@ -396,18 +396,6 @@ export class CharterChain implements ChainHistory {
 	}
 }
 
-/** Checks a fork proof against a chain that reaches the version before the fork. */
-export function verifyForkProof(chain: CharterChain, proof: ForkProof): boolean {
-	const [a, b] = proof.links;
-	const before = chain.links.slice(0, proof.version - 1);
-	if (before.length !== proof.version - 1 || before.length === 0) return false;
-	try {
-		return CharterChain.verify([...before, a], chain.federationId).forkProof(b) !== undefined;
-	} catch {
-		return false;
-	}
-}
-
 /** Keys of the tickets that these changes use. */
 function ticketsIn(changes: readonly ChangeRequest[]): string[] {
 	return changes.flatMap(({ change }) => (change.kind === "join" ? [ticketKey(change.ticket)] : []));

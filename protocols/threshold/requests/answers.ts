@@ -1,10 +1,4 @@
-/**
- * Signed answers from holders, and proofs that an answer is invalid. An honest holder signs only valid
- * answers, and produces a signature share only for a commitment list that includes its own, so it cannot be
- * framed.
- */
-import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import { type PeerId, type SigningKey, verifySignature } from "#crypto/primitives/identity.ts";
 import { isOpeningShare } from "#crypto/threshold/encryption.ts";
@@ -12,9 +6,8 @@ import { type Keyset, publicKey } from "#crypto/threshold/keyset.ts";
 import { isSignatureShare, type NonceCommitment } from "#crypto/threshold/signing.ts";
 import { isValueShare } from "#crypto/threshold/uniqueValue.ts";
 import type { Fault } from "../../contract.ts";
-import { signatureBytes } from "../../wire.ts";
-import { type Answer, answerSchema, commitmentSchema } from "./messages.ts";
-import { type KeyUse, keyUseSchema, PURPOSE_OF, useIdOf } from "./uses.ts";
+import type { Answer } from "./messages.ts";
+import { type KeyUse, PURPOSE_OF, useIdOf } from "./uses.ts";
 
 /** The request that an answer responds to. */
 export interface Question {
@@ -57,13 +50,6 @@ export function isRightAnswer(
 		: isValueShare(keyset, use.name, share);
 }
 
-const evidenceSchema = z.strictObject({
-	use: keyUseSchema,
-	commitments: z.array(commitmentSchema),
-	answer: answerSchema,
-	signature: signatureBytes,
-});
-
 /** The fault of a holder whose answer is signed and wrong. */
 export function wrongAnswer(
 	{ use, commitments }: Question,
@@ -78,23 +64,6 @@ export function wrongAnswer(
 		proof: true,
 		evidence: [encodeCanonical({ use, commitments: [...commitments], answer, signature } as never)],
 	};
-}
-
-/**
- * Whether a fault's evidence proves the holder's misbehavior. Anyone with that epoch's keyset can check it.
- */
-export function provesWrongAnswer(keyset: Keyset, holder: PeerId, evidence: Uint8Array): boolean {
-	let value: unknown;
-	try {
-		value = decodeCanonical(evidence);
-	} catch {
-		return false;
-	}
-	const parsed = evidenceSchema.safeParse(value);
-	if (!parsed.success) return false;
-	const { use, commitments, answer, signature } = parsed.data;
-	const question = { keyset, use, commitments };
-	return isSignedAnswer(question, answer, holder, signature) && !isRightAnswer(question, answer, holder);
 }
 
 const NAMES: Readonly<Record<KeyUse["kind"], string>> = {

@@ -9,7 +9,6 @@
  * carryOut(effects); // later outputs { kind: "done", id, result }
  * ```
  */
-export { provesWrongAnswer } from "./answers.ts";
 export type { HeldRequest, Verdict } from "./holder.ts";
 export { type CurrentKey, KeyRequests } from "./keyRequests.ts";
 export { decodeKeyRequestMessage, encodeKeyRequestMessage, type KeyRequestMessage } from "./messages.ts";

@@ -6,7 +6,7 @@
  * removed.
  */
 import { AlthingError } from "#crypto/error.ts";
-import { type Dataset, gather } from "../dataset.ts";
+import type { Dataset } from "../dataset.ts";
 import { KeyedRecordHash } from "./recordHash.ts";
 
 export interface SplitDataset {
@@ -46,22 +46,4 @@ export function heldOutThreshold(heldOutFraction: number): number {
 		"data.bad_split",
 		`The held-out fraction must be in [0, 1), not ${heldOutFraction}.`,
 	);
-}
-
-/**
- * Splits simulated records with {@link heldOutTest}. Identical records end up on the same side.
- * @throws AlthingError `data.bad_split`
- */
-export function splitHeldOut(dataset: Dataset, key: Uint8Array, heldOutFraction: number): SplitDataset {
-	const width = dataset.columns.length;
-	const isHeldOut = heldOutTest(key, heldOutFraction, width);
-	const train: number[] = [];
-	const heldOut: number[] = [];
-	for (let row = 0; row < dataset.rows; row++) {
-		(isHeldOut(dataset.features, row * width, dataset.labels[row]!) ? heldOut : train).push(row);
-	}
-	return {
-		train: gather(dataset, Int32Array.from(train)),
-		heldOut: gather(dataset, Int32Array.from(heldOut)),
-	};
 }

@@ -138,11 +138,6 @@ export function deltaFromRdp(
 	return { delta: Math.exp(logDelta), order };
 }
 
-/** {@link epsilonFromRdp} of an event's curve. */
-export function epsilonOf(event: PrivacyEvent, delta: number): number {
-	return epsilonFromRdp(rdpOf(event), delta).epsilon;
-}
-
 /** @throws AlthingError `privacy.bad_delta` unless delta is in (0, 1) */
 export function requireDelta(delta: number): void {
 	if (!(delta > 0 && delta < 1)) {

@@ -16,8 +16,8 @@ import { openTokenStore } from "#node/rpc/tokens.ts";
 import { openStore } from "#node/store/index.ts";
 import { LAWS } from "#src/audit/declarations/laws.ts";
 import type { EntryType, NewEntry } from "#src/audit/entry.ts";
-import { assess } from "#src/compliance/assess.ts";
 import type { Scope } from "#src/compliance/assessment.ts";
+import { assess } from "../../src/compliance/assessEntries.ts";
 import { HASH, job } from "../../src/compliance/keptLog.ts";
 
 const HOUR_MS = 3_600_000;

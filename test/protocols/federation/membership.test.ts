@@ -1,12 +1,6 @@
 import { expect, test } from "vitest";
 import { requestIdOf, signChangeRequest, signVerdict } from "#protocols/federation/charter/changeRequest.ts";
-import {
-	CharterChain,
-	type ForkProof,
-	memberOf,
-	parseTicket,
-	verifyForkProof,
-} from "#protocols/federation/index.ts";
+import { CharterChain, type ForkProof, memberOf, parseTicket } from "#protocols/federation/index.ts";
 import { encodeWriteAhead } from "#protocols/federation/writeAhead.ts";
 import { decided } from "./links.ts";
 import {
@@ -595,3 +589,15 @@ test("whoever keeps asking does not hold up what is approved", () => {
 	}
 	expect(versionOf(candidate)).toBe(4);
 });
+
+/** Checks a fork proof against a chain that reaches the version before the fork. */
+function verifyForkProof(chain: CharterChain, proof: ForkProof): boolean {
+	const [a, b] = proof.links;
+	const before = chain.links.slice(0, proof.version - 1);
+	if (before.length !== proof.version - 1 || before.length === 0) return false;
+	try {
+		return CharterChain.verify([...before, a], chain.federationId).forkProof(b) !== undefined;
+	} catch {
+		return false;
+	}
+}

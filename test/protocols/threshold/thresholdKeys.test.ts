@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { decodeCanonical } from "#crypto/encoding/cbor.ts";
 import type { SigningKey } from "#crypto/primitives/identity.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
 import { addScalars, scalarOf } from "#crypto/primitives/ristretto255.ts";
@@ -11,7 +12,7 @@ import {
 	encodeKeyMessage,
 	type KeyMessage,
 } from "#protocols/threshold/index.ts";
-import { convictionOf, decodeProof } from "#protocols/threshold/proofs.ts";
+import { convictionOf, type Proof, proofSchema } from "#protocols/threshold/proofs.ts";
 import { seededRandomForTests as seededRandom } from "#testnet/simulate/seededRandom.ts";
 import { KeySimulation, withKey } from "./keySimulation.ts";
 
@@ -449,3 +450,11 @@ describe("a lost share", () => {
 		expect(new Set(named.map(({ peer }) => peer))).toEqual(new Set([federation.peer(2)]));
 	});
 });
+
+/**
+ * Parses a fault's evidence.
+ * @throws Error if it is malformed
+ */
+function decodeProof(evidence: Uint8Array): Proof {
+	return proofSchema.parse(decodeCanonical(evidence));
+}

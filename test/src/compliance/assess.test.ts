@@ -2,7 +2,6 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { LAWS } from "#src/audit/declarations/laws.ts";
-import { assess } from "#src/compliance/assess.ts";
 import type { AssessmentRequest, Scope } from "#src/compliance/assessment.ts";
 import { excludable, prepareAttestation } from "#src/compliance/attestations.ts";
 import { CONTROLS } from "#src/compliance/catalogs/catalog.ts";
@@ -10,6 +9,7 @@ import { CHECKS, type CheckId } from "#src/compliance/checks/allChecks.ts";
 import { isDateOrHighAge, namesIdentifier, namesPlaceOrDay } from "#src/compliance/checks/identifiers.ts";
 import { Evidence } from "#src/compliance/evidence/evidence.ts";
 import { memberNamed } from "#src/compliance/evidence/names.ts";
+import { assess } from "./assessEntries.ts";
 import {
 	changed,
 	type Draft,

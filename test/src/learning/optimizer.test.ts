@@ -5,9 +5,10 @@ import { float32ToBytes } from "#src/learning/littleEndian.ts";
 import {
 	applyGradient,
 	decodeOptimizerState,
-	encodeOptimizerState,
 	initialOptimizerState,
 	type OptimizerSettings,
+	type OptimizerState,
+	optimizerStateParts,
 } from "#src/learning/optimizer.ts";
 import { randomParameters } from "./reference.ts";
 
@@ -167,3 +168,7 @@ describe("refusals", () => {
 });
 
 const TWENTY_STEPS_HASH = "6ff2b148588cede5b197416c965666e501f28de1a549ae004814e06801b84bc3";
+
+function encodeOptimizerState(state: OptimizerState): Uint8Array {
+	return Buffer.concat(optimizerStateParts(state));
+}

@@ -1,9 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { addNoiseOnGrid, encodeToRing } from "#src/privacy/bulkEncoding.ts";
-import { decode, encode, planEncoding, toRing } from "#src/privacy/fixedPoint.ts";
+import { decode, planEncoding, toRing } from "#src/privacy/fixedPoint.ts";
 import { tableGaussian } from "#src/privacy/samplers/tableGaussian.ts";
 import { wasmNoise } from "#src/privacy/samplers/wasmNoise.ts";
+import { encode } from "./referenceEncoding.ts";
 import { seededWordsForTests } from "./seededWordsForTests.ts";
 
 /** Values that the kernel makes at once. */

@@ -1,17 +1,11 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { MIN_MODULUS_BITS, type ModulusBits } from "#crypto/masking/ringPacking.ts";
-import {
-	decode,
-	type EncodingPlan,
-	encode,
-	fromRing,
-	planEncoding,
-	toRing,
-} from "#src/privacy/fixedPoint.ts";
+import { decode, type EncodingPlan, fromRing, planEncoding, toRing } from "#src/privacy/fixedPoint.ts";
 import { effectiveNoiseMultiplier } from "#src/privacy/integerNoise.ts";
 import { largestNoiseMultiplier, planNoiseShares, slackDelta } from "#src/privacy/noiseShares.ts";
 import { tableGaussian } from "#src/privacy/samplers/tableGaussian.ts";
+import { encode } from "./referenceEncoding.ts";
 import { seededWordsForTests } from "./seededWordsForTests.ts";
 
 const request = { length: 650, clippingNorm: 1, maximumContributors: 5, perSiteBound: 64 };

@@ -4,7 +4,6 @@
  */
 import { AlthingError } from "#crypto/error.ts";
 import { allFinite } from "#src/learning/finite.ts";
-import { dot } from "#src/statistics/matrices.ts";
 import { sumOfSquares } from "#src/statistics/sumOf.ts";
 
 /** One vector of equal length for each participant, in an order that all nodes share. */
@@ -53,14 +52,4 @@ export function mean(vectors: Vectors, indices: readonly number[] = [...vectors.
 /** sum += factor * vector, in place. */
 export function addScaled(sum: Float64Array, vector: Float64Array, factor: number): void {
 	for (let i = 0; i < sum.length; i++) sum[i]! += factor * vector[i]!;
-}
-
-/**
- * Returns an update's alignment with the last certified aggregate m: <x, m> / (|m| bound), or 0 if there is
- * no m yet.
- * @param update has an L2 norm of at most `bound`, which is positive
- */
-export function alignment(update: Float64Array, aggregate: Float64Array, bound: number): number {
-	const length = norm(aggregate);
-	return length > 0 ? dot(update, aggregate) / (length * bound) : 0;
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { LAWS } from "#src/audit/declarations/laws.ts";
-import { assess } from "#src/compliance/assess.ts";
+import { assess } from "#test/src/compliance/assessEntries.ts";
 import { KEPT, written } from "#test/src/compliance/keptLog.ts";
 import { MINUTE_MS, openSite } from "./site.ts";
 

@@ -6,13 +6,10 @@ import { peerIdFromPublicKey, verifySignature } from "#crypto/primitives/identit
 import { sealKey } from "#crypto/threshold/encryption.ts";
 import { publicKey } from "#crypto/threshold/keyset.ts";
 import { KEPT_PARTS } from "#protocols/threshold/requests/earlyShares.ts";
-import {
-	type KeyRequestMessage,
-	type KeyUse,
-	provesWrongAnswer,
-} from "#protocols/threshold/requests/index.ts";
+import type { KeyRequestMessage, KeyUse } from "#protocols/threshold/requests/index.ts";
 import { dealKey } from "#test/crypto/threshold/dealtKey.ts";
 import { RequestSimulation } from "./requestSimulation.ts";
+import { provesWrongAnswer } from "./wrongAnswers.ts";
 
 const STATEMENT = new TextEncoder().encode("version 3 of the charter");
 const SIGNATURE: KeyUse = { kind: "signature", statement: STATEMENT };

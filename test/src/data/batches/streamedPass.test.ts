@@ -5,9 +5,9 @@ import { type PassRequest, passOver } from "#src/data/batches/streamedPass.ts";
 import type { ColumnChunk, RecordSource } from "#src/data/columns.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { participationSlots, rowsOfRound } from "#src/data/split/participation.ts";
-import { splitHeldOut } from "#src/data/split/partition.ts";
 import { sampleSize } from "#test/sampleSize.ts";
 import { seededWords } from "../seededWords.ts";
+import { splitHeldOut } from "../split/splitHeldOut.ts";
 
 const splitKey = new Uint8Array(32).fill(3);
 const description: DatasetSchema = {

@@ -2,9 +2,9 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { poissonSample } from "#src/data/batches/poissonSampling.ts";
 import { type Dataset, gather } from "#src/data/dataset.ts";
-import { splitHeldOut } from "#src/data/split/partition.ts";
 import { dirichletPartitionForTestnets, seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { sampleSize } from "#test/sampleSize.ts";
+import { splitHeldOut } from "./splitHeldOut.ts";
 
 /** Rows [i, i^2] with label i mod 3. */
 function table(rows: number): Dataset {

@@ -9,9 +9,9 @@ import {
 } from "#src/privacy/accounting/events.ts";
 import { optimalCompositionEpsilon } from "#src/privacy/accounting/optimalComposition.ts";
 import { pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
-import { epsilonFromRdp, epsilonOf, rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { epsilonFromRdp, rdpOf } from "#src/privacy/accounting/rdp.ts";
 import { zcdpEpsilon } from "#src/privacy/accounting/zcdp.ts";
-import { MECHANISMS } from "./mechanismsForTests.ts";
+import { epsilonOf, MECHANISMS } from "./mechanismsForTests.ts";
 
 const DELTA = 1e-6;
 

@@ -17,8 +17,9 @@ import { directionBounds } from "#src/privacy/accounting/pld/composition.ts";
 import { pldDelta, pldEpsilon } from "#src/privacy/accounting/pld/index.ts";
 import { binomialGaussianPair } from "#src/privacy/accounting/pld/mixturePair.ts";
 import { repeatedStepEpsilon } from "#src/privacy/accounting/pld/repeatedStep.ts";
-import { curveOf, epsilonOf, rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { curveOf, rdpOf } from "#src/privacy/accounting/rdp.ts";
 import { pricesBy, UNITS } from "#src/privacy/budget/proof/prices.ts";
+import { epsilonOf } from "./mechanismsForTests.ts";
 
 type Directions<Value> = BinomialParameters & { readonly remove: Value; readonly add: Value };
 

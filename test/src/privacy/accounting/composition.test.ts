@@ -14,14 +14,13 @@ import {
 import {
 	deltaFromRdp,
 	epsilonFromRdp,
-	epsilonOf,
 	RDP_ORDERS,
 	type RdpCurve,
 	rdpOf,
 } from "#src/privacy/accounting/rdp.ts";
 import { sampleSize } from "#test/sampleSize.ts";
 import { vectors } from "../vectors.ts";
-import { MECHANISMS } from "./mechanismsForTests.ts";
+import { epsilonOf, MECHANISMS } from "./mechanismsForTests.ts";
 
 function expectSameCurve(a: RdpCurve, b: RdpCurve): void {
 	for (let i = 0; i < RDP_ORDERS.length; i++) {

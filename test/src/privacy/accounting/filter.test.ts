@@ -7,7 +7,8 @@ import {
 	selfComposed,
 } from "#src/privacy/accounting/events.ts";
 import { RdpFilter } from "#src/privacy/accounting/filter.ts";
-import { epsilonFromRdp, epsilonOf, RDP_ORDERS, type RdpCurve, rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { epsilonFromRdp, RDP_ORDERS, type RdpCurve, rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { epsilonOf } from "./mechanismsForTests.ts";
 
 /** A mechanism by the probabilities of its few outputs, with and without the record. */
 interface Table {

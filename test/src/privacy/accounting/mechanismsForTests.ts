@@ -1,4 +1,5 @@
-import type { MechanismEvent } from "#src/privacy/accounting/events.ts";
+import type { MechanismEvent, PrivacyEvent } from "#src/privacy/accounting/events.ts";
+import { epsilonFromRdp, rdpOf } from "#src/privacy/accounting/rdp.ts";
 
 /** Every kind of mechanism, at a strength: the larger it is, the less private. */
 export const MECHANISMS: Readonly<Record<MechanismEvent["kind"], (strength: number) => MechanismEvent>> = {
@@ -22,3 +23,8 @@ export const MECHANISMS: Readonly<Record<MechanismEvent["kind"], (strength: numb
 	permuteAndFlip: (strength) => ({ kind: "permuteAndFlip", epsilon: strength }),
 	zeroConcentrated: (strength) => ({ kind: "zeroConcentrated", rho: strength ** 2 / 2 }),
 };
+
+/** {@link epsilonFromRdp} of an event's curve. */
+export function epsilonOf(event: PrivacyEvent, delta: number): number {
+	return epsilonFromRdp(rdpOf(event), delta).epsilon;
+}

@@ -6,8 +6,9 @@ import {
 	poissonSampled,
 	selfComposed,
 } from "#src/privacy/accounting/events.ts";
-import { curveOf, epsilonFromRdp, epsilonOf, rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { curveOf, epsilonFromRdp, rdpOf } from "#src/privacy/accounting/rdp.ts";
 import { vectors } from "../vectors.ts";
+import { epsilonOf } from "./mechanismsForTests.ts";
 
 /** Slack of conventions.test_rule: a sound accountant is at least truth x (1 - 2e-5). */
 const SOUND = 1 - 2e-5;

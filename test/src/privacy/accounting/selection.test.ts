@@ -12,8 +12,9 @@ import {
 	repeatedSlackDelta,
 	truncatedNegativeBinomialGamma,
 } from "#src/privacy/accounting/rdp/repeatAndSelect.ts";
-import { curveOf, epsilonFromRdp, epsilonOf, rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { curveOf, epsilonFromRdp, rdpOf } from "#src/privacy/accounting/rdp.ts";
 import { vectors } from "../vectors.ts";
+import { epsilonOf } from "./mechanismsForTests.ts";
 
 const selection = (
 	event: PrivacyEvent,

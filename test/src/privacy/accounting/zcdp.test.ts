@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { epsilonOf } from "#src/privacy/accounting/rdp.ts";
 import { zcdpDelta, zcdpEpsilon, zcdpRho } from "#src/privacy/accounting/zcdp.ts";
 import { vectors } from "../vectors.ts";
+import { epsilonOf } from "./mechanismsForTests.ts";
 
 describe("zCDP", () => {
 	it("matches the reference in both directions", () => {

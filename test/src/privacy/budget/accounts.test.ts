@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { gaussian, poissonSampled } from "#src/privacy/accounting/events.ts";
-import { epsilonOf } from "#src/privacy/accounting/rdp.ts";
 import type { ChangeRecord } from "#src/privacy/budget/changes.ts";
 import type { ChargeRequest } from "#src/privacy/budget/charges.ts";
 import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import type { AccountKind, LedgerEntry, OpenRecord } from "#src/privacy/budget/records.ts";
+import { epsilonOf } from "../accounting/mechanismsForTests.ts";
 
 const event = poissonSampled(0.05, gaussian(1.5));
 let ledger: BudgetLedger;

@@ -3,7 +3,6 @@
 import { loadCatalogDataset } from "#node/data/catalogRecords.ts";
 import { gather } from "#src/data/dataset.ts";
 import { prepare } from "#src/data/schema.ts";
-import { splitHeldOut } from "#src/data/split/partition.ts";
 import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import type { Participation } from "#src/jobs/participation.ts";
 import { createTrainer, type Trainer } from "#src/learning/trainer.ts";
@@ -16,6 +15,7 @@ import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
 import { type GlobalState, initialState } from "#src/techniques/training/release/globalState.ts";
 import { applyRelease } from "#src/techniques/training/release/release.ts";
+import { splitHeldOut } from "../../data/split/splitHeldOut.ts";
 import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 
 export const WHO: Participation = { participants: 5, corruption: 1, minimumSurvivors: 4 };

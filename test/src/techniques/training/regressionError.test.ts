@@ -1,9 +1,9 @@
 /** Regressions tell how far off they are in the label's own unit, however wide its public bounds are. */
 import { describe, expect, it } from "vitest";
 import { prepare } from "#src/data/schema.ts";
-import { splitHeldOut } from "#src/data/split/partition.ts";
 import { createTrainer } from "#src/learning/trainer.ts";
 import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
+import { splitHeldOut } from "../../data/split/splitHeldOut.ts";
 import { TestFederation } from "./federation.ts";
 
 const WHO = { participants: 3, corruption: 0, minimumSurvivors: 2 };

@@ -5,7 +5,6 @@
 import { loadCatalogDataset } from "#node/data/catalogRecords.ts";
 import { gather } from "#src/data/dataset.ts";
 import { prepare } from "#src/data/schema.ts";
-import { splitHeldOut } from "#src/data/split/partition.ts";
 import { dirichletPartitionForTestnets, seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { float32ToBytes } from "#src/learning/littleEndian.ts";
 import { createTrainer } from "#src/learning/trainer.ts";
@@ -18,6 +17,7 @@ import { HELD_OUT_FRACTION, type LocalData } from "#src/techniques/training/loca
 import type { TrainingPlan } from "#src/techniques/training/plan/trainingPlan.ts";
 import { decodeGlobalState } from "#src/techniques/training/release/globalState.ts";
 import { planJob } from "#test/src/catalog/jobPlan.ts";
+import { splitHeldOut } from "#test/src/data/split/splitHeldOut.ts";
 
 const DATA = "digits-8x8";
 const digits = await loadCatalogDataset(DATA, "data");

@@ -5,7 +5,7 @@ import {
 	nextReputations,
 	nextStandings,
 } from "#crypto/aggregation/directionReputation.ts";
-import { alignment } from "#src/techniques/training/robustness/vectors.ts";
+import { alignment } from "./alignment.ts";
 
 describe("reputation by direction", () => {
 	it("measures how far a bounded update agrees with the aggregate", () => {
