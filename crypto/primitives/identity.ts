@@ -18,6 +18,7 @@
  */
 import { createPrivateKey, createPublicKey, hash, type KeyObject, sign, verify } from "node:crypto";
 import { base58btc } from "multiformats/bases/base58";
+import { BoundedMap } from "../boundedMap.ts";
 import { equalBytes } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
 import { isSmallOrder } from "./curve/smallOrder.ts";
@@ -44,7 +45,7 @@ const SPKI_PREFIX = Buffer.from("302a300506032b6570032100", "hex");
 
 /** The size of the key cache. It holds the largest federation twice. */
 const CACHED_KEYS = 2048;
-const verifyingKeys = new Map<PeerId, KeyObject>();
+const verifyingKeys = new BoundedMap<PeerId, KeyObject>(CACHED_KEYS);
 
 /** A fresh secret seed of 32 bytes from the system CSPRNG. */
 export function generateIdentitySeed(): Uint8Array {
@@ -174,10 +175,6 @@ function verifyingKeyOf(peer: PeerId): KeyObject | undefined {
 	const raw = soundKeyIn(peer);
 	if (raw === undefined) return undefined;
 	const key = keyObjectOf(raw);
-	if (verifyingKeys.size >= CACHED_KEYS) {
-		const oldest = verifyingKeys.keys().next().value;
-		if (oldest !== undefined) verifyingKeys.delete(oldest);
-	}
 	verifyingKeys.set(peer, key);
 	return key;
 }

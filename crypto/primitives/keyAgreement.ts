@@ -1,5 +1,6 @@
 /** Key agreement: X25519 (RFC 7748) and HKDF-SHA256 (RFC 5869), both from node:crypto. */
 import { createPrivateKey, createPublicKey, diffieHellman, hkdfSync, type KeyObject } from "node:crypto";
+import { BoundedMap } from "../boundedMap.ts";
 import { equalBytes, toHex } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
 import { withKey } from "./cipherKey.ts";
@@ -116,23 +117,19 @@ export function deriveKey(
 	return secret.length === KEY_BYTES ? withKey(secret, derive) : derive(secret);
 }
 
-/** Parsed public keys. A session runs several key agreements with each neighbor's key. */
-const publicKeyObjects = new Map<string, KeyObject>();
 const CACHED_KEYS = 4096;
+/** Parsed public keys. A session runs several key agreements with each neighbor's key. */
+const publicKeyObjects = new BoundedMap<string, KeyObject>(CACHED_KEYS);
 /** Parsed secrets, kept as long as their arrays. The digest detects an array that has been overwritten since. */
 const privateKeyObjects = new WeakMap<Uint8Array, { readonly key: KeyObject; readonly digest: Uint8Array }>();
 
 function publicKeyObject(raw: Uint8Array): KeyObject {
 	if (raw.length !== KEY_BYTES) throw badKey(raw.length);
-	const name = toHex(raw);
-	const known = publicKeyObjects.get(name);
-	if (known !== undefined) return known;
-	// OpenSSL imports a JWK several times faster than DER.
-	const x = Buffer.from(raw).toString("base64url");
-	const key = createPublicKey({ key: { kty: "OKP", crv: "X25519", x }, format: "jwk" });
-	if (publicKeyObjects.size >= CACHED_KEYS) publicKeyObjects.clear();
-	publicKeyObjects.set(name, key);
-	return key;
+	return publicKeyObjects.getOrInsertComputed(toHex(raw), () => {
+		// OpenSSL imports a JWK several times faster than DER.
+		const x = Buffer.from(raw).toString("base64url");
+		return createPublicKey({ key: { kty: "OKP", crv: "X25519", x }, format: "jwk" });
+	});
 }
 
 function privateKeyObject(secret: Uint8Array): KeyObject {

@@ -7,6 +7,7 @@
  */
 import { ed25519, ristretto255 } from "@noble/curves/ed25519.js";
 import sodium from "libsodium-wrappers-sumo";
+import { BoundedMap } from "../boundedMap.ts";
 import { toHex } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
 import {
@@ -57,14 +58,8 @@ const MAX_REMEMBERED = 16_384;
  * signature.
  */
 function rememberedDecoder(decode: (bytes: Uint8Array) => Point): (bytes: Uint8Array) => Point {
-	const known = new Map<string, Point>();
-	return (bytes) => {
-		const name = toHex(bytes);
-		const point = known.get(name) ?? decode(bytes);
-		if (known.size >= MAX_REMEMBERED) known.clear();
-		known.set(name, point);
-		return point;
-	};
+	const known = new BoundedMap<string, Point>(MAX_REMEMBERED);
+	return (bytes) => known.getOrInsertComputed(toHex(bytes), () => decode(bytes));
 }
 
 export const EDWARDS25519: Group = {

@@ -74,9 +74,8 @@ export async function surveyDisk(sources: SurveySources, signal: AbortSignal): P
 	const use = (blob: string, kind: DiskKind, users: readonly string[]) => {
 		const sizeBytes = journal.sizes.get(blob);
 		if (sizeBytes === undefined) return undefined;
-		const item = blobs.get(blob) ?? { place: { blob }, kind, sizeBytes, users: new Set<string>() };
+		const item = blobs.getOrInsert(blob, { place: { blob }, kind, sizeBytes, users: new Set() });
 		for (const jobId of users) item.users.add(jobId);
-		blobs.set(blob, item);
 		return item;
 	};
 

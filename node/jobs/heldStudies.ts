@@ -162,7 +162,7 @@ export class HeldStudies {
 		const members = membersOfPart(whole);
 		if (members === undefined) return undefined;
 
-		const sinceMs = this.#readySinceMs.getOrInsertComputed(whole, () => nowMs());
+		const sinceMs = this.#readySinceMs.getOrInsert(whole, nowMs());
 		const { responses, holds } = whole.agreement;
 		const hasHeardAll = responses.length + holds.size === whole.askedMembers.length;
 		return hasHeardAll || nowMs() - sinceMs >= gatherMs ? members : undefined;

@@ -165,12 +165,10 @@ export class RoundRules {
 	}
 
 	#leadersIn(cohort: Electorate): readonly PeerId[] {
-		const known = this.#cohortLeaders.get(cohort);
-		if (known !== undefined) return known;
-		const members = new Set(cohort.members);
-		const leaders = this.#leaders.filter((peer) => members.has(peer));
-		this.#cohortLeaders.set(cohort, leaders);
-		return leaders;
+		return this.#cohortLeaders.getOrInsertComputed(cohort, () => {
+			const members = new Set(cohort.members);
+			return this.#leaders.filter((peer) => members.has(peer));
+		});
 	}
 
 	/**

@@ -195,7 +195,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		name: "Journal",
 		isDefault: true,
 		duty: "Keeps charges, votes and masks through a crash, for one process, and notices a restored backup.",
-		paths: under("node/", "store/ lifecycle/ backup/ recovery/"),
+		paths: under("node/", "store/ lifecycle/ backup/ recovery/ files"),
 	},
 	{
 		name: "Links and access",

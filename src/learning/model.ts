@@ -191,7 +191,7 @@ function tensorSlots(tensors: NonNullable<ShapedModel["tensors"]>): ParameterSlo
 	let offset = 0;
 	return tensors.map(([name, shape]) => {
 		const layerName = layerNameOf(name);
-		const layer = layers.getOrInsertComputed(layerName, () => layers.size);
+		const layer = layers.getOrInsert(layerName, layers.size);
 		const slot = { name, layer, role: "kernel", shape, fans: [1, 1], offset, length: sizeOf(shape) } as const;
 		offset += slot.length;
 		return slot;

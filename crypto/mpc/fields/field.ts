@@ -7,6 +7,7 @@
  * All methods are synchronous and modify no argument except `into`.
  */
 import { createCipheriv, createSecretKey } from "node:crypto";
+import { BoundedMap } from "../../boundedMap.ts";
 import { AlthingError } from "../../error.ts";
 import { P61_KERNEL } from "../../kernels/p61Bytes.ts";
 import { P127_KERNEL } from "../../kernels/p127Bytes.ts";
@@ -58,7 +59,7 @@ export class Field {
 	readonly words: 1 | 2;
 	readonly modulus: bigint;
 	readonly #source: WasmKernel;
-	readonly #constants = new Map<string | bigint, unknown>();
+	readonly #constants = new BoundedMap<string | bigint, unknown>(REMEMBERED);
 	#kernel: Kernel | undefined;
 	#left = new BigUint64Array();
 	#factors = new Uint32Array();
@@ -500,12 +501,7 @@ export class Field {
 
 	/** Memoizes public constants. */
 	#remembered<Value>(key: string | bigint, compute: () => Value): Value {
-		const known = this.#constants.get(key) as Value | undefined;
-		if (known !== undefined) return known;
-		const value = compute();
-		if (this.#constants.size >= REMEMBERED) this.#constants.clear();
-		this.#constants.set(key, value);
-		return value;
+		return this.#constants.getOrInsertComputed(key, compute) as Value;
 	}
 
 	#centred(residue: bigint): bigint {

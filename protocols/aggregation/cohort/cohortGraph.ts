@@ -4,6 +4,7 @@
  * neighbor counts as a dropout.
  */
 import { scryptSync } from "node:crypto";
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
@@ -44,7 +45,7 @@ const STRETCH = { N: 2 ** 15, r: 8, p: 1, maxmem: 2 ** 26 };
  */
 const KEPT_SEEDS = 64;
 /** Cached seeds, keyed by beacon, oldest first. */
-const seeds = new Map<string, Uint8Array>();
+const seeds = new BoundedMap<string, Uint8Array>(KEPT_SEEDS);
 
 /**
  * Derives the 32-byte graph seed from a job's initial beacon. Deliberately slow (decision 022), and cached.
@@ -54,7 +55,6 @@ export function graphSeedOf(beacon: Uint8Array): Uint8Array {
 	const seed = seeds.get(key) ?? Uint8Array.from(scryptSync(beacon, `${DOMAIN}/graph`, 32, STRETCH));
 	seeds.delete(key);
 	seeds.set(key, seed);
-	if (seeds.size > KEPT_SEEDS) seeds.delete(seeds.keys().next().value as string);
 	return seed;
 }
 

@@ -13,6 +13,8 @@
  * bound on random dropouts, since here the coordinator sees the graph and may choose who drops out.
  * All comparisons are of integers: every processor finds the same numbers, which go into session ids.
  */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { MAX_HOLDERS } from "#crypto/sharing/verifiableSharing.ts";
 import { MAX_COMPLETE_COHORT, MAX_NEIGHBOURS } from "../wire/limits.ts";
@@ -91,13 +93,12 @@ export function cohortParameters(assumed: CohortAssumptions): CohortParameters {
 		mates: masks.mates,
 		windowSurvivors: masks.windowSurvivors,
 	};
-	if (found.size >= REMEMBERED) found.clear();
 	found.set(key, parameters);
 	return parameters;
 }
 
-const found = new Map<string, RingCohort>();
 const REMEMBERED = 64;
+const found = new BoundedMap<string, RingCohort>(REMEMBERED);
 
 /**
  * Bounds the number of corrupt members in a subset drawn by a beacon, except with probability 2^-(sigma + 1).

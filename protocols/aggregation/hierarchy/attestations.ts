@@ -49,9 +49,7 @@ export class Attestations {
 		if (!this.#electorate.members.includes(by) || !isSigned(this.#slot, signed)) return;
 		this.#heard.add(by);
 		const key = toHex(statement.value);
-		const known = this.#said.get(key) ?? { one: signed, signatures: new Map<PeerId, Uint8Array>() };
-		known.signatures.set(by, signature);
-		this.#said.set(key, known);
+		this.#said.getOrInsert(key, { one: signed, signatures: new Map() }).signatures.set(by, signature);
 	}
 
 	/** Returns the certificate of a value that a quorum attested to. */

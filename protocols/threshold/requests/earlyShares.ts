@@ -1,4 +1,6 @@
 /** Buffers beacon shares that arrive before this node requests the value. They are verified when it does. */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { toHex } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { MessageOf } from "./messages.ts";
@@ -14,9 +16,7 @@ export class EarlyShares {
 	readonly #parts = new Map<PeerId, Map<string, MessageOf<"answer">>>();
 
 	keep(holder: PeerId, part: MessageOf<"answer">): void {
-		const parts = this.#parts.get(holder) ?? new Map<string, MessageOf<"answer">>();
-		this.#parts.set(holder, parts.set(toHex(part.id), part));
-		if (parts.size > KEPT_PARTS) parts.delete(parts.keys().next().value as string);
+		this.#parts.getOrInsert(holder, new BoundedMap(KEPT_PARTS)).set(toHex(part.id), part);
 	}
 
 	/** Removes and returns the shares of one value. */

@@ -61,9 +61,7 @@ export class StateFetch {
 		this.keepOnly(resultHash(offer.content));
 		if (!this.awaits(holder)) return;
 		const name = toHex(hashFields("althing/state-offer/1", offer.sizeBytes, ...offer.parts));
-		const candidate = this.#candidates.get(name) ?? { offer, holders: new Set(), offeredMs: nowMs };
-		candidate.holders.add(holder);
-		this.#candidates.set(name, candidate);
+		this.#candidates.getOrInsert(name, { offer, holders: new Set(), offeredMs: nowMs }).holders.add(holder);
 		this.#proceed(out, nowMs);
 	}
 

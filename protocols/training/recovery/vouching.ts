@@ -111,9 +111,7 @@ export class Vouching {
 			if (round <= head.round && !isRival) continue;
 			const key = toHex(from);
 			if (isRival && (this.#deferred.get(key) ?? 0) > 0) continue;
-			const result = named.get(key) ?? { hash: from, holders: [] };
-			result.holders.push(peer);
-			named.set(key, result);
+			named.getOrInsert(key, { hash: from, holders: [] }).holders.push(peer);
 		}
 		return [...named.values()];
 	}

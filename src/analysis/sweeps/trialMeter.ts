@@ -1,4 +1,6 @@
 /** Runs the trials of a sweep and evaluates their models. */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { type Dataset, gather } from "../../data/dataset.ts";
 import type { Participation } from "../../jobs/participation.ts";
@@ -33,7 +35,7 @@ const MIN_GROUP_RECORDS = 20;
 
 export class TrialMeter {
 	readonly #records: Dataset;
-	readonly #references = new Map<string, Judged>();
+	readonly #references = new BoundedMap<string, Judged>(KEPT_REFERENCES);
 
 	/** @param records encoded records, with labels in the order of the public classes */
 	constructor(records: Dataset) {
@@ -61,8 +63,6 @@ export class TrialMeter {
 		const key = JSON.stringify([spec, task.who, task.trainingRecords, task.seed]);
 		const judged = this.#references.get(key) ?? (await this.#train(spec, task));
 		this.#references.set(key, judged);
-		if (this.#references.size > KEPT_REFERENCES)
-			this.#references.delete(this.#references.keys().next().value!);
 		return judged;
 	}
 

@@ -210,7 +210,7 @@ export class Evidence {
 	}
 
 	#noteName(id: string, name: string): void {
-		const first = this.#jobsByName.getOrInsertComputed(name, () => id);
+		const first = this.#jobsByName.getOrInsert(name, id);
 		if (first !== id) for (const namesake of [first, id]) this.#activity(namesake).hasNamesake = true;
 	}
 

@@ -1,11 +1,13 @@
 /** Makes the entries that stay in memory small. Jobs mostly repeat their disclosure statements, participants and columns. */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import type { Entry } from "../../audit/entry.ts";
 
 /** The most values that are remembered for reuse. */
 const MAX_KNOWN = 256;
 
 export class SharedFacts {
-	readonly #known = new Map<string, unknown>();
+	readonly #known = new BoundedMap<string, unknown>(MAX_KNOWN);
 
 	/**
 	 * Returns an entry whose facts share their parts with earlier equal ones, and must therefore not be changed. It has no
@@ -24,7 +26,6 @@ export class SharedFacts {
 		// A map keeps the order of insertion, so its first key is the one that was used longest ago.
 		this.#known.delete(text);
 		this.#known.set(text, known);
-		if (this.#known.size > MAX_KNOWN) this.#known.delete(this.#known.keys().next().value as string);
 		return known;
 	}
 }

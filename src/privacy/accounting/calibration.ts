@@ -3,6 +3,7 @@
  * more noise.
  */
 
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { binomialGaussian } from "./binomialEvent.ts";
 import { type PrivacyEvent, selfComposed } from "./events.ts";
@@ -119,9 +120,9 @@ export function calibrate({ epsilon, delta, eventOf, guess = 1 }: CalibrationTar
 	}
 }
 
-/** A job is planned several times before it starts, and each search then visits the same dozen events. */
-const knownBounds = new Map<string, number>();
 const MAX_KNOWN_BOUNDS = 256;
+/** A job is planned several times before it starts, and each search then visits the same dozen events. */
+const knownBounds = new BoundedMap<string, number>(MAX_KNOWN_BOUNDS);
 const MAX_KEY_LENGTH = 1024;
 
 function boundEpsilon(event: PrivacyEvent, delta: number, tolerance: number): number {
@@ -132,7 +133,6 @@ function boundEpsilon(event: PrivacyEvent, delta: number, tolerance: number): nu
 	const { upper } = pldEpsilon(event, delta, { tolerance, upperOnly: true });
 	// JSON writes every number that is not finite as null.
 	if (key.length > MAX_KEY_LENGTH || key.includes("null")) return upper;
-	if (knownBounds.size >= MAX_KNOWN_BOUNDS) knownBounds.delete(knownBounds.keys().next().value!);
 	knownBounds.set(key, upper);
 	return upper;
 }

@@ -5,6 +5,8 @@
  * This accountant is fast and underlies the privacy filter. It is looser than the privacy loss distribution
  * (`pld/`) where both apply, and `accountant.ts` picks the better bound.
  */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { AlthingError } from "#crypto/error.ts";
 import type { BinomialGaussianEvent, PoissonSampledEvent, PrivacyEvent } from "./events.ts";
 import { binomialGaussianRdp } from "./rdp/binomialGaussian.ts";
@@ -72,8 +74,8 @@ export function curveOf(event: PrivacyEvent, orders: readonly number[]): RdpCurv
 	}
 }
 
-const curveCache = new Map<string, RdpCurve>();
 const CURVE_CACHE_SIZE = 256;
+const curveCache = new BoundedMap<string, RdpCurve>(CURVE_CACHE_SIZE);
 
 function sampledCurve(
 	event: PoissonSampledEvent | BinomialGaussianEvent,
@@ -88,10 +90,7 @@ function sampledCurve(
 			? poissonSampledRdp(event.event, event.samplingProbability, orders)
 			: binomialGaussianRdp(event, orders);
 	const curve = exact.map((value) => value * ROUNDING);
-	if (key !== undefined) {
-		if (curveCache.size >= CURVE_CACHE_SIZE) curveCache.delete(curveCache.keys().next().value!);
-		curveCache.set(key, curve.slice());
-	}
+	if (key !== undefined) curveCache.set(key, curve.slice());
 	return curve;
 }
 

@@ -111,7 +111,7 @@ export class ChargeBook {
 	get state(): ChargesState {
 		const places = new Map<PricedEvent, number>();
 		const charges = Array.from(this.#charges.values(), ({ priced, record, ...charge }) => {
-			const price = places.getOrInsertComputed(priced, () => places.size);
+			const price = places.getOrInsert(priced, places.size);
 			const { event: _event, ...rest } = record;
 			return JSON.stringify({ ...charge, record: rest, price } satisfies StoredCharge);
 		});
@@ -201,11 +201,11 @@ export class ChargeBook {
 	#insert(charge: Charge): void {
 		const { chargeId, jobId, round, dataset, unit } = charge.record;
 		this.#charges.set(chargeId, charge);
-		if (unit !== "person") addTo(this.#otherUnits, dataset, charge);
+		if (unit !== "person") this.#otherUnits.getOrInsert(dataset, []).push(charge);
 		if (isMissed(charge.record)) this.#missed.push(charge);
-		addTo(this.#byJob, jobId, charge);
+		this.#byJob.getOrInsert(jobId, []).push(charge);
 		const rounds = this.#byRound.get(jobId);
-		if (rounds !== undefined) addTo(rounds, round, charge);
+		if (rounds !== undefined) rounds.getOrInsert(round, []).push(charge);
 	}
 
 	/** Undoes an attempt that was entered but never written to the journal. */
@@ -265,10 +265,6 @@ function withAttempt(attempts: readonly number[], attempt: number): readonly num
 
 function withoutAttempt(attempts: readonly number[], attempt: number): readonly number[] {
 	return attempts.filter((other) => other !== attempt);
-}
-
-function addTo<Key>(groups: Map<Key, Charge[]>, key: Key, charge: Charge): void {
-	groups.getOrInsert(key, []).push(charge);
 }
 
 /** Whether a charge costs nothing. It records a contribution of noise alone. */

@@ -1,4 +1,6 @@
 /** What one job has cost a dataset, as the job states it. No limit is enforced with these totals. */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { type Balances, queriesOf } from "./balances.ts";
 import { type Charge, type ChargeBook, type ChargeRequest, counts, isFree } from "./charges.ts";
 import { type ChargeRecord, PARTITIONS, type Partition } from "./records.ts";
@@ -14,7 +16,7 @@ export class JobTotals {
 	readonly #charges: ChargeBook;
 	readonly #prices: PriceList;
 	/** Recently queried jobs' sums, by dataset and job. */
-	readonly #cache = new Map<string, DatasetSpending>();
+	readonly #cache = new BoundedMap<string, DatasetSpending>(MAXIMUM_JOB_SUMS);
 
 	constructor(tree: AccountTree, balances: Balances, charges: ChargeBook, prices: PriceList) {
 		this.#tree = tree;
@@ -166,7 +168,6 @@ export class JobTotals {
 		}
 		if (!isCurrent) return spending;
 
-		if (this.#cache.size >= MAXIMUM_JOB_SUMS) this.#cache.delete(this.#cache.keys().next().value ?? "");
 		this.#cache.set(key, spending);
 		return spending;
 	}

@@ -1,6 +1,8 @@
 /**
  * The spending of one dataset: event counts and running loss sums for each partition and train/test split.
  */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
 import { composed, type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 import { rdpOf } from "../accounting/rdp.ts";
@@ -36,17 +38,11 @@ export class PriceList {
 
 const MAXIMUM_KEYS = 4096;
 /** A cache by the event's JSON, which is several times faster to produce than its canonical encoding. */
-const keys = new Map<string, string>();
+const keys = new BoundedMap<string, string>(MAXIMUM_KEYS);
 
 /** Returns a canonical key for an event, independent of property order. */
 export function eventKey(event: PrivacyEvent): string {
-	const text = JSON.stringify(event);
-	const known = keys.get(text);
-	if (known !== undefined) return known;
-	const key = toHex(encodeCanonical(event as never));
-	if (keys.size >= MAXIMUM_KEYS) keys.clear();
-	keys.set(text, key);
-	return key;
+	return keys.getOrInsertComputed(JSON.stringify(event), () => toHex(encodeCanonical(event as never)));
 }
 
 interface TallyState {

@@ -2,6 +2,8 @@
  * Converts summed losses to the epsilon that the ledger reports, using the filter, the RDP bound or the tight
  * accountant.
  */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { epsilonBounds } from "../accounting/accountant.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
 import { type FilterLimits, type FilterWeights, RdpFilter } from "../accounting/filter.ts";
@@ -23,8 +25,8 @@ export interface TightQuery {
 /** Above this fraction of a limit, only the computation used for calibration is certain to stay within it. */
 const NEAR_LIMIT = 0.999;
 
-const filters = new Map<string, RdpFilter>();
 const MAXIMUM_FILTERS = 4096;
+const filters = new BoundedMap<string, RdpFilter>(MAXIMUM_FILTERS);
 const MAXIMUM_ANSWERS = 1024;
 
 /**
@@ -33,13 +35,7 @@ const MAXIMUM_ANSWERS = 1024;
  */
 export function filterFor(limits: FilterLimits): RdpFilter {
 	const key = `${limits.epsilonLimit}/${limits.deltaLimit}/${limits.weights}`;
-	let filter = filters.get(key);
-	if (filter === undefined) {
-		filter = new RdpFilter(limits);
-		if (filters.size >= MAXIMUM_FILTERS) filters.clear();
-		filters.set(key, filter);
-	}
-	return filter;
+	return filters.getOrInsertComputed(key, () => new RdpFilter(limits));
 }
 
 /**
@@ -89,7 +85,7 @@ export interface Stated {
 
 /** A cache of the tight accountant's results. Callers can fill it in advance from a worker thread. */
 export class TightBounds {
-	readonly #known = new Map<string, Stated>();
+	readonly #known = new BoundedMap<string, Stated>(MAXIMUM_ANSWERS);
 
 	/** Returns the cached upper bound on epsilon, if there is one. */
 	known(query: TightQuery): Stated | undefined {
@@ -98,7 +94,6 @@ export class TightBounds {
 
 	/** @param answer a proven upper bound */
 	learn(query: TightQuery, answer: Stated): void {
-		if (this.#known.size >= MAXIMUM_ANSWERS) this.#known.delete(this.#known.keys().next().value ?? "");
 		this.#known.set(keyOf(query), answer);
 	}
 

@@ -4,6 +4,7 @@
  * trust a plug-in's sensitivity.
  */
 
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { type PrivacyEvent, selfComposed } from "../accounting/events.ts";
 import type { Partition } from "../budget/records.ts";
@@ -281,14 +282,13 @@ export function samplerDistanceAt(sigma: number): number {
 
 /** Enough for the noise levels of several jobs. */
 const KEPT_SAMPLERS = 32;
-const samplers = new Map<number, GaussianSampler>();
+const samplers = new BoundedMap<number, GaussianSampler>(KEPT_SAMPLERS);
 
 /** Building a table takes milliseconds, so the latest ones are kept. */
 function samplerOf(sigma: number): GaussianSampler {
 	const sampler = samplers.get(sigma) ?? tableGaussian(sigma);
 	samplers.delete(sigma);
 	samplers.set(sigma, sampler);
-	if (samplers.size > KEPT_SAMPLERS) samplers.delete(samplers.keys().next().value!);
 	return sampler;
 }
 

@@ -50,9 +50,8 @@ export class Discovery {
 		const found = new Map<PeerId, Set<string>>();
 		const add = (info: PeerInfo): void => {
 			if (info.id.equals(this.#self)) return;
-			const addresses = found.get(info.id.toString()) ?? new Set();
+			const addresses = found.getOrInsert(info.id.toString(), new Set());
 			for (const address of info.multiaddrs) addresses.add(address.toString());
-			found.set(info.id.toString(), addresses);
 		};
 		try {
 			for await (const event of this.#dht.findProviders(this.#provider, this.#options())) {

@@ -1,4 +1,6 @@
 /** Receives the payloads that members send on their control streams. See `aheadFormat.ts`. */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { encodeCanonical, equalBytes, toHex } from "#crypto/encoding/cbor.ts";
 import { rememberHash, sha256 } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
@@ -132,9 +134,7 @@ export class AheadReceiver {
 	}
 
 	noteOutcome(peer: PeerId, id: string, outcome: Outcome): void {
-		const outcomes = this.#outcomes.get(peer) ?? new Map<string, Outcome>();
-		this.#outcomes.set(peer, outcomes.set(id, outcome));
-		if (outcomes.size > REMEMBERED_OUTCOMES) outcomes.delete(outcomes.keys().next().value as string);
+		this.#outcomes.getOrInsert(peer, new BoundedMap(REMEMBERED_OUTCOMES)).set(id, outcome);
 	}
 
 	/** Frees the allowance that a stream used. Payloads with a permit are kept for resumption. */

@@ -25,9 +25,8 @@ const ISO_DATE = ` *(?:\\d{4}-(?:${MONTH_AND_DAY})|(?:${LEAP_YEAR})-0?2-29)(?:[T
  */
 export function writeDays(writer: OnnxWriter, input: string, isMissing: string): string {
 	const constants = new Map<number, string>();
-	const number = (value: number): string => {
-		return constants.getOrInsertComputed(value, () => writer.integer(`records.${input}.${value}`, value));
-	};
+	const number = (value: number): string =>
+		constants.getOrInsertComputed(value, () => writer.integer(`records.${input}.${value}`, value));
 	const split = (text: string, attributes: { delimiter?: string }) => {
 		const parts = writer.fresh();
 		writer.emit("StringSplit", [text], attributes, [parts, writer.fresh()]);

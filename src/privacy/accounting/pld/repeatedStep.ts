@@ -5,6 +5,8 @@
  *
  * A result depends only on its arguments, never on earlier queries.
  */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { leavesOf, type PrivacyEvent } from "../events.ts";
 import { OUTWARD, roundingOf } from "./composedLoss.ts";
 import { firstSpacing, maxAddedLoss, NODE_DENSITY, type RepeatedStep, TAIL_SHARE } from "./composition.ts";
@@ -29,7 +31,7 @@ const MAX_RANGES = 64;
 type EpsilonOfCount = (count: number, delta: number) => number | undefined;
 
 /** Oldest first. */
-const ranges = new Map<string, EpsilonOfCount>();
+const ranges = new BoundedMap<string, EpsilonOfCount>(MAX_RANGES);
 
 /**
  * Returns an upper bound on the epsilon of a repeated Poisson-subsampled Gaussian step under add/remove
@@ -52,12 +54,7 @@ export function repeatedStepEpsilon(event: PrivacyEvent, delta: number): number 
 	// A job's delta shrinks slightly each round, by the slack of its samplers.
 	const leastDelta = 2 ** Math.floor(Math.log2(delta));
 	const key = `${JSON.stringify(step)}/${count}/${leastDelta}`;
-	let range = ranges.get(key);
-	if (range === undefined) {
-		range = rangeOf({ ...counted.pairs[0]!, count }, leastDelta);
-		if (ranges.size >= MAX_RANGES) ranges.delete(ranges.keys().next().value ?? "");
-		ranges.set(key, range);
-	}
+	const range = ranges.getOrInsertComputed(key, () => rangeOf({ ...counted.pairs[0]!, count }, leastDelta));
 	return range(only.count, delta);
 }
 

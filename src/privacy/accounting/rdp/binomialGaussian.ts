@@ -28,9 +28,8 @@ export function binomialGaussianRdp(parameters: BinomialParameters, orders: read
 		return Float64Array.from(orders, (order) => revealedMoment(mixture, order) / (order - 1));
 	const step = integrationStep(parameters.noiseMultiplier);
 	const losses = new Map<number, number>();
-	const lossAt = (point: number): number => {
-		return losses.getOrInsertComputed(point, () => preciseLoss(mixture, point * step));
-	};
+	const lossAt = (point: number): number =>
+		losses.getOrInsertComputed(point, () => preciseLoss(mixture, point * step));
 	const grid = { step, lossAt, largestMean: mixture.means.at(-1)! };
 	return Float64Array.from(orders, (order) => integratedMoment(grid, order) / (order - 1));
 }

@@ -18,6 +18,7 @@
  * - `none`: there is no noise and no differential privacy.
  */
 
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
@@ -75,12 +76,7 @@ export function modelOf(spec: ResolvedJobSpec): Model {
  */
 export function planTraining(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	const key = `${toHex(jobSpecHash(spec))}/${who.participants}/${who.corruption}/${knownShares(who)}/${who.minimumSurvivors}/${who.cohorts ?? 1}/${who.largestSize}`;
-	const known = recentPlans.get(key);
-	if (known !== undefined) return known;
-	const plan = newPlan(spec, who);
-	if (recentPlans.size >= RECENT_PLANS) recentPlans.delete(recentPlans.keys().next().value!);
-	recentPlans.set(key, plan);
-	return plan;
+	return recentPlans.getOrInsertComputed(key, () => newPlan(spec, who));
 }
 
 /**
@@ -88,7 +84,7 @@ export function planTraining(spec: ResolvedJobSpec, who: Participation): Trainin
  * is accepted, started and loaded.
  */
 const RECENT_PLANS = 16;
-const recentPlans = new Map<string, TrainingPlan>();
+const recentPlans = new BoundedMap<string, TrainingPlan>(RECENT_PLANS);
 
 function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	const model = modelOf(spec);
