@@ -1,3 +1,4 @@
+/** The description of a backup, in plaintext. */
 import { lstat, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";

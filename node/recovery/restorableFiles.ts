@@ -1,3 +1,4 @@
+/** Authenticates the encrypted files that a restore needs: the journal with its archive, the blobs and the embeddings. */
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { AlthingError, hasCode } from "../../crypto/error.ts";

@@ -1,3 +1,7 @@
+/**
+ * `althing compliance attest|withdraw|profile|exclude|include|agreement|review`: records declarations in the
+ * audit log.
+ */
 import type { Command } from "commander";
 import { hashFile } from "../../files.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";

@@ -1,3 +1,8 @@
+/**
+ * Signed answers from holders, and proofs that an answer is invalid. An honest holder signs only valid
+ * answers, and produces a signature share only for a commitment list that includes its own, so it cannot be
+ * framed.
+ */
 import { encodeCanonical } from "#crypto/encoding/cbor.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import { type PeerId, type SigningKey, verifySignature } from "#crypto/primitives/identity.ts";
