@@ -3,6 +3,10 @@ import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
 import type { SchemaSources } from "#src/data/fieldSources.ts";
 import { type DatasetSchema, privacyUnitOf } from "#src/data/schema.ts";
 import { describeExactFields } from "#src/data/sourceText.ts";
+import { gaussian } from "#src/privacy/accounting/events.ts";
+import { gaussianNoiseMultiplier } from "#src/privacy/accounting/gaussian.ts";
+import { rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { accountedDelta } from "#src/privacy/slack.ts";
 import { listMeasurements, listOwnReleases } from "../../data/measuring/schemaMeasurements.ts";
 import type { ColumnsQuery, FileMeasurement, Releases } from "./releases.ts";
 import type { Origin, Source, TracedJob } from "./source.ts";
@@ -83,6 +87,11 @@ export function toJointSource(
 	{ ledger }: TracedJob,
 ): Source {
 	const times = ledger.jobs.timesCharged(id);
+	// A member that missed the measurement's only round has no charge for it, but the model still contains it.
+	const loss = ledger.jobs.sumLosses([{ jobId: id }])?.envelope ?? {
+		curve: rdpOf(gaussian(gaussianNoiseMultiplier(epsilon, accountedDelta(delta)))),
+		slackDelta: 0,
+	};
 	return {
 		kind: "schema",
 		id,
@@ -90,7 +99,7 @@ export function toJointSource(
 		delta: times * delta,
 		unit,
 		sitesPerPerson,
-		loss: ledger.jobs.sumLosses([{ jobId: id }])?.envelope,
+		loss,
 	};
 }
 

@@ -236,6 +236,18 @@ describe("a schema with sources", () => {
 		expect(card).toContain("measured with noise at Clinic A, according to its proposal");
 	});
 
+	it("composes the joint measurement within the limit at a member that missed its round", async () => {
+		const id = "ee".repeat(16);
+		const privacyParameters = { epsilon: 0.6, delta: 1e-7 };
+		await recordJob(id, "query", "visits", { privacyParameters, modelConfig: { kind: "columns" } });
+		await register("visits", MEASURED, measuredBy(id));
+		const { job, epsilon } = await train(1.6, { participants: 3 });
+		expect(epsilon).toBeGreaterThan(composeExactly(DELTA, noiseFor(0.6, 1e-7), noiseFor(1.6)));
+
+		await models.costs.fileTrainings.recordLimit(job, { epsilon: 2, delta: DELTA });
+		expect((await models.show({ job })).cost).toMatchObject({ epsilon: 2, delta: DELTA });
+	});
+
 	it("has no total if it names a release that this node lacks, or came from an unknown measurement", async () => {
 		await register("visits", DECLARED, measuredBy("schema-lost"));
 		expect((await train(1, { schema: DECLARED })).cost.status).toBe("unknown");
