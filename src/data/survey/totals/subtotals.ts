@@ -17,6 +17,8 @@ const GUESSED_ROWS = 1000;
 const LEVELS = 4;
 /** The search ends after this many subtotals, of which a warning names only the first. */
 export const MAX_FOUND = 1000;
+/** The relative error of a difference of two running sums. */
+const SUM_ERROR = 1e-9;
 /** The rows that are summed at once. In most blocks, the extremes rule out any match. */
 const BLOCK_ROWS = 1024;
 
@@ -50,6 +52,8 @@ export class Subtotals {
 	readonly all: ColumnSums;
 	/** The numbers of the records that were found, from 1 in the file. */
 	readonly found = new Set<number>();
+	/** The numbers of the latest row in `all`. */
+	#latest: Float64Array;
 	#below: Guess[];
 	#above: Guess[] = [];
 	/** The next records may head groups, one for each level, and would continue this series. */
@@ -57,6 +61,7 @@ export class Subtotals {
 
 	constructor(width: number) {
 		this.all = noSums(width);
+		this.#latest = new Float64Array(width);
 		this.#below = [{ after: 0, starts: Array(LEVELS).fill(noSums(width)), level: 0, ...NO_SERIES }];
 	}
 
@@ -79,6 +84,7 @@ export class Subtotals {
 				const row = this.found.size < MAX_FOUND ? this.#nextToWeigh(columns, from, end, before, block) : end;
 				if (row - from === end - start) addSums(this.all, block, 0);
 				else addRows(this.all, columns, from, row, before);
+				if (row > from) this.#latest = Float64Array.from(columns, (column) => column[row - 1]!);
 				if (row < end) this.#weigh(columns, row, before, hasGap(row));
 				from = row + 1;
 			}
@@ -147,6 +153,7 @@ export class Subtotals {
 		});
 
 		addRows(this.all, columns, row, row + 1, before);
+		this.#latest = values;
 		const now = { sums: this.all.sums.slice(), terms: this.all.terms.slice() };
 
 		const next = ended.map((guess) => ({
@@ -163,14 +170,21 @@ export class Subtotals {
 	/** @param level a group's rows and the subtotals of each lower level all add up to its total */
 	#bitsBelow(values: Float64Array, start: Sums, level: number): number {
 		const { sums, terms, least, largest } = this.all;
-		return rowBits(values, (value, place) =>
-			sumBits(
-				value,
-				(sums[place]! - start.sums[place]!) / level,
-				(terms[place]! - start.terms[place]!) / level,
-				least[place]! < 0 && largest[place]! > 0,
-			),
-		);
+		return rowBits(values, (value, place) => {
+			const sum = (sums[place]! - start.sums[place]!) / level;
+			const count = (terms[place]! - start.terms[place]!) / level;
+			const unit = this.#findUnit(place, sum, count);
+			return sumBits(value / unit, sum / unit, count, least[place]! < 0 && largest[place]! > 0);
+		});
+	}
+
+	/**
+	 * Returns the value that a group repeats, or 1. A multiple of it, such as the next dose of a dilution series, shares
+	 * all digits with the sum, so only their number counts as evidence.
+	 */
+	#findUnit(place: number, sum: number, count: number): number {
+		const latest = this.#latest[place]!;
+		return Math.abs(sum - count * latest) < SUM_ERROR * Math.abs(sum) ? latest : 1;
 	}
 
 	#addHead(record: number, values: Float64Array, hasGap: boolean, now: Sums): void {
@@ -194,7 +208,8 @@ export class Subtotals {
 			// A growing sum passes any value. It meets it by a chance that depends on the size of one term.
 			const bits = rowBits(values, (value, place) => {
 				const count = terms[place]! - start.terms[place]!;
-				const found = digitBits(value, sumAt(place), count);
+				const unit = this.#findUnit(place, sumAt(place), count);
+				const found = digitBits(value / unit, sumAt(place) / unit, count);
 				return found && found - Math.log2(count);
 			});
 			const series = this.#continued(guess, guess.after, bits - GROUP_BITS + (hasGap ? GAP_BITS : 0));

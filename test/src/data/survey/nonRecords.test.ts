@@ -143,6 +143,14 @@ it.each<[string, () => number]>([
 	expect(await reported(...files)).toBe("");
 });
 
+it("does not take the next dose of a dilution series for the total of its duplicates", async () => {
+	const run = () =>
+		Array.from({ length: 16 }, (_, i): Row => [0, 12.5 / 2 ** (7 - (i >> 1)), (1 + upTo(1900)) / 1000]);
+	const rows = Array.from({ length: 11 }, run).flat();
+	expect([await reported(rows), await reported(rows.toReversed())]).toEqual(["", ""]);
+	expect(await reported(withTotal(rows))).toBe("totals (record 177)");
+});
+
 it("does not take a running total for a total", async () => {
 	const running = ROWS.map(([, cost], i): Row => [0, cost, sum(ROWS.slice(0, i + 1), 1)]);
 	expect(await reported(running)).toBe("");
