@@ -7,7 +7,7 @@ import { bucketOfUnlisted } from "../../src/data/features/buckets.ts";
 import { listOpenCategories } from "../../src/data/features/codeNames.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
-import { FarValues } from "../../src/data/survey/farValues.ts";
+import { FarValues, settleDoubts } from "../../src/data/survey/farValues.ts";
 import type { PredictedRow, Predictions } from "../api/jobs/models.ts";
 import { type Cell, codeReader } from "./cells.ts";
 import type { JobModel } from "./jobModel.ts";
@@ -40,6 +40,12 @@ export class GapCounter {
 		this.#counter.add(values, all);
 		this.far.add(values, all);
 		return this;
+	}
+
+	/** Returns warnings about the far values in the rows of a call. @throws AlthingError `data.unlikely_values` */
+	checkRange(accept: boolean | undefined): string[] {
+		const doubts = this.far.listDoubts("Convert other units, and pass null for a missing value.");
+		return settleDoubts(doubts, accept, "set accept to true");
 	}
 
 	/** The columns that have a gap, or undefined if none has. */

@@ -318,7 +318,7 @@ export class Models implements ModelService {
 
 	/** @param params.personal whether to use the personal model; errors are as for {@link artifacts} */
 	async predict(
-		{ job, rows, personal = false, horizons }: Parameters<ModelService["predict"]>[0],
+		{ job, rows, personal = false, horizons, accept }: Parameters<ModelService["predict"]>[0],
 		asker = LEAST,
 	): Promise<Predictions> {
 		const loaded = await this.#kept.find(job);
@@ -327,9 +327,10 @@ export class Models implements ModelService {
 		const predictions = await source.predict(rows, personal, horizons);
 		const description = applyUsage({ spec: loaded.spec, usage: loaded.job.usage });
 		const outside = outsideCohort(rows, description);
-		const counted = new GapCounter(description).add(rows).gaps;
-		const gaps = counted && (await countLearnedCells(counted, rows, description, source));
-		const inputWarning = gaps && gapsWarning(gaps, rows.length, description);
+		const counter = new GapCounter(description).add(rows);
+		const far = counter.checkRange(accept);
+		const gaps = counter.gaps && (await countLearnedCells(counter.gaps, rows, description, source));
+		const inputWarning = [gaps ? gapsWarning(gaps, rows.length, description) : "", ...far].join(" ").trim();
 		const warnings = [
 			personal ? undefined : incompleteModelWarning(loaded.spec),
 			describeFilledColumns(await this.#findAbsentColumns(loaded), gaps ?? [], rows.length),

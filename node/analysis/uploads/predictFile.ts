@@ -65,7 +65,8 @@ export async function predictFile(
 		context.signal.throwIfAborted();
 		// A fit predicts on the main thread, which has other work between the calls.
 		await new Promise(setImmediate);
-		const params = { job: model.id, rows, horizons, allowMissing: counted.isFit };
+		// The range of the whole file has been checked.
+		const params = { job: model.id, rows, horizons, allowMissing: counted.isFit, accept: true };
 		return addDecisions(await parts.models.predict(params, context), threshold);
 	}
 	function* decodeCalls(): Iterable<PredictedRow[]> {

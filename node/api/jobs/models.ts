@@ -195,7 +195,7 @@ export const predictions = z.object({
 			}),
 		)
 		.optional(),
-	/** A readable summary of `inputGaps`. Absent if the only gaps are unlisted categories that the model has learned. */
+	/** Describes `inputGaps`, except unlisted categories that the model has learned, and values far outside its range. */
 	inputWarning: z.string().optional(),
 	/** Present if the outputs need a caveat, such as that the model lacks one of its training's horizons. */
 	warning: z.string().optional(),
@@ -281,6 +281,7 @@ export interface ModelService {
 			personal?: boolean | undefined;
 			horizons?: number[] | undefined;
 			allowMissing?: boolean | undefined;
+			accept?: boolean | undefined;
 		},
 		context: CallContext,
 	): Promise<Predictions>;

@@ -82,6 +82,8 @@ export function printPredictions(
 				rows,
 				...choice,
 				...(opened.isFit && { allowMissing: true }),
+				// The range of the whole file has been checked.
+				accept: true,
 			};
 			return addDecisions(await node.call("model.predict", params), threshold);
 		};

@@ -59,7 +59,7 @@ export async function constantWarning(
 			? columns.map(randomCell)
 			: Object.fromEntries(columns.map((column) => [column.name, randomCell(column)])),
 	);
-	const { classes = [], outputs = [] } = await client.call("model.predict", { job, rows });
+	const { classes = [], outputs = [] } = await client.call("model.predict", { job, rows, accept: true });
 	if (new Set(classes).size !== 1) return undefined;
 
 	const finding = `predicts "${classes[0]}" for each of ${probes} random inputs`;

@@ -115,10 +115,10 @@ export function exportFit(
 	return [...files, ...cardFiles(described.card, writeCard(described))];
 }
 
-/** @throws AlthingError `model.cannot_predict`, `model.bad_input`, `model.bad_horizon` */
+/** @throws AlthingError `model.cannot_predict`, `model.bad_input`, `model.bad_horizon`, `data.unlikely_values` */
 export function applyFit(
 	fit: FoundFit,
-	{ rows, horizons, allowMissing = false }: Parameters<ModelService["predict"]>[0],
+	{ rows, horizons, allowMissing = false, accept }: Parameters<ModelService["predict"]>[0],
 ): Predictions {
 	const model = buildFitModel(fit);
 	const described = describeOutputs(model, horizons);
@@ -135,13 +135,16 @@ export function applyFit(
 	}
 
 	const outside = outsideCohort(rows, model.schema);
-	const { gaps } = new GapCounter(model.schema).add(rows);
+	const counter = new GapCounter(model.schema).add(rows);
+	const { gaps } = counter;
+	const [inputWarning] = counter.checkRange(accept);
 	const warning = findWarning(fit, model, described);
 	return {
 		...nameOutputs(described, outputs),
 		...(unpredicted > 0 && { unpredicted }),
 		...(outside !== undefined && { outsideCohort: outside }),
 		...(gaps && { inputGaps: gaps }),
+		...(inputWarning && { inputWarning }),
 		...(warning && { warning }),
 	};
 }

@@ -173,6 +173,10 @@ export const modelMethods = [
 			horizons,
 			analysis,
 			allowMissing,
+			accept: z
+				.boolean()
+				.optional()
+				.describe("Predict even if many values are far outside the model's range"),
 		}),
 		result: predictions.extend(modelWarnings.shape),
 		errors: [
@@ -181,6 +185,7 @@ export const modelMethods = [
 			"model.bad_input",
 			"model.bad_horizon",
 			"model.not_finite",
+			"data.unlikely_values",
 			...FIT_ERRORS,
 			"model.no_personal",
 			"model.clustered",

@@ -413,15 +413,16 @@ error of the class that is named here.
     \code{ownNames}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.removed}, \code{model.no_personal}, \code{model.clustered}, \code{model.wrong_format}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.bad_horizon}, \code{job.not_disclosed}.}
-  \item{\code{node$model$predict(job, rows, personal = NULL, horizons = NULL, analysis = NULL, allowMissing = NULL)}}{Apply a job's latest model to rows of features.
+  \item{\code{node$model$predict(job, rows, personal = NULL, horizons = NULL, analysis = NULL, allowMissing = NULL, accept = NULL)}}{Apply a job's latest model to rows of features.
     \code{job}: text.
     \code{rows}: several: several: any value or named list.
     \code{personal}: TRUE or FALSE.
     \code{horizons}: several: number.
     \code{analysis}: whole number or text.
     \code{allowMissing}: TRUE or FALSE.
+    \code{accept}: TRUE or FALSE.
     Roles: admin, data_scientist.
-    Errors: \code{model.not_found}, \code{model.removed}, \code{model.bad_input}, \code{model.bad_horizon}, \code{model.not_finite}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.no_personal}, \code{model.clustered}, \code{job.not_disclosed}.}
+    Errors: \code{model.not_found}, \code{model.removed}, \code{model.bad_input}, \code{model.bad_horizon}, \code{model.not_finite}, \code{data.unlikely_values}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.no_personal}, \code{model.clustered}, \code{job.not_disclosed}.}
   \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, analysis = NULL, againstColumn = NULL, horizons = NULL, thresholds = NULL, weights = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
     \code{job}: text.
     \code{dataset}: text.

@@ -13,6 +13,11 @@ const SHARES = { bounds: 0.1, bulk: 0.5, time: 0.9 };
 /** Fewer may be extreme patients, unless they are all of several values. */
 const MIN_FAR_VALUES = 5;
 
+const CONVERT_IN_FILE =
+	"Convert other units in the file or with --mapping, and declare codes such as 999 with --missing-values.";
+/** The fact `remedy` of an error that the user may overrule. Its message ends with it. */
+export const PASS_ACCEPT = "pass --accept";
+
 /** A sign that a file is misread. Unless it is certain enough to stop the command, it is only a warning. */
 export interface Doubt {
 	readonly message: string;
@@ -49,7 +54,7 @@ export class FarValues {
 		}
 	}
 
-	listDoubts(): Doubt[] {
+	listDoubts(advice = CONVERT_IN_FILE): Doubt[] {
 		const failed = this.#checks.filter(({ far, all, share }) => far > 0 && far >= share * all);
 		const found = [...new Map(failed.map((check) => [check.name, check])).values()];
 		if (found.length === 0) return [];
@@ -57,7 +62,7 @@ export class FarValues {
 		const counts = found.map(
 			({ name, far, all, range }) => `${far} of ${all} in "${name}" (${range.join(" to ")})`,
 		);
-		const message = `Values are far outside the model's range: ${shortList(counts)}. Convert other units in the file or with --mapping, and declare codes such as 999 with --missing-values.`;
+		const message = `Values are far outside the model's range: ${shortList(counts)}. ${advice}`;
 		return [
 			{ message, stops: failed.some(({ far, all }) => far >= MIN_FAR_VALUES || (far === all && all > 1)) },
 		];
@@ -87,11 +92,16 @@ function findBulk([, max]: Bounds, missing = 0): Bounds | undefined {
  * Returns the doubts as warnings.
  * @throws AlthingError `data.unlikely_values` if one stops the command, and the user has not accepted it
  */
-export function settleDoubts(doubts: readonly Doubt[], accept: boolean | undefined): string[] {
+export function settleDoubts(
+	doubts: readonly Doubt[],
+	accept: boolean | undefined,
+	remedy = PASS_ACCEPT,
+): string[] {
 	const messages = doubts.map(({ message }) => message);
 	if (accept || !doubts.some(({ stops }) => stops)) return messages;
 	throw new AlthingError(
 		"data.unlikely_values",
-		`${messages.join(" ")} If the values are correct, pass --accept.`,
+		`${messages.join(" ")} If the values are correct, ${remedy}.`,
+		{ remedy },
 	);
 }

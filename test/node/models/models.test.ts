@@ -459,6 +459,21 @@ describe("finding", () => {
 		}
 	});
 
+	test("many values far outside the model's range stop a prediction, and one unusual row does not", async () => {
+		await finish(0);
+		const far = Array.from({ length: 5 }, (_, i) => [100 + i, 0]);
+		expect(await refusal(models.predict({ job: jobId, rows: far }))).toMatchObject({
+			code: "data.unlikely_values",
+			message: expect.stringContaining("set accept to true"),
+		});
+		expect((await models.predict({ job: jobId, rows: far, accept: true })).outputs).toHaveLength(5);
+
+		for (const usual of [0, 1, 4]) {
+			const rows = [far[0]!, ...Array(usual).fill([5, 0])];
+			expect((await models.predict({ job: jobId, rows })).inputWarning).toContain(`1 of ${rows.length}`);
+		}
+	});
+
 	test("the newest model is listed first", async () => {
 		await finish(1);
 		expect((await models.list()).map(({ job }) => job)).toEqual([jobId, otherJobId]);

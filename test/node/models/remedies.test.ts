@@ -38,6 +38,14 @@ describe("a study's fit", SLOW, () => {
 		expect(await fits.find(IDS[1]!.slice(0, 12))).toMatchObject({ detail: { id: IDS[1] } });
 	});
 
+	it("predicts ages in days only with accept", async () => {
+		const fit = (await openFits().find("abcd0"))!;
+		const rows = [50, 60].map((years) => ({ age: 365 * years, horTh: "yes" }));
+		const message = await provoke("data.unlikely_values", () => applyFit(fit, { job: fit.id, rows }));
+		expect(applyFit(fit, { job: fit.id, rows, [message.find("accept")]: true }).outputs).toHaveLength(2);
+		expect(applyFit(fit, { job: fit.id, rows: rows.slice(1) }).inputWarning).toContain('1 of 1 in "age"');
+	});
+
 	it("predicts without an incomplete row, or with allowMissing", async () => {
 		const fit = (await openFits().find("abcd0"))!;
 		const rows = [
