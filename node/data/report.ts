@@ -1,6 +1,7 @@
 /** The checks and the operator's report on records that have just been read, for any command. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
+import { PASS_ACCEPT } from "../../src/data/survey/farValues.ts";
 import { manyCells } from "../../src/data/survey/manyCells.ts";
 import { describeNonRecords } from "../../src/data/survey/nonRecords.ts";
 import {
@@ -25,7 +26,8 @@ export function requireOnlyRecords({ nonRecords = [] }: Pick<DataSummary, "nonRe
 	if (nonRecords.length === 0) return;
 	throw new AlthingError(
 		"data.not_records",
-		`${nonRecords.map(describeNonRecords).join(". ")}. Remove these rows from the file. If they are real records, pass --accept.`,
+		`${nonRecords.map(describeNonRecords).join(". ")}. Remove these rows from the file. If they are real records, ${PASS_ACCEPT}.`,
+		{ remedy: PASS_ACCEPT },
 	);
 }
 
@@ -36,8 +38,8 @@ export function requireLikely(description: DatasetSchema, summary: DataSummary, 
 	if (doubts.length === 0) return;
 	throw new AlthingError(
 		"data.unlikely_values",
-		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. To register the records anyway, pass --accept.`,
-		{ doubts },
+		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. To register the records anyway, ${PASS_ACCEPT}.`,
+		{ doubts, remedy: PASS_ACCEPT },
 	);
 }
 

@@ -8,6 +8,7 @@ import { statesOrder } from "#src/data/columnOrder.ts";
 import { labelName } from "#src/data/derivation/effectiveSchema.ts";
 import { overriding } from "#src/data/formats/statedFormats.ts";
 import { withFileNames } from "#src/data/mapping/fileFormats.ts";
+import { PASS_ACCEPT } from "#src/data/survey/farValues.ts";
 import { type Proposal, readProposal } from "#src/techniques/queries/proposal.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
@@ -183,9 +184,9 @@ export async function deliverNewFiles(
 
 /** Throws the error of a folder's new files. Without a file, a training does not take `--accept`. */
 function explainAcceptance(error: unknown, name: string): never {
-	if (!hasCode(error, "data.unlikely_values") && !hasCode(error, "data.not_records")) throw error;
-	const advice = `That option belongs to \`althing data extend ${name} --accept\`. Run that, and then train again.`;
-	throw new AlthingError(error.code, `${error.message} ${advice}`, error.facts);
+	if (!(error instanceof AlthingError) || error.facts.remedy !== PASS_ACCEPT) throw error;
+	const remedy = `run \`althing data extend ${name} --accept\`, and then train again`;
+	throw new AlthingError(error.code, error.message.replace(PASS_ACCEPT, remedy), { ...error.facts, remedy });
 }
 
 /** Returns the path of a dataset's only file that has changed since it was read. */

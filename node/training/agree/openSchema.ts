@@ -74,9 +74,14 @@ export function listEventSecond(open: DatasetSchema, trained: DatasetSchema): Da
 	const { label } = trained;
 	if (label.kind !== "class" || findColumnClasses(trained) === undefined) return open;
 	const columns = columnsOf(open.features).map((column) => {
-		if (column.name !== label.column) return column;
-		if (column.kind === "category" && column.values.length === 2) return { ...column, values: label.classes };
-		throw misuse("In a federation, --event needs --data NAME for this label. First train without --event.");
+		if (column.name !== label.column || column.kind !== "category") return column;
+		if (column.values.length === 2) return { ...column, values: label.classes };
+
+		const event = formatOption("--event", label.classes[1]!);
+		const all = formatOption("--categories", `${column.name}=${column.values.join(",")}`);
+		throw misuse(
+			`Label "${column.name}" has ${column.values.length} classes, which a proposal cannot join into two. To train on all of them, replace ${event} with ${all}. A later training with --data can then take ${event}.`,
+		);
 	});
 	return { ...open, features: { scale: open.features.scale, columns } };
 }

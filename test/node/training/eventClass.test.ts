@@ -118,5 +118,8 @@ it("proposes a schema whose second class is the event", () => {
 	expect(listEventSecond(open, settle(open))).toEqual(listAsFeature(["survived", "died"]));
 
 	const three = listAsFeature(["a", "b", "c"]);
-	expect(() => listEventSecond(three, settle(three, "a"))).toThrow(/--event needs --data/);
+	expect(() => listEventSecond(three, settle(three, "a"))).toThrow(
+		"replace --event a with --categories outcome=a,b,c.",
+	);
+	expect(listEventSecond(three, settle(three))).toEqual(three);
 });

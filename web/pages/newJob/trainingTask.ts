@@ -6,7 +6,7 @@ import { type Column, columnOptions, columnsOf, type Dataset, isLabel, oneColumn
 
 export const SURVIVAL = "survival";
 
-export const EVENT_HINT = "The class whose risk the model predicts.";
+export const EVENT_HINT = "The outcome whose risk you want to predict, such as “died”.";
 
 export const OUTCOMES = new Map([
 	["label", "A column’s value"],

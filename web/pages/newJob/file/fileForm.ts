@@ -70,7 +70,8 @@ function askTargets(form: Form, names: readonly string[]): Map<string, string> {
 		const hint = "The column to predict, which can be categorical or numeric.";
 		const label = form.choose({ key: "label", label: "Label", hint }, options);
 		const question = { key: "eventClass", partOf: "event", label: "Event" };
-		const usual = "Leave this empty for a number, or for classes such as no/yes, 0/1 or alive/dead.";
+		const usual =
+			"Type it as in your file. Leave this empty if it is “yes”, “1” or “dead”, or if you predict a number.";
 		const event = form.ask("text", { ...question, hint: `${EVENT_HINT} ${usual}` }).trim();
 		if (event) form.values.set("event", event);
 		return new Map([[label, "label"]]);
