@@ -56,11 +56,9 @@ export type DeclaredDataset = UnreadDataset & { readonly mapping: Mapping | unde
 /** @throws AlthingError `data.unknown_description`, `data.bad_description`, `data.bad_mapping` */
 export function declaredDataset(params: NewDataset, splitKey: Uint8Array): DeclaredDataset {
 	const { name, path, description, capacity, safeHarbor } = params;
-	const schema = schemaFrom(description);
+	const { schema, mapping, stated } = declareReading(params);
 	if (params.records !== undefined && !("heldBy" in schema.features)) throw countedByNode();
 	if (params.sources !== undefined) requireCompleteSources(schema, params.sources);
-	const mapping = mappingFrom(params.mapping, schema);
-	const stated = overriding(formatsIn(fileSchema(schema, mapping)), withFileNames(params, mapping));
 	const isPerRow =
 		params.person === false || (typeof description === "object" && description.person === false);
 	const columnDescriptions = descriptionsIn(schema);
@@ -79,6 +77,14 @@ export function declaredDataset(params: NewDataset, splitKey: Uint8Array): Decla
 		...(safeHarbor === true ? { safeHarbor } : {}),
 		...(isPerRow && { isPerRow }),
 	};
+}
+
+/** Returns what a registration states about how its file is read. @throws AlthingError as {@link declaredDataset} */
+export function declareReading(params: StatedFormats & Pick<NewDataset, "description" | "mapping">) {
+	const schema = schemaFrom(params.description);
+	const mapping = mappingFrom(params.mapping, schema);
+	const stated = overriding(formatsIn(fileSchema(schema, mapping)), withFileNames(params, mapping));
+	return { schema, mapping, stated };
 }
 
 /**

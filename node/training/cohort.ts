@@ -11,7 +11,6 @@ import { caseless, normalText } from "../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { formatOption } from "../../src/shell.ts";
 import { checkValue } from "../../src/yaml/issues.ts";
-import { looksMeasured, withLabelAsFeature } from "../data/measuring/measuredSchema.ts";
 import { badDeclaration } from "./declarations.ts";
 import { cohortKeysOf, derivedColumnOf } from "./derivationArguments.ts";
 import type { CommonOptions, TrainOptions } from "./options.ts";
@@ -92,45 +91,19 @@ function applyFlags(registered: DatasetSchema, flags: CohortFlags): DatasetSchem
 	}
 }
 
-/**
- * Like {@link trainedSchema}, for a file's earlier registration. The label of a measured schema is only the column
- * that an earlier command predicted, so under another label it is a feature like the others.
- */
-export function reusedSchema(
-	registered: DatasetSchema,
-	flags: CohortFlags & Pick<TrainOptions, "description">,
-): DatasetSchema {
-	const schema = trainedSchema(registered, flags);
-	if (
-		flags.description !== undefined ||
-		!looksMeasured(registered) ||
-		omittedLabel(schema, flags) === undefined
-	)
-		return schema;
-	const { features } = trainedSchema(withLabelAsFeature(registered), flags);
-	return trainedSchema(registered, { ...flags, features: columnsOf(features).map(({ name }) => name) });
-}
-
-/** Returns a warning if the default features lack the registered label, because another label is predicted. */
-export function omittedLabelWarnings(schema: DatasetSchema, flags: Pick<CohortFlags, "features">): string[] {
-	const name = omittedLabel(schema, flags);
-	if (name === undefined) return [];
+/** Warns if the default features lack the registered label, because another label is predicted that is not computed from it. */
+export function omittedLabelWarnings(
+	schema: DatasetSchema,
+	{ features }: Pick<CohortFlags, "features">,
+): string[] {
+	const { derivation } = schema;
+	const name = derivation && labelName(derivation.from);
+	if (derivation === undefined || name === undefined || features !== undefined) return [];
+	const isFeature = columnsOf(schema.features).some((column) => column.name === name);
+	if (isFeature || withSources(compileDerivation(derivation), listLabelColumns(schema)).has(name)) return [];
 	return [
 		`Column ${name} is not used as a feature, because it is the label in the dataset's schema. To use it, list it with the other features in --features.`,
 	];
-}
-
-/** Returns the registered label, unless it is used, is a source of the label, or `--features` leaves it out. */
-function omittedLabel(
-	schema: DatasetSchema,
-	{ features }: Pick<CohortFlags, "features">,
-): string | undefined {
-	const { derivation } = schema;
-	const name = derivation && labelName(derivation.from);
-	if (derivation === undefined || name === undefined || features !== undefined) return undefined;
-	const isFeature = columnsOf(schema.features).some((column) => column.name === name);
-	const isSource = withSources(compileDerivation(derivation), listLabelColumns(schema)).has(name);
-	return isFeature || isSource ? undefined : name;
 }
 
 function checked(keys: object): DerivationKeys {

@@ -1,4 +1,4 @@
-/** Remembers how a training made a dataset's schema from its file, so that a later proposal can reuse the schema. */
+/** Remembers how a training made a dataset's schema from its file, so that a later one can reuse the schema. */
 import { z } from "zod";
 import { datasetSchemaShape } from "../../src/data/schema.ts";
 import { proposedRangesSchema } from "../../src/jobs/keys/proposedRanges.ts";
@@ -12,7 +12,8 @@ const readingSchema = z.strictObject({
 	label: z.string().optional(),
 	/** Set if a training on the dataset predicts that column unless it names another. */
 	isDefaultLabel: z.literal(true).optional(),
-	/** Set if the file was read without noise: the fewest records or persons that hold a named value. */
+	/** The digest of the options that the schema depends on. Release 0.5.0 stored only `smallestCell` of them. */
+	options: z.string().optional(),
 	smallestCell: z.int().optional(),
 	ranges: proposedRangesSchema,
 });

@@ -39,6 +39,12 @@ export function buildWishes(options: ModelFlags & { readonly format?: string | u
 	return { model: statedModel(options), needsTrees: !networkFormats.some((held) => held === format) };
 }
 
+/** Whether the flags leave the default model, which is the only one that learns codes. */
+export function isForAdditive(options: Parameters<typeof buildWishes>[0]): boolean {
+	const { model, needsTrees } = buildWishes(options);
+	return model ? model.kind === "additive" : !needsTrees;
+}
+
 /** @throws AlthingError `usage.invalid` */
 export function requireOneModel({ model = "multilayer_perceptron", hidden }: ModelFlags): void {
 	if (hidden !== undefined && model !== "multilayer_perceptron")

@@ -143,7 +143,7 @@ it("trains a small table with bounds alone, and charges the selection of its cla
 	});
 });
 
-it("keeps the ledger within a small epsilon, and says what a schema that is used again leaves out", {
+it("keeps the ledger within a small epsilon, and registers the file again under other options", {
 	timeout: TEST_MS,
 }, async () => {
 	// Unlike the other tables in every column, so that it has a budget of its own.
@@ -155,9 +155,9 @@ it("keeps the ledger within a small epsilon, and says what a schema that is used
 	expect(first.budget.spent).toBeGreaterThan(0.09);
 	expect(first.budget.spent).toBeLessThanOrEqual(0.1);
 	expect(first.warnings.join()).not.toContain("diagnosis");
-	expect((await train(file, ...flags)).warnings).toContainEqual(
-		expect.stringMatching(/registered as dataset again: its schema leaves out diagnosis\./),
-	);
+	const second = await train(file, ...flags, "--categories", "diagnosis=remark 1");
+	expect(second.dataset).toBe("again-2");
+	expect(second.budget.spent).toBeGreaterThan(first.budget.spent);
 });
 
 it("charges a measurement's delta, keeps the charge over a kill, and has no dataset until it is measured", {

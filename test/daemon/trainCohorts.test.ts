@@ -85,10 +85,10 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 		"2",
 	);
 	expect(again).toMatchObject({
-		dataset: "visits",
+		dataset: "visits-2",
 		unit: "person",
 		rowsPerPerson: 2,
-		epsilon: { description: 0, size: 0.04 },
+		epsilon: { size: 0.04 },
 	});
 	// 750 of the 1,501 patients are in the ward.
 	expect(Math.abs(again.cohort.size - 750)).toBeLessThan(MAX_COUNT_ERROR);

@@ -90,7 +90,11 @@ export async function countFirstCells(
 ) {
 	const settings = { ...UNDESCRIBED_READING, ...access };
 	let partitions: Partition = [];
-	const found = await undescribed(file, settings, async (folder, files, take) => {
+	function checkHeader({ length }: readonly unknown[]): void {
+		if (length > MAX_DESCRIBED_COLUMNS) throw tooManyToDescribe(`Data file ${file.path}`, length);
+	}
+	const opened = wanted ? file : { ...file, checkHeader };
+	const found = await undescribed(opened, settings, async (folder, files, take) => {
 		partitions = files.flatMap(({ path }) => partitionOf(folder.path, path));
 		take(await sampledFiles(folder, files, settings));
 	});
@@ -101,7 +105,7 @@ export async function countFirstCells(
 	const only = wanted && columns.length > MAX_NARROW_COLUMNS ? new Set(wanted.map(caseless)) : undefined;
 	const isSkipped = (name: string) => only?.has(caseless(name)) === false;
 	const places = columns.flatMap(({ name }, place) => (isSkipped(name) ? [] : place));
-	if (places.length > MAX_DESCRIBED_COLUMNS) throw tooManyToDescribe(`Data file ${file.path}`, places.length);
+	checkHeader(places);
 	const rows = Math.ceil(Math.min(SAMPLE_ROWS, SAMPLE_CELLS / places.length / parts.length));
 	const cells = columns.map(() => new Map<string, number>());
 	for (const part of parts)

@@ -3,6 +3,7 @@ import { AlthingError } from "#crypto/error.ts";
 import type { SourceTexts } from "#src/data/columns.ts";
 import { DEFAULT_TIME_UNIT, type TimeUnit } from "#src/data/features/durations.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
+import type { TextExpectation } from "../files/textFormat.ts";
 import { withUnits } from "../sources/durationUnits.ts";
 import { inspected } from "../sources/fileSource.ts";
 import { isFolder } from "../sources/folders/listing.ts";
@@ -43,7 +44,7 @@ export const UNDESCRIBED_READING: StreamSettings = {
  * @throws AlthingError `data.*` if it cannot be read, `data.no_columns` for images
  */
 export async function undescribed(
-	file: NamedFile,
+	{ checkHeader, ...file }: NamedFile & Pick<TextExpectation, "checkHeader">,
 	settings: StreamSettings,
 	examine?: Examiner,
 ): Promise<Undescribed> {
@@ -52,7 +53,7 @@ export async function undescribed(
 	if (await isFolder(path))
 		return ofFolder(await manifestOf({ ...file, kind: "file" }, undefined, options, { examine }));
 
-	const location = await recognized(file);
+	const location = await recognized({ ...file, checkHeader });
 	if (location.kind === "idx")
 		throw new AlthingError(
 			"data.no_columns",

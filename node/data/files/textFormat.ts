@@ -73,6 +73,8 @@ export interface TextExpectation {
 	readonly layout?: StatedLayout | undefined;
 	/** The format of the dataset's earlier files. It settles what a file with the same separator leaves open. */
 	readonly inherited?: InheritedFormat | undefined;
+	/** May refuse the file by the names of its columns, before its records are scanned. */
+	readonly checkHeader?: ((names: readonly string[]) => void) | undefined;
 }
 
 /** The sample size for detecting the header, separator and notation. */
@@ -87,7 +89,15 @@ const NAMED_LINES = 5;
  */
 export async function textFormat(
 	file: PackedText,
-	{ description, given, decimal, encoding: stated, layout: traits = [], inherited }: TextExpectation = {},
+	{
+		description,
+		given,
+		decimal,
+		encoding: stated,
+		layout: traits = [],
+		inherited,
+		checkHeader,
+	}: TextExpectation = {},
 ): Promise<TextFormat> {
 	const { path, gzip, sheet } = file;
 	const { encoding, isAssumed } = await chooseEncoding(file, stated, inherited?.encoding);
@@ -97,6 +107,7 @@ export async function textFormat(
 		layoutOf({ path, ...sample, separator, literalQuotes }, description, given, traits, inherited);
 	const isLiteral = traits.includes("literal-quotes");
 	const first = layoutFor(sheet && ",", isLiteral || undefined);
+	checkHeader?.(first.names.map(nameColumn));
 	const { separator, blankSeparated } = first;
 
 	const headerLine = sample.text.split(/\r\n?|\n/, first.headerRow + 1)[first.headerRow] ?? "";
@@ -134,13 +145,17 @@ export async function textFormat(
 		headerRow,
 		...Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== undefined)),
 		cells,
-		columns: names.slice(0, width).map((name, place) => name || `column ${place + 1}`),
+		columns: names.slice(0, width).map(nameColumn),
 		oneLineEnd,
 		blankRows,
 		...notationOf(layout.records.flat(), sheet === undefined ? decimal : "."),
 		records,
 		bytes,
 	};
+}
+
+function nameColumn(name: string, place: number): string {
+	return name || `column ${place + 1}`;
 }
 
 /** Returns what must be stated to find a file's format again, whatever was guessed when it was stored. */

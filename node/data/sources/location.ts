@@ -188,10 +188,10 @@ export interface StreamSettings {
  * @throws AlthingError `data.*`: see fileKind, findSheet, surveyTable, textFormat and countJsonRecords
  */
 export async function recognized(
-	unread: Omit<UnreadFile, "kind">,
+	unread: Omit<UnreadFile, "kind"> & Pick<TextExpectation, "checkHeader">,
 	shared?: DatasetSchema,
 ): Promise<FileLocation> {
-	const { path, decimal, sheet: name, mapping, given, stated, inherited } = unread;
+	const { path, decimal, sheet: name, mapping, given, stated, inherited, checkHeader } = unread;
 	const { kind, gzip, statistics } = await fileKind(path, stated?.encoding);
 	if (name !== undefined && kind !== "zip")
 		throw new AlthingError("data.choose_sheet", `Data file ${path} is not an Excel workbook. Omit --sheet.`, {
@@ -220,7 +220,15 @@ export async function recognized(
 		{ path, gzip, sheet },
 		statistics
 			? { description, given: { line: 1 } }
-			: { description, given, decimal, encoding: stated?.encoding, layout: stated?.layout, inherited },
+			: {
+					description,
+					given,
+					decimal,
+					encoding: stated?.encoding,
+					layout: stated?.layout,
+					inherited,
+					checkHeader,
+				},
 	);
 	if (format.header === "none" && shared && mapping && leavesOrderOpen(shared, mapping))
 		throw new AlthingError(

@@ -6,7 +6,7 @@ import { indexSources, stampSchema } from "#src/data/fieldSources.ts";
 import { withMissingCodes } from "#src/data/formats/statedFormats.ts";
 import { datasetSchemaShape } from "#src/data/schema.ts";
 import type { Proposed } from "../../api/jobs/jointTraining.ts";
-import { isForAdditive } from "../read/filePlan.ts";
+import { isForAdditive } from "../models.ts";
 import type { Prepared, Run } from "../run.ts";
 import { listUnapprovedWarnings } from "../train/unapprovedWarning.ts";
 import { buildOpenSchema, listEventSecond } from "./openSchema.ts";

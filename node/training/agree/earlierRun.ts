@@ -1,9 +1,7 @@
 /** Finds an earlier proposal of the same file, which a repeated command must not pay for again. */
-import { toHex } from "#crypto/encoding/cbor.ts";
-import { hashFields } from "#crypto/primitives/hash.ts";
-import { overriding } from "#src/data/formats/statedFormats.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { isFinal } from "../../api/jobs/jobEnds.ts";
+import { digestJointOptions } from "../read/reuse.ts";
 import type { FileRequest } from "../run.ts";
 import { findJobStatus, hasChangedFiles, type JointParts } from "../runs/parts.ts";
 import { buildChoices } from "./allowed.ts";
@@ -14,32 +12,6 @@ export interface EarlierRun {
 	readonly earlier: "same" | "measured";
 }
 
-/** Returns a digest of the flags that determine the proposal's columns. */
-export function digestColumnFlags({
-	label,
-	time,
-	event,
-	features,
-	exact = false,
-	file,
-}: FileRequest): string {
-	const { person, sheet, bounds = [], categories = [], ignore = [] } = file;
-	const flags = [
-		label,
-		time,
-		event,
-		features,
-		exact,
-		person,
-		sheet,
-		bounds,
-		categories,
-		ignore,
-		overriding({}, file),
-	];
-	return toHex(hashFields("althing/column-flags/1", Buffer.from(JSON.stringify(flags))));
-}
-
 /** Returns the newest such run on the unchanged file. */
 export async function findEarlierRun(
 	parts: JointParts,
@@ -47,15 +19,12 @@ export async function findEarlierRun(
 ): Promise<EarlierRun | undefined> {
 	const { runs, datasets } = parts;
 	const choices = buildChoices(request);
-	const columnFlags = digestColumnFlags(request);
+	const columnFlags = digestJointOptions(request);
 	const alike = runs
 		.all()
 		.flatMap((run) => {
 			const dataset = datasets.get(run.dataset);
-			const isAlike =
-				dataset?.path === request.file.path &&
-				run.proposal?.columnFlags === columnFlags &&
-				run.proposal.choices.sitesPerPerson === choices.sitesPerPerson;
+			const isAlike = dataset?.path === request.file.path && run.proposal?.columnFlags === columnFlags;
 			return isAlike && run.measurement !== undefined ? { run, dataset } : [];
 		})
 		.sort((a, b) => b.dataset.addedAt.localeCompare(a.dataset.addedAt));

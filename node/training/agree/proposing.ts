@@ -13,6 +13,7 @@ import { multiplierOf } from "#src/techniques/queries/plan.ts";
 import type { CallContext } from "../../api/call.ts";
 import { registerFile } from "../member/ownFile.ts";
 import { describeSharedNames, readSharedNames } from "../member/sharedNames.ts";
+import { digestJointOptions } from "../read/reuse.ts";
 import type { Publication } from "../run.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type JointRun, storedCaller } from "../runs/runs.ts";
@@ -20,7 +21,6 @@ import { chooseWaitFor } from "../runs/waitFor.ts";
 import { planTraining } from "../train/trainingJob.ts";
 import { buildMeasuringJob, describeTraining } from "./agreedTraining.ts";
 import { buildChoices, requireProposable } from "./allowed.ts";
-import { digestColumnFlags } from "./earlierRun.ts";
 import { isOpen } from "./openSchema.ts";
 
 /** The records per standard error of a count from which the range of a number is reliably found. */
@@ -46,7 +46,7 @@ export async function publish(
 
 	const proposal = {
 		choices,
-		columnFlags: digestColumnFlags(request),
+		columnFlags: digestJointOptions(request),
 		measurements: measurements.map(({ epsilon, delta, noiseMultiplier }) => ({
 			epsilon,
 			delta,

@@ -133,7 +133,7 @@ export async function addMeasured(
 		label,
 		...(mergesRareClasses && { isDefaultLabel: true }),
 		ranges,
-		...(isExact && { smallestCell: plan.minimumCount }),
+		options: counted.digest,
 	});
 	const added = await addDataset(client, {
 		name,

@@ -1,16 +1,16 @@
 /** The step "propose": gives the file a schema and registers it, unless an earlier registration is reused. */
 import { hasCode } from "#crypto/error.ts";
+import { overriding } from "#src/data/formats/statedFormats.ts";
 import { datasetSchemaShape } from "#src/data/schema.ts";
 import { leavesRoomForJob } from "../../data/measuring/schemaMeasurements.ts";
 import { addDataset } from "../../rpc/addDataset.ts";
-import type { ParamsOf } from "../../rpc/methods/index.ts";
-import { omittedLabelWarnings, reusedSchema } from "../cohort.ts";
+import { omittedLabelWarnings, trainedSchema } from "../cohort.ts";
 import { isPrivate } from "../options.ts";
 import { listSchemaLosses } from "../read/describedLosses.ts";
 import { showFormat } from "../read/fileFormat.ts";
 import type { ReadFile } from "../read/readFile.ts";
-import type { Opened } from "../read/reusable.ts";
-import { formatOptionsOf, type Registration } from "../read/reuse.ts";
+import type { Registration } from "../read/registrations.ts";
+import type { Described, Opened } from "../read/reuse.ts";
 import type { Prepared, Run } from "../run.ts";
 import { planShares } from "../shares.ts";
 import { checkEarly, isBySize } from "../train/earlyCheck.ts";
@@ -43,11 +43,7 @@ export async function propose(run: Run, file: ReadFile): Promise<Prepared> {
 }
 
 /** Registers the file with a given schema, and streams it if the job does not fit in memory otherwise. */
-async function addDescribed(
-	run: Run,
-	name: string,
-	described: Pick<ParamsOf<"data.add">, "description" | "mapping">,
-): Promise<Prepared> {
+async function addDescribed(run: Run, name: string, described: Described): Promise<Prepared> {
 	const { client, path, options } = run;
 	const add = async (stream: boolean): Promise<Prepared> => {
 		const added = await addDataset(client, {
@@ -56,7 +52,7 @@ async function addDescribed(
 			...described,
 			stream,
 			accept: options.accept || "values",
-			...formatOptionsOf(options),
+			...overriding({}, options),
 			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 		});
 		run.warnings.push(...(added.warnings ?? []), ...listSchemaLosses(added));
@@ -82,7 +78,7 @@ async function prepareRegistered(
 	{ filter, measurements, ...size }: Opened,
 ): Promise<Prepared> {
 	const { options } = run;
-	const schema = reusedSchema(registered, options);
+	const schema = trainedSchema(registered, options);
 	run.warnings.push(...omittedLabelWarnings(schema, options));
 
 	// A stated schema is used even if it is a copy of a costly measurement. The model's card then adds that cost.

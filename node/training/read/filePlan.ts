@@ -5,7 +5,6 @@ import { tokensOf } from "#src/data/expressions/tokens.ts";
 import { caseless } from "#src/data/features/text.ts";
 import { isIdentifierName } from "#src/data/identifierNames.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import { networkFormats } from "../../api/jobs/modelFormats.ts";
 import { MAX_DESCRIBED_COLUMNS, tooManyToDescribe } from "../../data/files/limits.ts";
 import type { FileTallies, UndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { rehearseColumns } from "../../data/measuring/findings.ts";
@@ -21,7 +20,7 @@ import {
 import { choosePredictedFlag, fileLabel, isCohortError, namedColumns, trainedSchema } from "../cohort.ts";
 import { badDeclaration, declarationsOf, noColumn } from "../declarations.ts";
 import { derivedColumnOf } from "../derivationArguments.ts";
-import { labelKindFor, statedModel } from "../models.ts";
+import { isForAdditive, labelKindFor } from "../models.ts";
 import { isPrivate, MAX_STRAY_LABEL_SHARE, MIN_NAMED_UNITS, type TrainOptions } from "../options.ts";
 import { shortConditionOf } from "../shortConditions.ts";
 import { kindWarnings, requireNoCodes } from "./kindCheck.ts";
@@ -121,7 +120,7 @@ export async function planFile(
 	};
 	const undeclared = header.filter((column) => !declared.has(column));
 	const unused = undeclared.filter((column) => column !== label && !named.has(column));
-	// If anything of a large table is measured, all of it is, so that later runs can reuse it with other features.
+	// If anything of a large table is measured, all of it is, so that later jobs on the dataset can use other features.
 	const measuresAll = () =>
 		unused.length < undeclared.length &&
 		undeclaredFeatures(columns).length <= MAX_DESCRIBED_COLUMNS &&
@@ -153,12 +152,6 @@ export async function planFile(
 	const expected = schemaOf(name, plan, findings);
 	requireCohort(expected && withLabelAsFeature(expected), options);
 	return { plan, tallies, mergesRareClasses, hidden, doubts: kindWarnings(tallies, lucky, label) };
-}
-
-/** Whether the flags leave the default model, which is the only one that learns codes. */
-export function isForAdditive(options: TrainOptions): boolean {
-	const stated = statedModel(options);
-	return stated ? stated.kind === "additive" : networkFormats.some((format) => format === options.format);
 }
 
 const COMPARISON = /^(?:[<>]=?|<>|[!=]?=|between)$/;

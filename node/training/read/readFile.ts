@@ -1,19 +1,15 @@
 /** The step "read": finds a registration of the file to reuse, or counts its cells. Nothing is charged or registered. */
 
 import { basename } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "#crypto/error.ts";
 import { catalog } from "#src/data/catalog.ts";
 import { readableColumns } from "#src/data/derivation/compile.ts";
 import { normalText } from "#src/data/features/text.ts";
-import { sharedSchema } from "#src/data/formats/statedFormats.ts";
 import { mappingShapeFor } from "#src/data/mapping/check.ts";
-import { ignoredBy, mappingShape } from "#src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import { DEFAULT_DELTA } from "#src/techniques/training/job/openTraining.ts";
 import { readYaml } from "#src/yaml/read.ts";
 import { type JsonObject, personChoice } from "../../api/common.ts";
-import type { DatasetDetail } from "../../api/data/datasets.ts";
 import type { FileFormat } from "../../api/data/fileFormat.ts";
 import { schemaFrom } from "../../data/declarations.ts";
 import {
@@ -27,7 +23,6 @@ import {
 } from "../../data/describing/personChoice.ts";
 import { UNDESCRIBED_READING, type Undescribed, undescribed } from "../../data/describing/undescribed.ts";
 import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
-import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { choosePredictedFlag, fileLabel, findPredicted, trainedSchema } from "../cohort.ts";
 import { listPersonCandidates, sketchDeclaredSchema } from "../declarations.ts";
 import type { TrainOptions } from "../options.ts";
@@ -38,16 +33,14 @@ import { confirmHeader, hiddenKeysWarning, inheritanceFrom, showFormat } from ".
 import { type Planned, planFile, requireFewColumns } from "./filePlan.ts";
 import { requireImages } from "./imageCheck.ts";
 import { describeOpening } from "./opening.ts";
-import { findOwnReading, type Opened, openIfReusable } from "./reusable.ts";
+import { personColumnFor, type Registration, registrationsOf, requireSamePersons } from "./registrations.ts";
 import {
-	fitsFlags,
-	hasFormats,
-	measuredClassWarnings,
-	personColumnFor,
-	type Registration,
-	registrationsOf,
-	requireSamePersons,
-	reuseWarnings,
+	type Described,
+	digestOwnOptions,
+	isDescribedAlike,
+	isEstimatedAlike,
+	type Opened,
+	openIfAffordable,
 } from "./reuse.ts";
 
 /** A file without a schema, with its exact counts. */
@@ -55,6 +48,8 @@ export interface CountedFile extends Planned {
 	readonly kind: "counted";
 	readonly dataset: string;
 	readonly fileFormats: readonly FileFormat[];
+	/** The digest of the options that the schema will depend on. */
+	readonly digest: string;
 }
 
 export type ReadFile =
@@ -65,10 +60,7 @@ export type ReadFile =
 			readonly registration: Registration;
 			readonly opened: Opened;
 	  }
-	| ({ readonly kind: "described"; readonly dataset: string } & Pick<
-			ParamsOf<"data.add">,
-			"description" | "mapping"
-	  >);
+	| ({ readonly kind: "described"; readonly dataset: string } & Described);
 
 /** @throws AlthingError `train.*`, `data.*`, `usage.invalid`, and the refusals of the charter and the policy */
 export async function read(request: FileRequest, caller: Caller): Promise<{ run: Run; file: ReadFile }> {
@@ -87,31 +79,24 @@ export async function read(request: FileRequest, caller: Caller): Promise<{ run:
 	const wanted = parseSchema(given);
 	if (wanted !== undefined) requireFlagsFit(wanted, options);
 	const mapped = parseMapping(request.file.mapping, options, given);
+	requireSamePersons(registrations, person, mapped.mapping);
+
+	const described = given === undefined ? undefined : { description: given, ...mapped };
+	const digest = digestOwnOptions(run, smallestCell);
 	for (const registration of registrations) {
-		const { detail, schema } = registration;
-		if (mapped.mapping !== undefined && !isDeepStrictEqual(detail.mapping, mapped.mapping)) continue;
-		const ofFile = withMappedIgnore(registration);
-		const reading = await findOwnReading(run, registration);
-		const fits =
-			given === undefined
-				? fitsFlags(ofFile, options, reading?.label)
-				: isDeepStrictEqual(schema, wanted && sharedSchema(wanted));
-		const opened =
-			fits && hasFormats(detail, ofFile, options) && (await openIfReusable(run, registration, smallestCell));
+		const { detail } = registration;
+		const isAlike = described
+			? isDescribedAlike(run, registration, described)
+			: await isEstimatedAlike(run, registration, digest);
+		const opened = isAlike && (await openIfAffordable(run, detail.name));
 		if (!opened) continue;
 
-		run.warnings.push(
-			...reuseWarnings(detail, schema, options),
-			...measuredClassWarnings(ofFile, options, reading?.label),
-			...rowWarnings(detail),
-			...(given === undefined ? [] : listSchemaLosses(detail)),
-		);
+		run.warnings.push(...rowWarnings(detail), ...(described ? listSchemaLosses(detail) : []));
 		await showFormat(run, detail.fileFormats);
 		await confirmRows(run, detail);
 		return { run, file: { kind: "registered", dataset: detail.name, registration, opened } };
 	}
 
-	requireSamePersons(registrations, person, mapped.mapping);
 	const taken = [
 		...datasets.map((set) => set.name),
 		...(stem === undefined ? await listUnattributed(run) : []),
@@ -120,10 +105,16 @@ export async function read(request: FileRequest, caller: Caller): Promise<{ run:
 	];
 	const dataset = chooseFreeName(stem ?? path, new Set(taken));
 	await run.show({ kind: "reading", dataset });
-	if (given !== undefined)
-		return { run, file: { kind: "described", dataset, description: given, ...mapped } };
-	const counting = countCells(run, dataset, smallestCell, registrations[0]?.detail, found);
-	return { run, file: await counting.catch((error: unknown) => explainRecognized(error, recognized)) };
+	const latest = registrations[0]?.detail.name;
+	if (latest !== undefined)
+		run.warnings.push(
+			`This run registers the file again, as dataset ${dataset}, with the same budget. To train with the schema of dataset ${latest} instead, pass --data ${latest} in place of the file.`,
+		);
+	if (described) return { run, file: { kind: "described", dataset, ...described } };
+	const counted = await countCells(run, dataset, smallestCell, registrations, found).catch((error: unknown) =>
+		explainRecognized(error, recognized),
+	);
+	return { run, file: { kind: "counted", dataset, digest, ...counted } };
 }
 
 /** Returns the user's choice of the person, or else the column that is named like one, and the file if it was opened. */
@@ -138,18 +129,26 @@ async function choosePerson(
 	if (registrations.some(({ schema }) => schema.person !== undefined)) return {};
 	if (stated !== undefined) return { recognized: recognizeIgnoredPerson(stated) };
 
-	const recognize = (names: readonly string[]) => recognizePerson(listPersonCandidates(names, run.options));
-	if (registrations[0]) return { recognized: recognize(withMappedIgnore(registrations[0]).ignore ?? []) };
-	await requireImages(run);
-	const found = await undescribed({ ...nameFile(run), stated: run.options }, UNDESCRIBED_READING);
-	return { recognized: recognize(found.columns.map(({ name }) => name)), found };
+	const found = await openFile(run, registrations);
+	const header = found.columns.map(({ name }) => name);
+	return { recognized: recognizePerson(listPersonCandidates(header, run.options)), found };
 }
 
-function nameFile({ path, options }: Run) {
+async function openFile(run: Run, registrations: readonly Registration[]): Promise<Undescribed> {
+	await requireImages(run);
+	const checkHeader = (names: readonly string[]) => requireFewColumns(run.options, names);
+	return undescribed(
+		{ ...nameFile(run, registrations), stated: run.options, checkHeader },
+		UNDESCRIBED_READING,
+	);
+}
+
+function nameFile({ path, options }: Run, [latest]: readonly Registration[]) {
 	const { person, sheet, headerLine } = options;
 	const columns = [fileLabel(options), person].filter((column) => column !== undefined);
 	const labelsFor = { schema: sketchDeclaredSchema(options) };
-	return { path, sheet, person, labelsFor, given: { columns, line: headerLine } };
+	const given = { columns, line: headerLine };
+	return { path, sheet, person, labelsFor, given, ...inheritanceFrom(latest?.detail) };
 }
 
 function buildOptions({
@@ -180,24 +179,16 @@ function buildOptions({
 	};
 }
 
-/** The flags may name columns that only a registration's mapping lists. */
-function withMappedIgnore({ detail, schema }: Registration): DatasetSchema {
-	const omitted = ignoredBy(mappingShape.parse(detail.mapping ?? {}));
-	return omitted.length === 0 ? schema : { ...schema, ignore: [...(schema.ignore ?? []), ...omitted] };
-}
-
-/** @param registration the latest of the same file, whose format is inherited */
 async function countCells(
 	run: Run,
 	dataset: string,
 	smallestCell: number,
-	registration: DatasetDetail | undefined,
+	registrations: readonly Registration[],
 	found: Undescribed | undefined,
-): Promise<CountedFile> {
+): Promise<Planned & Pick<CountedFile, "fileFormats">> {
 	const { options, request } = run;
-	if (found === undefined) await requireImages(run);
-	const named = { ...nameFile(run), ...inheritanceFrom(registration) };
-	const opened = found ?? (await undescribed({ ...named, stated: options }, UNDESCRIBED_READING));
+	const named = nameFile(run, registrations);
+	const opened = found ?? (await openFile(run, registrations));
 	requireFewColumns(
 		options,
 		opened.columns.map(({ name }) => name),
@@ -214,7 +205,7 @@ async function countCells(
 
 	await showFormat(run, counted.fileFormats, counted.plan.header);
 	if (counted.hidden.length > 0) run.warnings.push(hiddenKeysWarning(counted.hidden, options.person));
-	return { kind: "counted", dataset, ...counted };
+	return counted;
 }
 
 /** @throws AlthingError `usage.invalid`, `data.bad_mapping` */

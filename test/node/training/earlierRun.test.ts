@@ -1,8 +1,9 @@
 /** A repeated `althing train --federation` follows the earlier run only if this release computes it. */
 import { expect, it } from "vitest";
 import { buildChoices } from "#node/training/agree/allowed.ts";
-import { digestColumnFlags, findEarlierRun } from "#node/training/agree/earlierRun.ts";
+import { findEarlierRun } from "#node/training/agree/earlierRun.ts";
 import { measureTogether } from "#node/training/measure/jointMeasurement.ts";
+import { digestJointOptions } from "#node/training/read/reuse.ts";
 import type { FileRequest } from "#node/training/run.ts";
 import type { JointParts } from "#node/training/runs/parts.ts";
 import { requireMeasuredSites } from "#node/training/train/schemaCost.ts";
@@ -15,7 +16,7 @@ interface Earlier {
 }
 
 function buildParts(status: Earlier): JointParts {
-	const proposal = { choices: buildChoices(request), columnFlags: digestColumnFlags(request) };
+	const proposal = { choices: buildChoices(request), columnFlags: digestJointOptions(request) };
 	const run = { dataset: "died", name: "died", measurement: "m", training: "t", isMeasured: true, proposal };
 	return {
 		runs: { all: () => [run] },
@@ -46,7 +47,14 @@ it.each([
 	[{ name: "died" }, "same"],
 	[{ name: "second" }, "measured"],
 	[{ epsilon: 2 }, "measured"],
+	[{ model: "logistic_regression" as const }, "measured"],
+	[{ file: { ...request.file, ignore: [], accept: false } }, "same"],
 	[{ sitesPerPerson: 2 }, undefined],
+	[{ event: "no" }, undefined],
+	[{ features: ["age"] }, undefined],
+	[{ file: { ...request.file, headerLine: 2 } }, undefined],
+	[{ file: { ...request.file, stream: true } }, undefined],
+	[{ file: { ...request.file, missingValues: ["999"] } }, undefined],
 ])("with %o, takes a completed training as %s", async (flags, expected) => {
 	const found = await findEarlierRun(buildParts({ state: "completed" }), { ...request, ...flags });
 	expect(found?.earlier).toBe(expected);

@@ -1,10 +1,12 @@
 /** Runs the steps of a training on this thread, against a node whose answers a test can replace. */
 import type { TrainingStep } from "#node/api/jobs/trainings.ts";
+import { declareReading } from "#node/data/declarations.ts";
 import type { RpcClient } from "#node/rpc/client.ts";
 import type { FileReading } from "#node/training/fileReadings.ts";
 import { startTraining } from "#node/training/pipeline.ts";
 import type { FileRequest, NodeSteps, Publication } from "#node/training/run.ts";
 import { nothingSpent, withCost } from "#node/training/spending.ts";
+import { sharedSchema } from "#src/data/formats/statedFormats.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import { described } from "#src/jobs/keys/describedRecords.ts";
 import { openTrainingSchema, planView, withPlan } from "#src/techniques/training/job/openTraining.ts";
@@ -30,8 +32,11 @@ export class ScriptedNode {
 		this.#answers = {
 			"data.list": () => ({ datasets: [...this.#datasets.values()] }),
 			"data.show": ({ name }) => this.#datasets.get(name as string),
-			"data.add": ({ name, path, description, sources }) => {
-				const detail = { name, path, records: description, sources, addedAt: String(this.#datasets.size) };
+			"data.add": (params) => {
+				const { name, path, sources, stream: streamed } = params;
+				const { schema, ...reading } = declareReading(params as never);
+				const addedAt = String(this.#datasets.size);
+				const detail = { name, path, records: sharedSchema(schema), sources, streamed, addedAt, ...reading };
 				this.#datasets.set(name as string, detail);
 				return detail;
 			},

@@ -1,15 +1,8 @@
 /** What later runs of `althing train` make of `--header-line`. */
 import { expect, it } from "vitest";
 import { commandWith } from "#node/cli/train/declaring.ts";
-import { reuseWarnings } from "#node/training/read/reuse.ts";
 
 it("is left out of a suggested command with a schema", () => {
 	const command = commandWith(["train", "table.csv", "--header-line", "1", "--label", "y"], "schema.yaml");
 	expect(command).toContain("train table.csv --label y --description schema.yaml");
-});
-
-it("is reported to have no effect on a registered file", () => {
-	expect(reuseWarnings({ name: "table" } as never, {} as never, { headerLine: 999 } as never)).toEqual([
-		expect.stringContaining("its header is the line with the registered names"),
-	]);
 });

@@ -9,8 +9,7 @@ import type { Session } from "#node/cli/common/session.ts";
 import type { TrainOptions } from "#node/cli/train/options.ts";
 import { train } from "#node/cli/train/train.ts";
 import { looksMeasured } from "#node/data/measuring/measuredSchema.ts";
-import { omittedLabelWarnings, reusedSchema } from "#node/training/cohort.ts";
-import { fitsFlags, measuredClassWarnings } from "#node/training/read/reuse.ts";
+import { omittedLabelWarnings, trainedSchema } from "#node/training/cohort.ts";
 import { columnsOf } from "#src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import { type Answers, OPENED, ScriptedNode } from "../../training/scriptedNode.ts";
@@ -217,9 +216,13 @@ it("does not look for a mapped registration's person under the schema's name", T
 		"data.list": () => ({ datasets: [{ name: "shared", path: join(folder, "table.csv") }] }),
 		"data.show": () => ({ name: "shared", records, mapped: true, mapping: { patient: "PatNr" } }),
 	};
-	await expect(trainWith(answers, join(folder, "schema.json"))).rejects.toThrow(
+	const schema = join(folder, "schema.json");
+	await expect(trainWith(answers, schema, { person: "patient" })).rejects.toThrow(
 		/"PatNr" instead of "patient"/,
 	);
+
+	const add = (params: object) => Promise.reject(new AlthingError("data.seen", JSON.stringify(params)));
+	await expect(trainWith({ ...answers, "data.add": add }, schema)).rejects.toThrow('"person":"PatNr"');
 });
 
 it("states that nothing was spent when the node does not start", TEST, async () => {
@@ -232,13 +235,11 @@ it("states that nothing was spent when the node does not start", TEST, async () 
 });
 
 /** Runs the command on a table up to its job, and returns the error with what the node was sent. */
-async function attempt(lines: readonly string[], flags: Partial<TrainOptions> = {}, registered?: unknown) {
+async function attempt(lines: readonly string[], flags: Partial<TrainOptions> = {}) {
 	const path = join(folder, "other.csv");
 	await writeFile(path, `${lines.join("\n")}\n`);
 	const sent: { schema?: DatasetSchema; spec?: unknown } = {};
 	const answers: Answers = {
-		"data.list": () => ({ datasets: registered === undefined ? [] : [{ name: "other", path }] }),
-		"data.show": () => ({ name: "other", records: registered }),
 		"data.add": ({ description }) => {
 			sent.schema = description as DatasetSchema;
 			return { records: description };
@@ -266,15 +267,13 @@ it.each<[string, typeof classes | typeof amounts, Partial<TrainOptions>]>([
 	["declared classes", classes, { categories: ["y=NO,YES"] }],
 	["a measured number", amounts, {}],
 	["a declared number", amounts, { bounds: ["y=0,200"], where: ["y is not null"] }],
-])("leaves out the rows that lack %s, and uses that schema again", TEST, async (_, label, flags) => {
+])("leaves out the rows that lack %s", TEST, async (_, label, flags) => {
 	const lines = labelled((i) => (i % 5 === 0 ? "" : label(i)));
 	const { schema, spec } = await attempt(lines, flags);
 	expect(schema!.label).toEqual({ kind: "none" });
 	expect(looksMeasured(schema!)).toBe(true);
 	const kind = label === classes ? { classes: expect.arrayContaining(["NO", "YES"]) } : { kind: "number" };
 	expect(spec).toMatchObject({ data: { label: "y", features: ["age"], description: { label: kind } } });
-	const again = await attempt(lines, flags, schema);
-	expect([again.schema, again.error.code]).toEqual([undefined, "job.reached"]);
 });
 
 it.each<[string, typeof classes | typeof amounts, Partial<TrainOptions>]>([
@@ -291,17 +290,6 @@ it.each<[string, typeof classes | typeof amounts, Partial<TrainOptions>]>([
 	expect(await attempt([...lines, "44,"], declared)).toEqual({ ...sent, error: expect.anything() });
 });
 
-it("measures the label for a plain command, and does not doubt it on a later run", TEST, async () => {
-	const options = { label: "y", epsilon: 8, delta: 1e-6, format: "onnx" } as const;
-	const schema = (
-		await attempt(labelled((i) => `${classes(i)},${i % 3 ? "east" : "west"}`).with(0, "age,y,ward"))
-	).schema!;
-
-	expect(fitsFlags(schema, options, "y")).toBe(true);
-	expect(measuredClassWarnings(schema, options, "y")).toEqual([]);
-	expect(fitsFlags(schema, { ...options, label: "ward" }, "y")).toBe(false);
-});
-
 it.each<[string, (i: number) => string | number, Partial<TrainOptions>]>([
 	["data.missing_label", () => "NA", {}],
 	["data.not_numeric", (i) => ["", "high"][i] ?? amounts(i), {}],
@@ -310,15 +298,14 @@ it.each<[string, (i: number) => string | number, Partial<TrainOptions>]>([
 	expect((await attempt(labelled(label), flags)).error).toMatchObject({ code, facts: { epsilonSpent: 0 } });
 });
 
-it("keeps an earlier run's label as a feature, unless the new label is computed from it", TEST, async () => {
+it("keeps every other column as a feature, unless the label is computed from it", TEST, async () => {
 	const lines = labelled((i) => `${classes(i)},${i % 3 ? "east" : "west"}`).with(0, "age,y,ward");
-	const { schema } = await attempt(lines);
 	const featuresWith = async (flags: Partial<TrainOptions>) => {
-		const { spec } = await attempt(lines, flags, schema);
+		const { spec } = await attempt(lines, flags);
 		return (spec as { data: { features: string[] } }).data.features;
 	};
 	expect(await featuresWith({ label: "ward", event: "east", where: ["age > 1"] })).toEqual(["age", "y"]);
-	expect(await featuresWith({ label: "old", derive: ["old=age > 40"] })).toEqual(["ward", "y"]);
+	expect(await featuresWith({ label: "old", derive: ["old=age > 40"] })).toEqual(["y", "ward"]);
 	expect(await featuresWith({ label: "ill", derive: ["ill=y = 'YES'"] })).toEqual(["age", "ward"]);
 	expect(await featuresWith({ label: "ward", event: "east", features: ["age"] })).toEqual(["age"]);
 });
@@ -327,21 +314,12 @@ it("names the label of a written schema if another label leaves it out", () => {
 	const columns = { ...SCHEMA.features.columns, weight: SCHEMA.features.columns.age };
 	const written = datasetSchemaShape.parse({ ...SCHEMA, features: { ...SCHEMA.features, columns } });
 	const warningsWith = (flags: { label: string } & Pick<TrainOptions, "features" | "where">) =>
-		omittedLabelWarnings(reusedSchema(written, flags), flags);
+		omittedLabelWarnings(trainedSchema(written, flags), flags);
 	expect(warningsWith({ label: "age" })).toEqual([
 		expect.stringContaining("Column y is not used as a feature"),
 	]);
 	expect(warningsWith({ label: "age", features: ["weight"] })).toEqual([]);
 	expect(warningsWith({ label: "y", where: ["age > 1"] })).toEqual([]);
-});
-
-it("warns that a label from a measured feature may lack classes", () => {
-	const columns = { ward: { kind: "category", values: ["east", "west"] } };
-	const measured = datasetSchemaShape.parse({ ...SCHEMA, features: { ...SCHEMA.features, columns } });
-	const warningsWith = (flags: Partial<TrainOptions>) => measuredClassWarnings(measured, flags as never);
-	expect(warningsWith({ label: "ward" })).toEqual([expect.stringContaining("uses the 2 classes")]);
-	expect(warningsWith({ label: "ward", categories: ["ward=east,west"] })).toEqual([]);
-	expect(warningsWith({ label: "y" })).toEqual([]);
 });
 
 it("takes a label for a quantity if it has fractions that are each rare", TEST, async () => {

@@ -5,6 +5,7 @@ import { lookInto } from "#node/data/describing/fileLook.ts";
 import { MAX_COLUMNS, MAX_DESCRIBED_COLUMNS, MAX_NARROW_COLUMNS } from "#node/data/files/limits.ts";
 import { explainOutOfMemory, requireRoom } from "#node/data/sources/engine/engineMemory.ts";
 import { openLocation } from "#node/data/sources/openLocation.ts";
+import { ScriptedNode } from "../../training/scriptedNode.ts";
 import { recordsIn, SETTINGS, surveyed, unread } from "../reading.ts";
 import { NUMBER, refusal, schemaOf, scratch, tableIn } from "./tables.ts";
 
@@ -89,6 +90,20 @@ it("describes at most 10,000 columns, and any of them by name", { tags: "slow" }
 	const path = await saveTable("CSV", MAX_DESCRIBED_COLUMNS + 1);
 	await expect(lookInto({ path })).rejects.toMatchObject(refusal("data.past_limit", /10,001 .* --columns/));
 	expect((await lookInto({ path }, undefined, {}, [], ["g10000"])).cells.get("g10000")?.size).toBe(ROWS);
+});
+
+it("refuses too many columns to describe or train on before it scans the records", {
+	tags: "slow",
+}, async () => {
+	const names = namesOf(MAX_DESCRIBED_COLUMNS + 2);
+	const path = saved([names, ...Array(ROWS).fill(names.map(() => 1)), '1,"never closed'].join("\n"));
+	await expect(lookInto({ path })).rejects.toMatchObject(refusal("data.past_limit", /10,002 /));
+	await expect(new ScriptedNode().start({ label: "g0", epsilon: 2, file: { path } })).rejects.toMatchObject(
+		refusal("data.past_limit", /10,001 /),
+	);
+	await expect(lookInto({ path }, undefined, {}, [], ["g1"])).rejects.toMatchObject({
+		code: "data.malformed",
+	});
 });
 
 it("finds the later keys of wide JSON records, and refuses too many in all", { tags: "slow" }, async () => {
