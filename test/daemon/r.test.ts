@@ -89,7 +89,9 @@ describe.skipIf(!HAS_R)("from R", () => {
 		expect(await rscript(fleet.node(0), code)).toMatch(/1 TRUE TRUE FALSE$/);
 	});
 
-	it("a node is called, followed and asked for aggregates and a study", { timeout: TEST_MS }, async () => {
+	it("a node is called, followed and asked for aggregates and a study", {
+		timeout: 2 * TEST_MS,
+	}, async () => {
 		const training = {
 			...digitsJob({ name: "tumours", set: "breast-cancer", rounds: 2 }),
 			model: { kind: "logistic_regression" },

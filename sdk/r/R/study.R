@@ -142,13 +142,13 @@ study_result <- function(node, job, partial = FALSE) {
 #'
 #' @inheritParams althing_study
 #' @inheritParams study_analyses
-#' @param ... `where`, `epsilon` and the other arguments of [althing_study()], or further keys of the
+#' @param ... `subset`, which is `where` as an unquoted condition. `where`, `epsilon` and the other arguments of [althing_study()], or further keys of the
 #'   [analysis][study_analyses], such as `impute = TRUE`.
 #' @return A [fit][study_fit], [survival curves or Table 1][study_tables]. If a disclosure guard refuses the analysis,
 #'   the error's class is the refusal's code.
 #' @examples
 #' \dontrun{
-#' fit <- study_glm(node, died ~ age + sex, "admissions", binomial, where = "age >= 18")
+#' fit <- study_glm(node, died ~ age + sex, "admissions", binomial, subset = age >= 18)
 #' broom::tidy(fit, conf.int = TRUE, exponentiate = TRUE)
 #' study_coxph(node, Surv(months, died) ~ arm + age, "admissions", epsilon = 2)
 #' }
@@ -176,7 +176,7 @@ study_kaplan_meier <- function(node, formula, data, step = NULL, horizon = NULL,
 study_table_one <- function(node, formula, data, ...) single_result(node, table_one_analysis(formula), data, ...)
 
 single_result <- function(node, analysis, data, ...) {
-  arguments <- list(...)
+  arguments <- list_arguments(...)
   named <- names(arguments) %||% character(length(arguments))
   isKey <- nzchar(named) & is.na(pmatch(named, names(formals(althing_study))))
   analysis <- do.call(analysis_keys, c(analysis, arguments[isKey]))

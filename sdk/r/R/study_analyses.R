@@ -30,6 +30,7 @@
 #' @param stabilized Whether each weight is multiplied by the share of its treatment group.
 #' @param ... Further keys of the analysis in a job file, in snake case, such as `where = "age >= 65"`,
 #'   `one_per_person = list(first = "admitted")`, `impute = TRUE`, `proportional_hazards_test = TRUE` or `times = c(365, 1825)`.
+#'   `subset = age >= 65` and `REML = FALSE` work as in R.
 #'   With random intercepts, `nAGQ = 1` selects Laplace's approximation, the default of `glmer`. A larger number selects
 #'   the default here, adaptive quadrature with as many points as an accurate result needs.
 #' @return A list with the keys that the analysis has in a job file. A bad argument is an error of class `job.invalid`.
@@ -115,7 +116,7 @@ validation_analysis <- function(formula, family = NULL, ...) replace(glm_analysi
 
 # The keys of an analysis as a job file has them. JSON would take a single value for no list.
 analysis_keys <- function(...) {
-  keys <- given(...)
+  keys <- Filter(Negate(is.null), list_arguments(...))
   if (!all(nzchar(names(keys)))) stop(invalid("Name every further argument, as in impute = TRUE."))
   if (!is.null(keys[["nAGQ"]])) keys$nAGQ <- choose_integration(keys$nAGQ)
   names(keys) <- name_key(names(keys))

@@ -2,7 +2,8 @@
 #'
 #' `anova(fit)` and `test = "Wald"` test each term given all others, like `car::Anova(type = 3)`. They and the comparison
 #' of several fits work in this session. `drop1(fit)` and `anova(fit, test = "Chisq")` need smaller models, so they submit
-#' one more exact study, which the organizations must approve. The smaller models have the fit's own records.
+#' one more exact study, which the organizations must approve. The smaller models have the fit's own records. As in lme4,
+#' these tests first refit each REML fit by maximum likelihood, in a study of its own.
 #'
 #' Likelihood ratio and F tests need model-based errors, and a fit without noise, a ridge or imputation. Other fits have
 #' Wald tests. A negative binomial model estimates its theta again in each smaller model, as `MASS::dropterm` does. For type
@@ -27,9 +28,13 @@ anova.althing_fit <- function(object, ..., test = NULL, node = NULL) {
   fits <- list(object, ...)
   if (!all(vapply(fits, inherits, NA, "althing_fit"))) stop("anova() of a study's fits takes only other fits and `test`.", call. = FALSE)
   test <- if (!is.null(test)) choose_test(test, object, c("Chisq", "LRT", "F", if (length(fits) == 1) "Wald"))
-  if (length(fits) == 1) return(if (is.null(test) || test == "Wald") wald_tests(object) else test_in_turn(object, test, node))
+  if (length(fits) == 1 && (is.null(test) || test == "Wald")) return(wald_tests(object))
+  fits <- lapply(fits, refit_by_ml, node)
+  if (length(fits) == 1) return(test_in_turn(fits[[1]], test, node))
 
   require_comparable(fits)
+  # lme4 sorts the models by their size.
+  if (!is.null(mixed_method(object$answer))) fits <- fits[order(stacked(lapply(fits, measure_fit))$parameters)]
   measures <- stacked(lapply(fits, measure_fit))
   heading <- paste0("Model ", seq_along(fits), ": ", printable(vapply(fits, `[[`, "", "formula")))
   largest <- fits[[which.max(measures$parameters)]]
@@ -52,6 +57,7 @@ drop1.althing_fit <- function(object, scope, test = "none", k = 2, node = NULL, 
     return(as_anova(tests[chosen, ], attr(tests, "heading")))
   }
 
+  object <- refit_by_ml(object, node)
   rows <- rbind(measure_fit(object), measure_without(object, as.list(chosen), node))
   degrees <- c(NA, rows$parameters[1] - rows$parameters[-1])
   loss <- rows$misfit - rows$misfit[1]
@@ -107,9 +113,6 @@ require_comparable <- function(fits) {
   }
   facts <- lapply(fits, function(fit) fit[intersect(c("kind", "family", "method", "records", "events", "sample"), names(fit))])
   if (length(unique(facts)) > 1) stop("The fits must have the same outcome, records and strata.", call. = FALSE)
-  if (any(vapply(fits, function(fit) identical(mixed_method(fit$answer), "reml"), NA))) {
-    stop("Models fitted by REML cannot be compared by their likelihoods. Fit them with reml = FALSE.", call. = FALSE)
-  }
   mixed <- Filter(Negate(is.null), lapply(fits, function(fit) fit$answer[["randomIntercepts"]]))
   if (length(unique(lapply(mixed, `[[`, "integration"))) > 1) {
     stop("Laplace's approximation and quadrature give different likelihoods. Fit the models with the same `nAGQ`.", call. = FALSE)

@@ -30,7 +30,7 @@ Anova.althing_fit <- function(mod, type = "II", test.statistic = NULL, node = NU
   relatives <- lapply(seq_along(labels(model)), function(term) if (type == "II") list_relatives(model, term) else integer())
   if (length(relatives) == 0) stop("The fit has no terms to test.", call. = FALSE)
   isRefitted <- test == "LR" || (test == "F" && mod$family != "gaussian")
-  table <- if (isRefitted) test_by_refits(mod, relatives, test, node) else test_by_wald(mod, relatives, test)
+  table <- if (isRefitted) test_by_refits(refit_by_ml(mod, node), relatives, test, node) else test_by_wald(mod, relatives, test)
   rownames(table) <- labels(model)
   as_anova(table, c(paste0("Type ", type, " tests"), paste0("Model: ", printable(mod$formula)), note_theta(mod, isRefitted), ""))
 }

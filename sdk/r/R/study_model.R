@@ -149,6 +149,9 @@ fixed_variables <- function(model, fit) {
       return(as.call(c(quote(splines::ns), str2lang(spline$variable), knots)))
     }
 
+    polynomial <- find_by_variable(fit$answer[["polynomials"]], "term", variable)
+    if (!is.null(polynomial)) return(as.call(list(evaluate_polynomial, polynomial, str2lang(polynomial$variable))))
+
     factor <- find_by_variable(factors, "name", variable)
     if (is.null(factor) || is_comparison(factor)) return(variable)
     if (!is.null(factor[["code"]])) {
@@ -158,6 +161,11 @@ fixed_variables <- function(model, fit) {
     values <- if (factor$name == "site()") quote(site) else if (is.null(factor[["column"]])) variable else as.name(factor$column)
     call("factor", values, levels = factor_levels(factor, fit))
   }))
+}
+
+evaluate_polynomial <- function(polynomial, x) {
+  columns <- lapply(polynomial$columns, function(factors) outer(x - polynomial$center, seq_along(factors) - 1, `^`) %*% unlist(factors))
+  matrix(unlist(columns), length(x), length(columns), dimnames = list(NULL, seq_along(columns)))
 }
 
 list_columns <- function(expression) {
@@ -183,6 +191,8 @@ empty_variable <- function(variable, fit) {
   values <- numeric()
   if (!is.null(factor)) values <- if (is_comparison(factor)) logical() else factor(character(), factor_levels(factor, fit))
   if (!is.null(spline)) values <- matrix(values, 0, length(spline$knots) + 1, dimnames = list(NULL, seq_len(length(spline$knots) + 1)))
+  polynomial <- find_by_variable(fit$answer[["polynomials"]], "term", variable)
+  if (!is.null(polynomial)) values <- evaluate_polynomial(polynomial, numeric())
 
   column <- factor[["column"]] %||% if (is.name(variable)) as.character(variable)
   structure(values, label = labels_for(fit, column)[["label"]])

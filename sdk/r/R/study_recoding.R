@@ -9,6 +9,14 @@ job_expression <- function(value, advice) {
 
 WHERE_ADVICE <- "`where` must be a one-sided formula, such as ~ age >= 18 & arm != \"none\", or a single SQL string."
 
+# As list(...), with `subset` as `where`. Its condition names the dataset's columns, so it is not evaluated here.
+list_arguments <- function(..., subset = NULL) {
+  if (missing(subset)) return(list(...))
+  if ("where" %in% names(list(...))) stop(invalid("Pass either `subset` or `where`, and join the conditions with &."))
+  condition <- substitute(subset)
+  list(..., where = if (is.call(condition) || is.name(condition)) make_formula(condition) else condition)
+}
+
 # An analysis can have several conditions, which each get a step in its cohort flow.
 analysis_conditions <- function(where) {
   if (is.character(where)) return(where)

@@ -44,7 +44,7 @@ request_of <- function(spec) {
 #' @rdname study_refit
 #' @export
 update.althing_fit <- function(object, formula., ..., node = NULL) {
-  changes <- list(...)
+  changes <- list_arguments(...)
   if (sum(nzchar(names(changes))) < length(changes)) stop(invalid("Name every further argument, as in family = poisson."))
   analysis <- own_analysis(object)
   if (!missing(formula.)) {
@@ -95,9 +95,10 @@ change_analysis <- function(analysis, changes) {
   analysis
 }
 
-# Returns the job file's keys for arguments in snake case, or with the names that survfit() and glmer() use.
+# Returns the job file's keys for arguments in snake case, or with the names that survfit() and lme4 use.
 name_key <- function(name) {
-  gsub("_(.)", "\\U\\1", sub("^conf[._]type$", "interval_scale", sub("^nAGQ$", "integration", name)), perl = TRUE)
+  keys <- c(conf.type = "intervalScale", conf_type = "intervalScale", nAGQ = "integration", REML = "reml")
+  unname(ifelse(name %in% names(keys), keys[name], gsub("_(.)", "\\U\\1", name, perl = TRUE)))
 }
 
 change_request <- function(request, changes, node) {
@@ -136,6 +137,14 @@ last_fits <- function(study, count) {
   fits <- unname(utils::tail(unclass(study), count))
   for (fit in fits) if (inherits(fit, "althing_refused")) raise_refusal(fit)
   fits
+}
+
+# Restricted likelihoods cannot compare fixed terms, so lme4 refits by maximum likelihood too.
+refit_by_ml <- function(fit, node) {
+  if (!identical(mixed_method(fit$answer), "reml")) return(fit)
+  message("Refitting with ML instead of REML.")
+  fit$request$analyses[[fit$index]] <- replace(own_analysis(fit), "reml", FALSE)
+  refit_all(fit, own_analysis(fit)$formula, node)[[1]]
 }
 
 # Returns the fit with each of the formulas in place of its own.

@@ -90,6 +90,7 @@ They are the default with persons or propensity weights.}
 
 \item{...}{Further keys of the analysis in a job file, in snake case, such as \code{where = "age >= 65"},
 \code{one_per_person = list(first = "admitted")}, \code{impute = TRUE}, \code{proportional_hazards_test = TRUE} or \code{times = c(365, 1825)}.
+\code{subset = age >= 65} and \code{REML = FALSE} work as in R.
 With random intercepts, \code{nAGQ = 1} selects Laplace's approximation, the default of \code{glmer}. A larger number selects
 the default here, adaptive quadrature with as many points as an accurate result needs.}
 

@@ -31,7 +31,8 @@ a term has none, as in a ridge fit.
 \description{
 \code{anova(fit)} and \code{test = "Wald"} test each term given all others, like \code{car::Anova(type = 3)}. They and the comparison
 of several fits work in this session. \code{drop1(fit)} and \code{anova(fit, test = "Chisq")} need smaller models, so they submit
-one more exact study, which the organizations must approve. The smaller models have the fit's own records.
+one more exact study, which the organizations must approve. The smaller models have the fit's own records. As in lme4,
+these tests first refit each REML fit by maximum likelihood, in a study of its own.
 }
 \details{
 Likelihood ratio and F tests need model-based errors, and a fit without noise, a ridge or imputation. Other fits have

@@ -38,7 +38,7 @@ dataset, the study uses the schema that the others publish.}
 
 \item{reference}{Reference levels by column, such as \code{c(stage = "II")}.}
 
-\item{...}{\code{where}, \code{epsilon} and the other arguments of \code{\link[=althing_study]{althing_study()}}, or further keys of the
+\item{...}{\code{subset}, which is \code{where} as an unquoted condition. \code{where}, \code{epsilon} and the other arguments of \code{\link[=althing_study]{althing_study()}}, or further keys of the
 \link[=study_analyses]{analysis}, such as \code{impute = TRUE}.}
 }
 \value{

@@ -79,7 +79,7 @@ They are the default with persons or propensity weights.}
 
 \item{reference}{Reference levels by column, such as \code{c(stage = "II")}.}
 
-\item{...}{\code{where}, \code{epsilon} and the other arguments of \code{\link[=althing_study]{althing_study()}}, or further keys of the
+\item{...}{\code{subset}, which is \code{where} as an unquoted condition. \code{where}, \code{epsilon} and the other arguments of \code{\link[=althing_study]{althing_study()}}, or further keys of the
 \link[=study_analyses]{analysis}, such as \code{impute = TRUE}.}
 
 \item{baseline}{\code{"per_site"}, the default, gives each organization its own baseline hazard. \code{"common"} fits one.}
@@ -98,7 +98,7 @@ need no R process. To get several analyses under one approval and one epsilon, u
 }
 \examples{
 \dontrun{
-fit <- study_glm(node, died ~ age + sex, "admissions", binomial, where = "age >= 18")
+fit <- study_glm(node, died ~ age + sex, "admissions", binomial, subset = age >= 18)
 broom::tidy(fit, conf.int = TRUE, exponentiate = TRUE)
 study_coxph(node, Surv(months, died) ~ arm + age, "admissions", epsilon = 2)
 }

@@ -1,4 +1,6 @@
-/** Rounds values whose last digits would give a small count away. It goes through decimal text, which is the same on every processor. */
+/** Rounds values whose last digits would give a small count away. Decimal steps go through text, which is the same on every processor. */
+import { exp, log } from "#src/statistics/elementary.ts";
+import { invertLower } from "#src/statistics/matrices.ts";
 
 /** Returns the power of ten of a significant digit, which counts from 1. The third digit of 13.27 has the place −1. */
 export function placeOfDigit(value: number, digit: number): number {
@@ -26,4 +28,29 @@ export function roundBeyondOne(value: number, shift: number, finest: number): nu
 	if (!(2 * shift > Number(`1e${finest}`))) return roundedAt(value, finest);
 	const { multiple, place } = chooseStep(2 * shift);
 	return Number(`${multiple * Math.round(value / Number(`${multiple}e${place}`))}e${place}`);
+}
+
+export function roundTo(value: number, step: number): number {
+	return step * Math.round(value / step);
+}
+
+/**
+ * Rounds the Cholesky factor of a covariance. Each row is first restated in the rounded rows above it, so the variance of
+ * every contrast changes by a similarly small share, however collinear the terms are.
+ */
+export function roundFactor(lower: Float64Array, step: number): Float64Array {
+	const [size, whitening] = [Math.sqrt(lower.length), invertLower(lower)];
+	const rounded = new Float64Array(lower.length);
+	for (let row = 0; row < size; row++) {
+		const residual = lower[row * size + row]!;
+		const pivot = exp(roundTo(log(residual), step));
+		for (let column = 0; column < row; column++) {
+			let slope = 0;
+			for (let at = column; at < row; at++)
+				slope -= whitening[row * size + at]! * rounded[at * size + column]!;
+			rounded[row * size + column] = roundTo(slope * residual, step * pivot);
+		}
+		rounded[row * size + row] = pivot;
+	}
+	return rounded;
 }

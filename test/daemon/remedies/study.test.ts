@@ -15,7 +15,7 @@ const CORRECTED: readonly (readonly [name: string, formula: string, flags?: stri
 	["a misspelled column", "died ~ agee"],
 	["an unclosed parenthesis", "died ~ (age + sex"],
 	["a power without I()", "died ~ age^2"],
-	["poly()", "died ~ poly(age, 2)"],
+	["poly() in a private fit", "died ~ poly(age, 2)", "--epsilon 2"],
 	["s()", "died ~ s(age)"],
 	["scale()", "died ~ scale(age)"],
 	["a factor with too many levels", "died ~ factor(days)"],

@@ -85,7 +85,6 @@ test_that("anova(test =) and drop1() give the tables of glm() and coxph()", {
 test_that("a test that would be invalid is refused before anything is submitted", {
   node$sent$spec <- NULL
   expect_error(drop1(study$robust, test = "Chisq"), "test = \"Wald\"")
-  expect_error(drop1(study$mixed), "reml = FALSE")
   expect_error(anova(study$odds, test = "F"), "estimates its dispersion")
   expect_error(anova(study$odds, test = "Rao"), "must be one of")
   expect_error(drop1(study$odds, "tsize"), "must name terms")

@@ -43,7 +43,7 @@ export function needsOf(
 		{
 			survival: design.time !== undefined,
 			binary: design.response.levels !== undefined,
-			weights: design.weights?.name,
+			...(design.response.hasTrials ? { takesTrials: true } : { weights: design.weights?.name }),
 			offset: statedOffset,
 			response: statedResponse,
 		},

@@ -5,6 +5,7 @@ export interface ModelTerms {
 	/** The terms as R labels them, such as `stage` or `age:arm`, without the intercept. */
 	readonly terms?: readonly TermTest[];
 	readonly splines?: readonly SplineTerm[];
+	readonly polynomials?: readonly PolynomialTerm[];
 	/** The linear predictor of a row is the sum of each coefficient times its column, plus the offset. */
 	readonly predictor?: { readonly columns: readonly Expression[]; readonly offset?: Expression };
 	/** In an exact fit without imputation: the numeric columns whose means follow from those of the terms. */
@@ -41,6 +42,12 @@ export interface SplineTerm {
 		readonly reference: number;
 		readonly points: readonly (Estimate & { readonly value: number })[];
 	};
+}
+
+export interface PolynomialTerm extends Pick<SplineTerm, "term" | "variable"> {
+	readonly center: number;
+	/** For each column, the factors of the powers of `variable` − `center`, from the power 0 up. */
+	readonly columns: readonly (readonly number[])[];
 }
 
 /** A calculation on one row, with R's rules for missing values. True is 1, and false is 0. */

@@ -1,4 +1,5 @@
 /** The columns of a study: what every participant knows about them, and one participant's values. */
+import type { PolynomialTerm } from "./modelTerms.ts";
 import type { StudyPredictions } from "./predictions.ts";
 
 /** A feature or the label, as the public schema describes it. */
@@ -94,4 +95,6 @@ export interface StudySetting {
 	): number[][];
 	/** The knots that earlier sums have placed, with the boundary knots, by the text of a formula's `ns()`. */
 	readonly knots?: ReadonlyMap<string, readonly number[]>;
+	/** The orthogonal polynomials that earlier sums have found. */
+	readonly polynomials?: readonly PolynomialTerm[] | undefined;
 }

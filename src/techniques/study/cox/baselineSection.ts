@@ -15,6 +15,7 @@ export function presentBaseline(baseline: FittedBaseline | undefined): {
 	const rows = (baseline?.strata ?? []).flatMap((one) =>
 		choosePoints(one).map(({ time, cumulative }) => [
 			...(hasStrata ? [one.stratum!] : []),
+			fixed(baseline!.center, 4),
 			timeText(time),
 			fixed(cumulative, decimalsOf(cumulative, 3, 4)),
 			fixed(exp(-cumulative), 4),
@@ -22,7 +23,13 @@ export function presentBaseline(baseline: FittedBaseline | undefined): {
 	);
 	if (baseline === undefined || rows.length === 0) return { tables: [], notes: [] };
 
-	const columns = [...(hasStrata ? ["Stratum"] : []), "Time", "Cumulative hazard", "Survival"];
+	const columns = [
+		...(hasStrata ? ["Stratum"] : []),
+		"Linear predictor",
+		"Time",
+		"Cumulative hazard",
+		"Survival",
+	];
 	return {
 		tables: [{ title: "Baseline hazard", columns, rows }],
 		notes: [

@@ -43,6 +43,7 @@ const GUARD_FACTS = {
 	"study.disclosive/weights": { subject, smallestCell },
 	"study.disclosive/treatment_weights": { smallestCell },
 	"study.disclosive/site_term": { term: name.optional(), smallestCell, isSurvival: flag },
+	"study.disclosive/polynomial": { spline: name },
 	"study.disclosive/knots": { spline: name, minUnits: number },
 	"study.empty_level/one_level": { factor: name },
 	"study.empty_level/reference": { factor: name, level: name },

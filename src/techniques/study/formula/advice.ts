@@ -3,10 +3,9 @@ import { CUT_FUNCTIONS, FACTOR_FUNCTIONS, FORCATS_FUNCTIONS } from "./spellings.
 import { invalid, type SyntaxOf } from "./syntax.ts";
 
 const ADVICE: readonly (readonly [readonly string[], string])[] = [
-	[["poly", "polym"], "Write powers, as in age + I(age^2), or a spline, as in ns(age, df = 3)."],
 	[["bs", "s", "te", "rcs", "pspline"], "Write a natural spline, as in ns(age, df = 3)."],
-	[["ns"], "It produces several columns, so use it as a term, outside any calculation."],
-	[["cbind"], "Give each trial its own row, or use a 0/1 response with a column of counts as `weights`."],
+	[["ns", "poly"], "It produces several columns, so use it as a term, outside any calculation."],
+	[["cbind"], "It is the response of a glm analysis with the binomial family."],
 	[["scale"], "Write the constants explicitly, as in I((age - 60) / 10)."],
 	[
 		["quantile", "ntile", "cut_number", "pd.qcut", "median", "mean"],
@@ -18,9 +17,9 @@ const ADVICE: readonly (readonly [readonly string[], string])[] = [
 	],
 	[["recode", "case_match"], 'Write fct_collapse(x, new = c("a", "b")).'],
 	[["as.integer"], "Write as.numeric(), or group the values with cut()."],
-	[["interaction"], "Write a:b."],
+	[["interaction"], "Write a * b, or in a cox analysis strata(a, b)."],
 	[["ordered", "as.ordered"], "Write factor(), which has treatment contrasts."],
-	[["frailty"], "Write strata(), cluster() or a fixed effect."],
+	[["frailty"], "Write strata(g), which gives each group its own baseline hazard."],
 	[["Q"], "Put the column's name in `backticks`."],
 	[["Surv"], "It is the response of a cox analysis."],
 	[["offset", "strata", "cluster"], "Add it to the right side as a term of its own."],

@@ -4,7 +4,7 @@ import type { Model } from "./model.ts";
 import type { BasisFunction } from "./splineBasis.ts";
 import { MAX_PARAMETERS } from "./terms.ts";
 
-/** A variable's value, the indicator of one of its levels, or one function of its spline's basis. */
+/** A variable's value, the indicator of one of its levels, or one function of its basis. */
 export interface Part {
 	readonly variable: number;
 	readonly level?: number;
@@ -46,8 +46,7 @@ function choicesOf({ variables, terms, hasIntercept }: Model): Part[][][] {
 		const lacking = sets.slice(0, rank).map((earlier) => term.filter((variable) => !earlier.has(variable)));
 		return term.map((variable) => {
 			const factor = variables[variable]!;
-			if (!("levels" in factor))
-				return factor.spline?.basis.map((basis) => ({ variable, basis })) ?? [{ variable }];
+			if (!("levels" in factor)) return factor.bases?.map((basis) => ({ variable, basis })) ?? [{ variable }];
 			const hasMargin =
 				term.length === 1 || lacking.some((absent) => absent.every((one) => one === variable));
 			const first = hasMargin && spansIntercept ? 1 : 0;

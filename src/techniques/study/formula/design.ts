@@ -147,17 +147,15 @@ function pieceOf(variable: Variable, { level = 0, basis }: Part, factors: readon
 			expression: indicatorOf(variable, level),
 		};
 
-	const { bounds, expression, spline } = variable;
-	if (spline === undefined || basis === undefined)
-		return { ...piece, bounds, expression, isIndicator: isZeroOrOne(variable) };
+	const { bounds, expression, bases = [] } = variable;
+	if (basis === undefined) return { ...piece, bounds, expression, isIndicator: isZeroOrOne(variable) };
 
 	// R does not number the only column of a matrix.
-	const { knots, basis: all } = spline;
 	return {
 		...piece,
-		name: all.length === 1 ? name : name + (all.indexOf(basis) + 1),
+		name: bases.length === 1 ? name : name + (bases.indexOf(basis) + 1),
 		bounds: basis.boundsWithin(bounds),
-		expression: { spline: expression, knots, values: knots.map((knot) => basis.at(knot)) },
+		expression: basis.describe(expression),
 	};
 }
 

@@ -26,7 +26,6 @@ export interface Model extends Outcome, Pick<Design, "grouping" | "errorClusters
 	/** A survival model's baseline hazard counts as an intercept. */
 	readonly hasIntercept: boolean;
 	readonly offset?: Computed<NonNullable<Design["offset"]>>;
-	readonly weights?: Computed<Quantity>;
 	readonly strata: readonly Factor[];
 	readonly strataColumns: readonly string[];
 	/** Variables that `-` removed. As in R, their missing values still drop rows. */

@@ -1,12 +1,12 @@
-/** Compiles the left side of a formula: a number, a value with two levels, or `Surv()`. */
+/** Compiles the left side of a formula: a number, a value with two levels, `cbind()` or `Surv()`. */
 import type { StudySetting } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
 import { binaryOf, type Grouping } from "./columns.ts";
 import { followUpOf } from "./followUp.ts";
-import { columnAt, type Numeric } from "./numbers.ts";
+import { columnAt, combined, type Numeric } from "./numbers.ts";
 import { FACTOR_FUNCTIONS } from "./spellings.ts";
-import { argumentsOf, invalid, isCall, located, type Syntax, textOf } from "./syntax.ts";
-import type { Design, DesignOptions, Response } from "./types.ts";
+import { argumentsOf, invalid, isCall, located, type Syntax, type SyntaxOf, textOf } from "./syntax.ts";
+import type { Design, DesignOptions, Quantity, Response } from "./types.ts";
 import { columnsIn, compileNumber, factorOf, isFactor } from "./variables.ts";
 
 /** A public description, with the way to compute it. */
@@ -16,6 +16,7 @@ type Stop = Computed<NonNullable<Design["time"]>>;
 
 export interface Outcome {
 	readonly response: Computed<Response>;
+	readonly weights?: Computed<Quantity>;
 	readonly time?: Stop;
 	readonly start?: Computed<NonNullable<Design["start"]>>;
 }
@@ -26,6 +27,7 @@ const SURV_USAGE = "Write Surv(time, event) or Surv(start, stop, event). Only ri
 export function outcomeOf(node: Syntax, setting: StudySetting, options: DesignOptions): Outcome {
 	const { survival, binary, horizon, hasTimeGrid = false } = options;
 	if (!survival && options.response) return { response: options.response };
+	if (options.takesTrials && isCall(node, "cbind")) return compileTrials(node, setting, options);
 	if (!survival) return { response: binary ? eventOf(node, setting) : responseOf(node, setting) };
 	if (!isCall(node, "Surv")) throw invalid(node, `A survival model needs a time and an event. ${SURV_USAGE}`);
 
@@ -43,6 +45,21 @@ export function outcomeOf(node: Syntax, setting: StudySetting, options: DesignOp
 		response: { ...response, values: followUp.event },
 		time,
 		...(start && withStart(start, time, setting, horizon, followUp.isCensoredAtBound)),
+	};
+}
+
+/** A row with a negative count is missing, so that the proportion stays within its bounds. */
+function compileTrials(call: SyntaxOf<"call">, setting: StudySetting, { weights }: DesignOptions): Outcome {
+	if (call.args.length !== 2) throw invalid(call, "Write cbind(successes, failures).");
+	if (weights !== undefined) throw invalid(call, "cbind() weights each row by its trials. Remove `weights`.");
+	const [successes, failures] = call.args.map(({ value }) => compileNumber(value, setting));
+	const trials = combined("+", successes!, failures!);
+	const share = combined("/", successes!, trials);
+	const values: Numeric["values"] = (table) =>
+		share.values(table).map((y) => (y >= 0 && y <= 1 ? y : Number.NaN));
+	return {
+		response: { name: textOf(call), bounds: [0, 1], hasTrials: true, values },
+		weights: { name: `the trials of ${textOf(call)}`, bounds: [0, trials.bounds[1]], values: trials.values },
 	};
 }
 

@@ -1,11 +1,13 @@
 /** The basis of R's `splines::ns`: cubic B-splines, turned so that each is a straight line beyond the boundary knots. */
 import { dot } from "#src/statistics/matrices.ts";
+import type { Expression } from "../contract/modelTerms.ts";
 import type { Bounds } from "./types.ts";
 
 export interface BasisFunction {
 	at(x: number): number;
 	/** Contains its values for every x within the given bounds. */
 	boundsWithin(bounds: Bounds): Bounds;
+	describe(x: Expression): Expression;
 }
 
 /**
@@ -69,6 +71,7 @@ function splineOf(t: readonly number[], weights: Float64Array): BasisFunction {
 	};
 	return {
 		at,
+		describe: (spline) => ({ spline, knots: t.slice(3, -3), values: t.slice(3, -3).map(at) }),
 		boundsWithin(bounds) {
 			// Between the boundary knots, every value is a weighted mean of the weights.
 			const extremes = [...weights, ...bounds.map(at)];

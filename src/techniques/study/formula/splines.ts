@@ -77,11 +77,11 @@ function finiteRange([low, high]: Bounds): Bounds {
 	];
 }
 
-/** Returns the distinct calls of `ns()` among a formula's terms. */
-export function splineCalls(node: Syntax): SyntaxOf<"call">[] {
-	if (isCall(node, "ns")) return [node];
-	if (node.kind === "group" || node.kind === "unary") return splineCalls(node.operand);
+/** Returns the distinct calls of `ns()`, or of `poly()`, among a formula's terms. */
+export function splineCalls(node: Syntax, name: "ns" | "poly" = "ns"): SyntaxOf<"call">[] {
+	if (isCall(node, name)) return [node];
+	if (node.kind === "group" || node.kind === "unary") return splineCalls(node.operand, name);
 	if (node.kind !== "binary") return [];
-	const calls = [...splineCalls(node.left), ...splineCalls(node.right)];
+	const calls = [...splineCalls(node.left, name), ...splineCalls(node.right, name)];
 	return [...new Map(calls.map((call) => [textOf(call), call])).values()];
 }

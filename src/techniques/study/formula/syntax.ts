@@ -30,7 +30,7 @@ export type SyntaxOf<Kind extends Syntax["kind"]> = Extract<Syntax, { kind: Kind
 
 const PLAIN_NAME = /^(?:\p{L}|\.(?!\d))[\p{L}\p{M}\p{N}._]*$/u;
 const RESERVED = /^(?:if|else|repeat|while|function|for|in|next|break|TRUE|FALSE|NULL|Inf|NaN|NA|\.)$/;
-const FLAGS = ["right", "include.lowest"];
+const FLAGS = ["right", "include.lowest", "raw"];
 const UNSPACED = ["/", "^", ":"];
 
 export function invalid({ key, position }: Place, problem: string, facts: object = {}): AlthingError {
@@ -91,7 +91,7 @@ export function namesIn(node: Syntax): SyntaxOf<"name">[] {
 	if (node.kind === "group" || node.kind === "unary") return namesIn(node.operand);
 	if (node.kind === "binary") return [...namesIn(node.left), ...namesIn(node.right)];
 	if (node.kind !== "call") return [];
-	// R's T and F can stand for the flags of cut().
+	// R's T and F can stand for the flags of cut() and poly().
 	return node.args.flatMap(({ name = "", value }) => (FLAGS.includes(name) ? [] : namesIn(value)));
 }
 

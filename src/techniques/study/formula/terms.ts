@@ -104,7 +104,7 @@ class Expander {
 		if (operator === "|" || operator === "||")
 			throw invalid(
 				node,
-				"Random effects are supported only in a glm analysis, each as a term of its own: (1 | site) or (1 | person), or the same with a cluster column. Otherwise, write a fixed effect, such as factor(g), or in a cox analysis strata(g) or cluster(g).",
+				"Random effects are supported only in a glm analysis, each as a term of its own: (1 | site) or (1 | person), or the same with a cluster column. Otherwise, write a fixed effect, such as factor(g), or in a cox analysis strata(g).",
 			);
 		if (!["+", "-", "*", ":", "/", "%in%", "^"].includes(operator))
 			throw invalid(node, "Put a comparison inside I(), as in I(age > 50).");

@@ -19,6 +19,8 @@ export interface DesignOptions {
 	readonly survival?: boolean | undefined;
 	/** Requires a response with two values. A row with another value is dropped. */
 	readonly binary?: boolean | undefined;
+	/** Allows `cbind(successes, failures)`, which is their proportion with the number of trials as its weight. */
+	readonly takesTrials?: boolean | undefined;
 	/** Stands for the left side of the formula, unless that is `Surv()`. `reference` may then name its column too. */
 	readonly response?: (Response & { values(table: StudyTable): Float64Array }) | undefined;
 	/** The name in the term that was split off a GLM. If it is a cluster column, a row needs a value in it. */
@@ -69,6 +71,8 @@ export interface StratumFactor extends Pick<DesignFactor, "name" | "levels"> {
 export interface Response extends Quantity {
 	/** The control level, then the level that counts as 1. Present if the response has only these two values. */
 	readonly levels?: readonly [string, string];
+	/** Present for `cbind()`, which also gives the weights. */
+	readonly hasTrials?: true;
 }
 
 export interface Design {

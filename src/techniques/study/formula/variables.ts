@@ -7,6 +7,7 @@ import { compileCut } from "./cut.ts";
 import { expressionOf } from "./expressions.ts";
 import { describeCode, type Factor, mergeLevels, withLevels, withReference } from "./factors.ts";
 import { COMPILED, columnAt, type Described, type Numeric, numericOf } from "./numbers.ts";
+import { buildBasis, compilePolynomial } from "./polynomials.ts";
 import {
 	compileFactorCall,
 	compileForcats,
@@ -15,7 +16,8 @@ import {
 	readLevels,
 } from "./recodings.ts";
 import { BRANCH_FUNCTIONS, CUT_FUNCTIONS, FACTOR_FUNCTIONS, FORCATS_FUNCTIONS } from "./spellings.ts";
-import { type Spline, splineOf } from "./splines.ts";
+import type { BasisFunction } from "./splineBasis.ts";
+import { splineOf } from "./splines.ts";
 import {
 	argumentsOf,
 	invalid,
@@ -28,9 +30,9 @@ import {
 } from "./syntax.ts";
 import type { DesignOptions } from "./types.ts";
 
-/** For a spline, the number that it is a function of. */
+/** For a spline or a polynomial, the number that it is a function of. */
 interface NumberVariable extends Described {
-	readonly spline?: Spline;
+	readonly bases?: readonly BasisFunction[];
 }
 
 export type Variable = { readonly name: string; readonly columns: readonly string[] } & (
@@ -57,7 +59,11 @@ export function variableOf(node: Syntax, setting: StudySetting): Variable {
 function numberOrLogical(node: Syntax, setting: StudySetting): NumberVariable | Factor {
 	if (isCall(node, "ns")) {
 		const spline = splineOf(node, setting);
-		return { ...spline.x, expression: expressionOf(spline.argument, setting), spline };
+		return { ...spline.x, expression: expressionOf(spline.argument, setting), bases: spline.basis };
+	}
+	if (isCall(node, "poly")) {
+		const { x, argument, described } = compilePolynomial(node, setting);
+		return { ...x, expression: expressionOf(argument, setting), bases: buildBasis(described) };
 	}
 
 	const numeric = compileNumber(node, setting);

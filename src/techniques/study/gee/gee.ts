@@ -31,7 +31,9 @@ const CONFLICTING_KEYS = ["weights", "ridge", "impute", "link", "clusterEffects"
 export function exactGee(stated: StatedGlm, setting: StudySetting): ExactAnalysis<GlmFit> {
 	checkKeys(stated);
 	const spec = withFamily(stated, setting);
-	const { errorClusters } = glmDesign(spec, setting);
+	const { errorClusters, response } = glmDesign(spec, setting);
+	if (response.hasTrials)
+		throw refuseJob("`correlation` cannot be combined with cbind(). Remove `correlation`.");
 	const cluster = findCluster(errorClusters, setting);
 	const design = glmDesign({ ...spec, grouping: errorClusters }, setting);
 	return {

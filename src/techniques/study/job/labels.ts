@@ -77,10 +77,10 @@ export function standsAlone(written: string, given: Given, setting: StudySetting
 function compileTerm(written: string, setting: StudySetting): StudyColumn {
 	try {
 		const variable = variableOf(parseTerm(written)!, setting);
-		if ("spline" in variable || "isSite" in variable)
+		if ("bases" in variable || "isSite" in variable)
 			throw new AlthingError(
 				"job.invalid",
-				"a spline uses the label of its column, and site() cannot be labeled.",
+				"a spline or a polynomial uses the label of its column, and site() cannot be labeled.",
 			);
 		const { levels = [], column } = "levels" in variable ? variable : {};
 		return column?.kind === "yes-no" ? column : { name: written, kind: "category", levels };

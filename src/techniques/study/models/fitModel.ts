@@ -74,6 +74,7 @@ export function buildFitModel(fit: StudyFit): FitModel {
 	const setting = {
 		...restoreSetting(recallSetting(job, sites.length > 0 ? sites : undefined), spec, result),
 		knots,
+		polynomials: result.polynomials,
 	};
 	const { outcome, notes } = kindOf(spec).model!.describe(result, spec, setting);
 	const design = fittedDesign(buildDesign(fit, outcome, setting), result);
@@ -114,6 +115,7 @@ function buildDesign({ job, index, result }: StudyFit, { link }: FitOutcome, set
 		reference,
 		offset,
 		horizon,
+		takesTrials: true,
 		...outcome,
 	});
 }

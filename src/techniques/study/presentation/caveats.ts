@@ -7,8 +7,14 @@ import { isCall } from "../formula/syntax.ts";
 import type { Context } from "./context.ts";
 
 export function listCaveats(result: AnalysisResult, context: Context): string[] {
-	const { splines = [] } = result as Partial<GlmFit>;
-	return [...describeSplitClusters(result, context), ...splines.flatMap(describeOtherKnots)];
+	const { splines = [], polynomials = [] } = result as Partial<GlmFit>;
+	const rounded = polynomials
+		.filter(({ columns }) => columns[0]![1] !== 1)
+		.map(
+			({ term }) =>
+				`${term} is orthogonal on rounded moments of the selected records, so its coefficients differ from R's. Its joint test and the predictions do not.`,
+		);
+	return [...describeSplitClusters(result, context), ...splines.flatMap(describeOtherKnots), ...rounded];
 }
 
 /** No organization sees another's labels, so a cluster always lies within one. */

@@ -16,6 +16,7 @@ type Form = ReadonlyMap<string, number>;
 const keyOf = (parts: readonly string[]) => JSON.stringify(parts.toSorted());
 
 function partsOf({ name }: DesignTerm): string[] {
+	if (/^poly\([^:]+\)2$/.test(name)) return Array(2).fill(`${name.slice(0, -1)}1`);
 	const squared = /^I\(([^:]+)\^2\)$/.exec(name)?.[1];
 	return squared === undefined ? name.split(":") : [squared, squared];
 }

@@ -74,7 +74,7 @@ function compile(text: string, setting: StudySetting): Variable | undefined {
 	if (node.kind === "name" && textOf(node) === text && !text.startsWith("`")) return undefined;
 
 	const variable = variableOf(node, setting);
-	if ("spline" in variable || "isSite" in variable)
+	if ("bases" in variable || "isSite" in variable)
 		throw new AlthingError(
 			"job.invalid",
 			`${text} can be used only in a model's formula. Here, write a column, a calculation or site().`,

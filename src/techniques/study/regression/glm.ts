@@ -88,10 +88,11 @@ function* advisingStrata(steps: Steps<ExactSum, FittedGlm>): Steps<ExactSum, Fit
 export function glmDesign(spec: StatedGlm & Pick<DesignOptions, "grouping">, setting: StudySetting): Design {
 	const { formula, reference, offset, weights, grouping } = spec;
 	const column = weights === undefined ? undefined : findColumn(setting, weights);
-	const options = { reference, offset, grouping, weights: column?.name };
+	const isBinomial = spec.family === "binomial" || spec.family === "quasibinomial";
+	const takesTrials = isBinomial || spec.family === undefined;
+	const options = { reference, offset, grouping, takesTrials, weights: column?.name };
 	const design = designOf(formula, setting, options);
 	const [low, high] = design.response.bounds;
-	const isBinomial = spec.family === "binomial" || spec.family === "quasibinomial";
 	const isOneOrTwo = isBinomial && low === 1 && high === 2;
 	return isOneOrTwo ? designOf(formula, setting, { ...options, binary: true }) : design;
 }
@@ -103,10 +104,10 @@ export function glmDesign(spec: StatedGlm & Pick<DesignOptions, "grouping">, set
 export function withFamily(spec: StatedGlm, setting: StudySetting): GlmSpec {
 	if (spec.family === "gamma") return { ...spec, family: spec.family, link: spec.link ?? "inverse" };
 	if (spec.family !== undefined) return { ...spec, family: spec.family };
-	const { levels, bounds } = glmDesign(spec, setting).response;
+	const { levels, bounds, hasTrials } = glmDesign(spec, setting).response;
 	const isUnitColumn =
 		bounds[0] === 0 && bounds[1] === 1 && parseFormula(spec.formula).response.kind === "name";
-	return { ...spec, family: levels !== undefined || isUnitColumn ? "binomial" : "gaussian" };
+	return { ...spec, family: levels !== undefined || hasTrials || isUnitColumn ? "binomial" : "gaussian" };
 }
 
 /** The null model's loss, and the part of the log likelihood that no coefficient changes. */

@@ -19,6 +19,7 @@ import type { GlmSpec } from "./keys.ts";
 import { guardErrorClusters, outcomeRange } from "./localGuards.ts";
 import { MAX_NEWTON_SUMS, MAX_START_SUMS, newtonLength, type Solution, whitenedPenalty } from "./newton.ts";
 import { MAX_ROBUST_SUMS, robustCovariance } from "./robustErrors.ts";
+import { nonzeroPartition, type Variable } from "./smallCounts.ts";
 import { waldTable } from "./wald.ts";
 
 export const MAX_FIT_SUMS = MAX_GUARD_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + MAX_ROBUST_SUMS;
@@ -66,8 +67,11 @@ export function* guardGlm(
 ): Steps<ExactSum, GlmModel> {
 	const family = findFamily(spec);
 	const extra = { length: 2, local: (frame: Frame) => unfitOutcomes(frame, family, weights !== undefined) };
+	// The guards count the rows with a success, as for any outcome. A proportion's failures may not be few either.
+	const failures: Variable = { ...design.response, isIndicator: false, at: ({ y }, row) => 1 - y[row]! };
+	const partitions = family?.ratio === "odds" && !design.response.levels ? [nonzeroPartition(failures)] : [];
 	try {
-		const data = yield* guard({ design, setting, weights, extra });
+		const data = yield* guard({ design, setting, weights, extra, partitions });
 		refuseOutcome(data, spec, family, errorsOf(spec, data, weights).isRobust);
 		const range = spec.hasStrata ? outcomeRange(family) : undefined;
 		return glmModel(yield* guardErrorClusters(data, { design, setting, weights }, range), family, spec.ridge);

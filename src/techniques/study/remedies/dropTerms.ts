@@ -66,13 +66,13 @@ export function dropCalls(formula: string, ...names: string[]): string {
 	return mapSummands(formula, (node) => (isCall(node, ...names) ? undefined : node));
 }
 
-/** Replaces a spline with its variable, wherever it is. */
+/** Replaces a spline or a polynomial with its variable, wherever it is. */
 export function straightenSpline(formula: string, spline: string): string {
 	const straighten = (node: Syntax): Syntax => {
 		if (node.kind === "binary")
 			return { ...node, left: straighten(node.left), right: straighten(node.right) };
 		if (node.kind === "group") return { ...node, operand: straighten(node.operand) };
-		if (!isCall(node, "ns") || textOf(node) !== spline) return node;
+		if (!isCall(node, "ns", "poly") || textOf(node) !== spline) return node;
 
 		const { value } = node.args.find(({ name }) => name === "x") ?? node.args.find(({ name }) => !name)!;
 		return value.kind === "name" || value.kind === "call" ? value : { ...node, name: "I", args: [{ value }] };

@@ -5,7 +5,6 @@ import { isCall, quotedName, type Syntax, type SyntaxOf, textOf } from "../formu
 import { listSummands } from "./dropTerms.ts";
 
 const COMPARISONS = ["==", "!=", "<", "<=", ">", ">="];
-const MAX_DEGREE = 5;
 
 /** What R or Python accepts, and how a formula writes it. Each pattern is tried where the parser stopped. */
 const SYMBOLS: readonly (readonly [RegExp, string])[] = [
@@ -135,11 +134,9 @@ function translateCall(call: SyntaxOf<"call">): string | undefined {
 	if (isCall(call, "Q") && first.kind === "text" && first.value !== "") return quotedName(first.value);
 	if (isCall(call, "interaction") && second)
 		return `(${call.args.map(({ value }) => textOf(value)).join(" * ")})`;
-
-	const degree = second?.kind === "number" ? second.value : 0;
-	if (!isCall(call, "poly") || first.kind !== "name" || degree < 2 || degree > MAX_DEGREE) return undefined;
-	const powers = Array.from({ length: degree - 1 }, (_, at) => `I(${x}^${at + 2})`);
-	return `(${[x, ...powers].join(" + ")})`;
+	return isCall(call, "poly") && call.args.length === 2
+		? `${textOf(call).slice(0, -1)}, raw = TRUE)`
+		: undefined;
 }
 
 /**

@@ -56,6 +56,7 @@ export const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	"study.disclosive/rare_combination": [dropSubject],
 	"study.disclosive/rare_value": [dropSubject],
 	"study.disclosive/far_values": [dropSubject],
+	"study.disclosive/polynomial": [straighten],
 	"study.disclosive/knots": [straighten],
 	"study.empty_level/one_level": [dropSubject, widen],
 	"study.empty_level/reference": [forgetReference, widen],

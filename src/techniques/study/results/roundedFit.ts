@@ -7,6 +7,7 @@ import { cholesky, invertLower, multiply, multiplyVector, transpose } from "#src
 import type { Coefficient, Estimate, Fit } from "../contract/answer.ts";
 import { createFinding } from "../findings/shared.ts";
 import { waldTable } from "../regression/wald.ts";
+import { roundFactor, roundTo } from "../rounding.ts";
 import { findFit } from "./nearFits.ts";
 
 /** The steps, as multiples of those contributions. */
@@ -47,10 +48,6 @@ export function roundFit(gated: object, near: number): object {
 	return rounded;
 }
 
-function roundTo(value: number, step: number): number {
-	return step * Math.round(value / step);
-}
-
 /** @param step in standard errors, of which the interval has about four */
 function roundInterval(interval: Record<keyof Estimate, number>, step: number, isRatio: boolean): Estimate {
 	const [toScale, fromScale] = isRatio ? [log, exp] : [Number, Number];
@@ -61,27 +58,6 @@ function roundInterval(interval: Record<keyof Estimate, number>, step: number, i
 	const round = (value: number) =>
 		own > 0 && Number.isFinite(own) ? fromScale(roundTo(toScale(value), own)) : value;
 	return { ...interval, estimate: round(estimate), lower: round(lower), upper: round(upper) };
-}
-
-/**
- * Rounds the Cholesky factor of a covariance. Each row is first restated in the rounded rows above it, so the variance of
- * every contrast changes by a similarly small share, however collinear the terms are.
- */
-function roundFactor(lower: Float64Array, step: number): Float64Array {
-	const [size, whitening] = [Math.sqrt(lower.length), invertLower(lower)];
-	const rounded = new Float64Array(lower.length);
-	for (let row = 0; row < size; row++) {
-		const residual = lower[row * size + row]!;
-		const pivot = exp(roundTo(log(residual), step));
-		for (let column = 0; column < row; column++) {
-			let slope = 0;
-			for (let at = column; at < row; at++)
-				slope -= whitening[row * size + at]! * rounded[at * size + column]!;
-			rounded[row * size + column] = roundTo(slope * residual, step * pivot);
-		}
-		rounded[row * size + row] = pivot;
-	}
-	return rounded;
 }
 
 /** Rounds the estimates in uncorrelated coordinates, so that predictions stay as close as the coefficients do. */

@@ -22,7 +22,9 @@ export function withStandardizedTables(section: SectionBody, fit: Fit, context: 
 		timeTitle: estimates[0]?.time === undefined ? undefined : nameTime(fit, context),
 		label: (group: string) => labelScenario(group, standardized, context),
 	};
-	const mean = context.spec.weights === undefined ? "mean" : "weighted mean";
+	const isWeighted =
+		context.spec.weights !== undefined || isCall(parseFormula(fit.formula).response, "cbind");
+	const mean = isWeighted ? "weighted mean" : "mean";
 	return {
 		...section,
 		tables: [

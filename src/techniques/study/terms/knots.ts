@@ -69,7 +69,7 @@ function binsNeeded({ knots, states }: Spline): number {
 }
 
 /** Counts the rows that have a value, and their units. */
-function countSum(valuesOf: (table: StudyTable) => Float64Array): ExactSum {
+export function countSum(valuesOf: (table: StudyTable) => Float64Array): ExactSum {
 	const local = (table: StudyTable) => {
 		const values = valuesOf(table);
 		const units = countUnitsWhere(table, (row) => !Number.isNaN(values[row]));

@@ -1,4 +1,4 @@
-/** Gives every kind of analysis that has a formula its splines' knots beforehand, and its terms' tests afterward. */
+/** Gives every kind of analysis that has a formula its knots and orthogonal polynomials beforehand, and its terms' tests afterward. */
 
 import { AlthingError } from "#crypto/error.ts";
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
@@ -10,6 +10,7 @@ import { findClusterCall } from "../formula/clusterCalls.ts";
 import { findColumn, SITE } from "../formula/columns.ts";
 import { buildTermsDesign } from "../formula/design.ts";
 import { parseFormula } from "../formula/parse.ts";
+import { listPolynomials, type Polynomial } from "../formula/polynomials.ts";
 import { hasStart } from "../formula/response.ts";
 import { type Spline, splineCalls, splineOf } from "../formula/splines.ts";
 import { invalid, isCall, textOf } from "../formula/syntax.ts";
@@ -19,6 +20,7 @@ import { formulaOfTerms } from "../mixed/clusterTerm.ts";
 import { advisingNearest } from "../mixed/nearest.ts";
 import { describeTerms, knotsOf, splineEffect } from "./describeTerms.ts";
 import { MAX_KNOT_LENGTH, MAX_KNOT_SUMS, placeKnots, SPLIT_CELLS } from "./knots.ts";
+import { orthogonalize } from "./orthogonalize.ts";
 
 /** An analysis's keys, with how its kind reads clusters. */
 interface Keys extends AnalysisSpec, ClusterUse, Pick<DesignOptions, "reference" | "offset"> {
@@ -34,6 +36,9 @@ export function withTerms(kind: AnalysisKind): AnalysisKind {
 		checkClusterCalls(keys, setting, true);
 		const analysis = kind.private!(spec, setting, bounds);
 		refuseOpenRanges(unplacedSplines(spec, setting));
+		const [orthogonal] = listOrthogonal(spec, setting);
+		if (orthogonal)
+			throw invalid(orthogonal.call, "A differentially private study cannot orthogonalize. Add raw = TRUE.");
 		return {
 			...analysis,
 			*steps(mu) {
@@ -47,6 +52,10 @@ export function withTerms(kind: AnalysisKind): AnalysisKind {
 		...(kind.private && { private: noised }),
 		reveals: (spec, setting) => [
 			...knotsReveal(spec, setting),
+			...listOrthogonal(spec, setting).map(
+				({ described: { term, variable, columns } }) =>
+					`for ${term}, the numbers of records and persons with a value of ${variable}, and the sums of its first ${4 * columns.length} powers`,
+			),
 			...kind.reveals(spec, setting),
 			...callsReveal({ ...spec, clusters: kind.clusters }, setting),
 		],
@@ -63,16 +72,20 @@ function exactWithTerms(
 	checkClusterCalls(keys, setting, false);
 	const analysis = kind.exact(spec, setting);
 	const unplaced = unplacedSplines(spec, setting);
+	const orthogonal = listOrthogonal(spec, setting);
+	const series = [unplaced.length, orthogonal.length].filter((terms) => terms > 0);
 	return {
 		...analysis,
-		maxSums: analysis.maxSums + (unplaced.length > 0 ? MAX_KNOT_SUMS : 0),
-		maxLength: Math.max(analysis.maxLength, unplaced.length * MAX_KNOT_LENGTH),
+		maxSums: analysis.maxSums + series.length * MAX_KNOT_SUMS,
+		maxLength: Math.max(analysis.maxLength, ...series.map((terms) => terms * MAX_KNOT_LENGTH)),
 		*steps(weights) {
-			if (unplaced.length === 0)
+			if (series.length === 0)
 				return described(yield* advisingNearest(analysis.steps(weights), keys, setting), keys, setting);
 
-			const knots = yield* together(unplaced.map((spline) => placeKnots(spline, setting)));
-			const placed = { ...setting, knots: new Map(unplaced.map(({ name }, at) => [name, knots[at]!])) };
+			const found = yield* together(unplaced.map((spline) => placeKnots(spline, setting)));
+			const knots = new Map(unplaced.map(({ name }, at) => [name, found[at]!]));
+			const polynomials = yield* together(orthogonal.map((one) => orthogonalize(one, setting)));
+			const placed = { ...setting, knots, polynomials };
 			return described(
 				yield* advisingNearest(kind.exact(spec, placed).steps(weights), keys, setting),
 				keys,
@@ -91,6 +104,10 @@ export function unplacedSplines(spec: Keys, setting: StudySetting): Spline[] {
 	return splinesOf(spec, setting).filter(({ states }) => !states.interior);
 }
 
+function listOrthogonal(spec: Keys, setting: StudySetting): Polynomial[] {
+	return listPolynomials(spec.formula, setting).filter(({ isRaw }) => !isRaw);
+}
+
 function described<Result extends AnalysisResult>(result: Result, spec: Keys, setting: StudySetting): Result {
 	const { formula, reference, offset, ridge } = spec;
 	if (formula === undefined) return result;
@@ -103,9 +120,11 @@ function described<Result extends AnalysisResult>(result: Result, spec: Keys, se
 		...knotsOf(spline, setting.knots !== undefined),
 		...(design && splineEffect(spline, design, fit, !ridge)),
 	}));
+	const polynomials = listPolynomials(formula, setting).map((one) => one.described);
 	return {
 		...(design && describeTerms(design, fit, !ridge)),
 		...(splines.length > 0 && { splines }),
+		...(polynomials.length > 0 && { polynomials }),
 		...result,
 	};
 }

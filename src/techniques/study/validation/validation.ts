@@ -58,6 +58,8 @@ function scoringOf({ type, design }: SiteModel, { horizon }: ValidationSpec, set
 		throw refuseJob(
 			"The calibration of a Cox model is assessed at a chosen time. Set `horizon`, such as 1825 for five years in days.",
 		);
+	if (design.response.hasTrials)
+		throw refuseJob("Validation does not support cbind(). Give each trial its own row.");
 	if (design.strata.length > 0)
 		throw refuseJob(
 			"Validation needs a single baseline hazard, so it does not support strata(). Add the stratifying column as an ordinary term instead.",

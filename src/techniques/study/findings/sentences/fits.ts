@@ -20,7 +20,7 @@ export const FIT_SENTENCES = {
 	"study.outcome/fractional": ({ outcome, family }) => {
 		const remedy =
 			family === "binomial"
-				? "For proportions, give the number of trials as `weights`"
+				? "For proportions, write the counts as cbind(successes, failures)"
 				: "For rates, model the count with `offset: log(exposure)`";
 		return `The outcome "${outcome}" has fractional values, which the ${family} family cannot have. ${remedy}, or set \`errors: robust\` for a quasi-likelihood fit.`;
 	},

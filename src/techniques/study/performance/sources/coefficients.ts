@@ -7,6 +7,7 @@ import { needsOf } from "../../cohort/needs.ts";
 import type { StudySetting, StudyTable } from "../../contract/table.ts";
 import { designOf } from "../../formula/design.ts";
 import { parseFormula } from "../../formula/parse.ts";
+import { listPolynomials } from "../../formula/polynomials.ts";
 import { splineCalls, splineOf } from "../../formula/splines.ts";
 import type { Design } from "../../formula/types.ts";
 import { columnsIn } from "../../formula/variables.ts";
@@ -106,6 +107,8 @@ function buildDesign({ family, formula, reference }: Coefficients, setting: Stud
 				`The spline ${name} needs the model's own knots, because its coefficients depend on them. Add the published \`knots\` and \`Boundary.knots\` to it in \`formula\`.`,
 			);
 	}
+	if (listPolynomials(formula, setting).some(({ isRaw }) => !isRaw))
+		throw refuse("The coefficients of poly() depend on the records. Give those of poly() with raw = TRUE.");
 	return design;
 }
 

@@ -58,7 +58,6 @@ describe("the line that ends a refusal before approval passes the check", { tags
 		["died ~ route + age > 50 + days", "died ~ route + I(age > 50) + days"],
 		["died ~ !cured + age", "died ~ I(!cured) + age"],
 		["died ~ age + age^2", "died ~ age + I(age^2)"],
-		["died ~ poly(age, 2) * cured", "died ~ (age + I(age^2)) * cured"],
 		["died ~ bs(age) + ordered(route) - 1", "died ~ ns(age, df = 3) + factor(route) + 0"],
 		["died ~ scale(age)", "died ~ age"],
 		["died ~ scale(age * days)", "died ~ I(age * days)"],
@@ -108,6 +107,7 @@ describe("the line that ends a refusal before approval passes the check", { tags
 	it.each([
 		[glm("died ~ age", { crude: true, standardize: "age", smallLevels: "merge" }), glm("died ~ age")],
 		[glm("died ~ age + (1 | site)"), glm("died ~ age")],
+		[glm("died ~ poly(age, 2) * cured"), glm("died ~ poly(age, 2, raw = TRUE) * cured")],
 		[glm("days ~ age", { family: "negative_binomial" }), glm("days ~ age", { family: "poisson" })],
 		[cox("age + site() + strata(route)"), cox("age + route")],
 	])("and keeps the privacy of %j", async (analysis, expected) => {

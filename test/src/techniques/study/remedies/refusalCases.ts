@@ -123,6 +123,7 @@ const CAUSED: readonly Row[] = [
 	["disclosive/curve_sites", curves({ by: "site()" }), CHANGED, SMALL_SITE],
 	["disclosive/rare_combination", glm("y ~ grade * I(x > 9.5)"), to("y ~ grade + I(x > 9.5)")],
 	["disclosive/rare_value", glm("y ~ x + I(z * early)"), to("y ~ x")],
+	["disclosive/polynomial", glm("y ~ poly(pmax(x, 9.9), 2)"), to("y ~ pmax(x, 9.9)")],
 	["disclosive/knots", glm("y ~ ns(x, 3)", firstRows(20)), to("y ~ x")],
 	["empty_level/one_level", glm("y ~ x + ward", { where: "ward = 'main'" }), to("y ~ x")],
 	[

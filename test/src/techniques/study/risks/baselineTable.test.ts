@@ -7,8 +7,8 @@ const cumulative = times.map((time) => time / 100);
 
 it("a report shows five points of a baseline hazard, with the last one and the center", () => {
 	const { tables, notes } = presentBaseline({ center: -1.5, strata: [{ times, cumulative }] });
-	expect(tables[0]!.rows.map(([time]) => time)).toEqual(["20", "30", "50", "60", "70"]);
-	expect(tables[0]!.rows.at(-1)).toEqual(["70", "0.7000", "0.4966"]);
+	expect(tables[0]!.rows.map(([, time]) => time)).toEqual(["20", "30", "50", "60", "70"]);
+	expect(tables[0]!.rows.at(-1)).toEqual(["-1.5000", "70", "0.7000", "0.4966"]);
 	expect(notes).toEqual([expect.stringContaining("c = -1.5000")]);
 });
 
@@ -19,8 +19,8 @@ it("a report shows each stratum's baseline at the times that were asked for", ()
 		{ stratum: "sex=m", times: [15], cumulative: [1], atTimes: [] },
 	];
 	expect(presentBaseline({ center: 0, strata }).tables[0]!.rows).toEqual([
-		["sex=f", "25", "0.2600", "0.7711"],
-		["sex=m", "15", "1.0000", "0.3679"],
+		["sex=f", "0.0000", "25", "0.2600", "0.7711"],
+		["sex=m", "0.0000", "15", "1.0000", "0.3679"],
 	]);
 });
 
