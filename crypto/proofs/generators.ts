@@ -21,14 +21,11 @@ const ofPositions = new Map<number, FixedBases>();
 
 /** Returns the generators of a proof with this many positions, in the order value, blinding, left, right. */
 export function proofBases(positions: number): FixedBases {
-	let bases = ofPositions.get(positions);
-	if (bases === undefined) {
+	return ofPositions.getOrInsertComputed(positions, () => {
 		extend(positions);
 		const both = [...left.slice(0, positions), ...right.slice(0, positions)];
-		bases = new FixedBases([VALUE_ADDEND, BLINDING_ADDEND, ...both]);
-		ofPositions.set(positions, bases);
-	}
-	return bases;
+		return new FixedBases([VALUE_ADDEND, BLINDING_ADDEND, ...both]);
+	});
 }
 
 /** Commits to a value, and to a left and a right value at each position. */

@@ -3,6 +3,7 @@
  * take part in rounds) and `/metrics` (Prometheus). They are read-only and need no token.
  * `/readyz?exclude=NAME` skips a check, as in the Kubernetes API.
  */
+import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Registry } from "prom-client";
@@ -102,25 +103,16 @@ function reply(response: ServerResponse, status: number, contentType: string, bo
 	response.end(body);
 }
 
-function listen(server: Server, host: string, port: number, setting: string): Promise<void> {
-	return new Promise((resolve, reject) => {
-		const failed = (cause: NodeJS.ErrnoException) => {
-			const taken = cause.code === "EADDRINUSE";
-			reject(
-				new AlthingError(
-					taken ? "health.port_taken" : "health.listen_failed",
-					taken
-						? `Port ${port} on ${host} for the health endpoints is taken. Set ${setting} to another port, or to 0 for a free one.`
-						: `The health endpoints cannot listen on ${host}:${port}: ${cause.message}.`,
-					{ host, port },
-					{ cause },
-				),
-			);
-		};
-		server.once("error", failed);
-		server.listen(port, host, () => {
-			server.off("error", failed);
-			resolve();
-		});
+async function listen(server: Server, host: string, port: number, setting: string): Promise<void> {
+	await once(server.listen(port, host), "listening").catch((cause: NodeJS.ErrnoException) => {
+		const taken = cause.code === "EADDRINUSE";
+		throw new AlthingError(
+			taken ? "health.port_taken" : "health.listen_failed",
+			taken
+				? `Port ${port} on ${host} for the health endpoints is taken. Set ${setting} to another port, or to 0 for a free one.`
+				: `The health endpoints cannot listen on ${host}:${port}: ${cause.message}.`,
+			{ host, port },
+			{ cause },
+		);
 	});
 }

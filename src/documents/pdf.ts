@@ -1,5 +1,6 @@
 /** A document as tagged PDF (ISO 32000-1, 14.8), with an outline and embedded fonts. The same document gives the same bytes. */
 
+import { buffer } from "node:stream/consumers";
 import PDFDocument from "pdfkit";
 import { GRID, INK, MUTED, SERIES } from "../charts/colors.ts";
 import { svgTree } from "../charts/svgTree.ts";
@@ -71,9 +72,7 @@ export async function pdfOf(document: Document, fonts: Fonts): Promise<Uint8Arra
 	});
 	new Pages(pdf, fonts).set(document, fontWarning(document, fonts));
 	pdf.end();
-	const chunks: Buffer[] = [];
-	for await (const chunk of pdf) chunks.push(chunk as Buffer);
-	return Buffer.concat(chunks);
+	return buffer(pdf);
 }
 
 class Pages {

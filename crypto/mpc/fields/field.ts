@@ -13,6 +13,7 @@ import { P61_KERNEL } from "../../kernels/p61Bytes.ts";
 import { P127_KERNEL } from "../../kernels/p127Bytes.ts";
 import { type WasmGlobal, type WasmKernel, wasmInstance } from "../../kernels/wasmModule.ts";
 import { randomBytes } from "../../primitives/random.ts";
+import { invertModulo } from "./invertModulo.ts";
 
 /**
  * `p61` suits counts, sums and other exact integers. `p127` has room for fixed-point numbers and comparisons.
@@ -455,16 +456,7 @@ export class Field {
 	invert(a: bigint): bigint {
 		const residue = this.#residue(a);
 		if (residue === 0n) throw new AlthingError("crypto.bad_value", "Zero has no inverse.");
-		return this.#remembered(residue, () => {
-			let [rest, divisor] = [this.modulus, residue];
-			let [previous, inverse] = [0n, 1n];
-			while (divisor > 1n) {
-				const quotient = rest / divisor;
-				[rest, divisor] = [divisor, rest - quotient * divisor];
-				[previous, inverse] = [inverse, previous - quotient * inverse];
-			}
-			return this.#residue(inverse);
-		});
+		return this.#remembered(residue, () => invertModulo(residue, this.modulus));
 	}
 
 	/** Returns the inverted denominators of the Lagrange weights. */

@@ -7,6 +7,7 @@
 
 import { randomBytes } from "../../primitives/random.ts";
 import type { Field } from "../fields/field.ts";
+import { invertModulo } from "../fields/invertModulo.ts";
 import { MAX_ELEMENTS, residueKernel } from "./residueKernel.ts";
 
 /** A prime with its CRT constants. */
@@ -30,7 +31,7 @@ export class Residues {
 		this.#parts = primes.map((prime) => ({
 			prime,
 			inverse: 1 / Number(prime),
-			factor: inverted((product / prime) % prime, prime),
+			factor: invertModulo((product / prime) % prime, prime),
 		}));
 		this.#weights = [...primes.map((prime) => product / prime), -product];
 	}
@@ -78,15 +79,4 @@ export class Residues {
 		kernel.wraps(count, 8 * words);
 		return this.#field.combine([...scaled, taken()], this.#weights);
 	}
-}
-
-function inverted(a: bigint, prime: bigint): bigint {
-	let [rest, divisor] = [prime, a];
-	let [previous, inverse] = [0n, 1n];
-	while (divisor > 1n) {
-		const quotient = rest / divisor;
-		[rest, divisor] = [divisor, rest - quotient * divisor];
-		[previous, inverse] = [inverse, previous - quotient * inverse];
-	}
-	return ((inverse % prime) + prime) % prime;
 }

@@ -1,5 +1,7 @@
 /** Reads the YAML and JSON files passed to a command. Errors include the line and column. */
+
 import { readFile } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
 import { AlthingError } from "#crypto/error.ts";
 import { decodedText } from "#src/data/textEncoding.ts";
 import { unreadableFile } from "../../data/files/unreadableFile.ts";
@@ -13,7 +15,7 @@ const MAX_FILE_BYTES = 1024 * 1024;
 export async function readInput(path: string): Promise<string> {
 	let bytes: Buffer;
 	try {
-		bytes = path === "-" ? await readStandardInput() : await readFile(path);
+		bytes = path === "-" ? await buffer(process.stdin) : await readFile(path);
 	} catch (cause) {
 		throw unreadableFile(path, cause);
 	}
@@ -21,12 +23,6 @@ export async function readInput(path: string): Promise<string> {
 		throw new AlthingError("usage.file_too_large", `${path} is larger than 1 MiB.`, { path });
 	}
 	return decodedText(bytes);
-}
-
-async function readStandardInput(): Promise<Buffer> {
-	const chunks: Buffer[] = [];
-	for await (const chunk of process.stdin) chunks.push(chunk as Buffer);
-	return Buffer.concat(chunks);
 }
 
 /** Reads a YAML (or JSON) file that holds one mapping. Throws `usage.invalid_file` naming line and column. */

@@ -3,6 +3,7 @@ import type { Connection } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
 import { AlthingError } from "#crypto/error.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
+import { unlessAborted } from "../../outbound/connector.ts";
 import type { Dialer } from "./discovery/dialer.ts";
 import type { LinkFailures } from "./discovery/linkFailures.ts";
 import { Redialer } from "./discovery/redial.ts";
@@ -100,7 +101,10 @@ export class LinkPool {
 
 		const wait = AbortSignal.timeout(DIAL_WAIT_MS);
 		try {
-			return await withSignal(opening ?? this.#link(peer), signal ? AbortSignal.any([signal, wait]) : wait);
+			return await unlessAborted(
+				opening ?? this.#link(peer),
+				signal ? AbortSignal.any([signal, wait]) : wait,
+			);
 		} catch (error) {
 			if (wait.aborted && !signal?.aborted) throw unreachable(peer, "it is still being dialed", error);
 			throw error;
@@ -265,13 +269,4 @@ export class LinkPool {
 			}
 		}
 	}
-}
-
-function withSignal<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
-	return new Promise((resolve, reject) => {
-		const onAbort = (): void => reject(signal.reason);
-		signal.addEventListener("abort", onAbort, { once: true });
-		promise.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
-		if (signal.aborted) onAbort();
-	});
 }

@@ -34,16 +34,15 @@ export class Sender {
 
 	/** Records a message. Call this once for each message handed to the network, before any later answer. */
 	sent(job: string, hash: string, sizeBytes: number, fate: "delivered" | "uncertain"): void {
-		const batch = this.#open.get(job) ?? {
+		const batch = this.#open.getOrInsertComputed(job, () => ({
 			job,
 			sizeBytes: 0,
 			salt: this.#random(NONCE_BYTES),
 			delivered: [],
 			uncertain: [],
-		};
+		}));
 		batch[fate].push(hash);
 		batch.sizeBytes += sizeBytes;
-		this.#open.set(job, batch);
 	}
 
 	/** Closes the open batches and returns them for logging. */

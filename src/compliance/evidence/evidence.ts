@@ -230,12 +230,10 @@ export class Evidence {
 	}
 
 	#activity(id: string): Activity {
-		let activity = this.activities.get(id);
-		if (activity === undefined) {
+		const activity = this.activities.getOrInsertComputed(id, () => {
 			const least = this.latest("charter.changed")?.facts.rules.minimumCohort;
-			activity = new Activity(id, typeof least === "number" ? least : undefined);
-			this.activities.set(id, activity);
-		}
+			return new Activity(id, typeof least === "number" ? least : undefined);
+		});
 		return activity;
 	}
 

@@ -40,12 +40,11 @@ export class Cumulants {
 	}
 
 	at(tilt: number): number {
-		const known = this.#known.get(tilt);
-		if (known !== undefined) return known;
-		let total = 0;
-		for (const [i, { count }] of this.#parts.entries()) total += count * this.ofPart(i, tilt);
-		this.#known.set(tilt, total);
-		return total;
+		return this.#known.getOrInsertComputed(tilt, () => {
+			let total = 0;
+			for (const [i, { count }] of this.#parts.entries()) total += count * this.ofPart(i, tilt);
+			return total;
+		});
 	}
 }
 
