@@ -26,7 +26,7 @@ export function requireAccountTotal(epsilon: number): void {
 	if (epsilon <= MAX_ACCOUNT_EPSILON) return;
 	throw new AlthingError(
 		"budget.too_large",
-		`A privacy budget cannot be epsilon ${epsilon}, because its delta is guaranteed only up to epsilon ${MAX_ACCOUNT_EPSILON}. Choose a lower epsilon.`,
+		`Epsilon ${epsilon} is too large. Althing can guarantee privacy only for budgets up to epsilon ${MAX_ACCOUNT_EPSILON}, so choose ${MAX_ACCOUNT_EPSILON} or less.`,
 		{ asked: epsilon, limit: MAX_ACCOUNT_EPSILON },
 	);
 }

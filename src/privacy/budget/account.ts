@@ -59,6 +59,8 @@ interface Period {
 	filterEpsilon: number;
 	/** Absent in periods from older releases, which use `peaked`. */
 	readonly filterWeights?: FilterWeights | undefined;
+	/** What had been spent within a limit above the largest total, when that limit was lowered to it. */
+	spentBeforeLowering?: number;
 	/** The charges that count against the limits, excluding those under delegated accounts. */
 	window: Window;
 }

@@ -261,11 +261,13 @@ export class Balances {
 	 * Returns the limit that an account exceeds, if any. Calls the tight accountant if it could change the
 	 * outcome.
 	 * @param charged restricts the check to what a charge to this dataset by this analyst affects
+	 * @param tolerated an epsilon up to which the account's own limit is not checked
 	 */
-	exceeded(account: Account, scope: Partial<Charged> = {}): Excess | undefined {
+	exceeded(account: Account, scope: Partial<Charged> = {}, tolerated = -Infinity): Excess | undefined {
 		const limit = this.#tree.undelegated(account);
 		const { epsilon } = this.state(account, limit, scope);
-		if (epsilon > limit.epsilon && !this.#isTightlyWithin(account, limit, scope)) return { limit, epsilon };
+		if (epsilon > Math.max(limit.epsilon, tolerated) && !this.#isTightlyWithin(account, limit, scope))
+			return { limit, epsilon };
 
 		for (const analyst of this.#analystsOf(scope)) {
 			const epsilonLimit = account.analysts.get(analyst)?.epsilonLimit ?? Infinity;

@@ -4,7 +4,7 @@
  */
 import { AlthingError } from "#crypto/error.ts";
 import type { FilterWeights } from "../accounting/filter.ts";
-import { requireAccountTotal } from "../slack.ts";
+import { MAX_ACCOUNT_EPSILON, requireAccountTotal } from "../slack.ts";
 import { type Account, decimal, held, type Limits, leftOf } from "./account.ts";
 import { type ChildrenRule, type LedgerRecord, MAX_DELIVERIES } from "./records.ts";
 import type { AccountTree } from "./tree.ts";
@@ -91,6 +91,9 @@ export function carryOut(change: ChangeRecord, at: string, context: ChangeContex
 		}
 		case "limits": {
 			const account = tree.require(change.account);
+			const { limits, period } = account;
+			if (limits.epsilon > MAX_ACCOUNT_EPSILON && change.epsilonLimit === MAX_ACCOUNT_EPSILON)
+				period.spentBeforeLowering = Math.min(limits.epsilon, context.epsilonUnder(account, limits));
 			if (account.provisional) account.provisional = change.provisional;
 			setLimits(account, { epsilon: change.epsilonLimit, delta: change.deltaLimit }, context);
 			return;

@@ -106,12 +106,14 @@ export class Totals {
 		return this.#balances.isCharged(this.#tree.require(id), "lifetime");
 	}
 
-	/** Returns the accounts that exceed their limits, which can happen if charges predate a limit. */
+	/**
+	 * Returns the accounts that exceed their limits, which can happen if charges predate a limit. Spending that was allowed
+	 * until an upgrade lowered the limit does not count.
+	 */
 	overdrawn(): readonly string[] {
-		return this.#tree
-			.all()
-			.filter((account) => this.#balances.exceeded(account) !== undefined)
-			.map(({ id }) => id);
+		const isOverdrawn = (account: Account) =>
+			this.#balances.exceeded(account, {}, account.period.spentBeforeLowering) !== undefined;
+		return this.#tree.all().flatMap((account) => (isOverdrawn(account) ? account.id : []));
 	}
 
 	/**

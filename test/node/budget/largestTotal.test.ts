@@ -89,13 +89,25 @@ it("lowers a stored total once, keeps its spending, and charges it up to 24", as
 
 it("opens a stored account that has spent more than 24, and charges it no further until it is renewed", async () => {
 	const charge = { type: "charge", ...release("earlier", 0.2) };
-	const { budgets } = openBudgets(10, account("patients", "dataset", 100), charge);
+	const { budgets, reopen } = openBudgets(10, account("patients", "dataset", 100), charge);
 	await budgets.lowerLargeTotals();
-	expect(budgets.ledger.totals.overdrawn()).toEqual(["patients"]);
+	expect(budgets.ledger.totals.spent("patients").epsilon).toBeGreaterThan(24);
+	for (const { ledger } of [budgets, reopen()]) expect(ledger.totals.overdrawn()).toEqual([]);
 	await expect(budgets.charge([release("next", 100)])).rejects.toMatchObject({ code: "budget.exceeded" });
 
 	await budgets.change({ type: "renew", account: "patients" }, "ann");
 	await budgets.charge([release("next", 100)]);
+});
+
+const earlier = { type: "charge", ...release("earlier", 0.2) };
+const lowered = { type: "limits", account: "patients", epsilonLimit: 24, deltaLimit: 1e-5 };
+
+it.each([
+	["had exceeded its former limit", 25, [earlier, lowered]],
+	["was charged again", 100, [earlier, lowered, { type: "charge", ...release("later") }]],
+])("calls a lowered account overdrawn if it %s", (_, limit, records) => {
+	const { budgets } = openBudgets(10, account("patients", "dataset", limit), ...records);
+	expect(budgets.ledger.totals.overdrawn()).toEqual(["patients"]);
 });
 
 it("lets an officer lower the delegations that a lowered parent can no longer reserve", async () => {
