@@ -5,7 +5,16 @@
  */
 import { type Document, isAlias, isMap, isNode, isScalar, isSeq, type Scalar, type YAMLMap } from "yaml";
 import { isMergeKey, YamlSyntaxError } from "./parse.ts";
-import { accepts, type Form, formsOf, keysOf, keywordsOf, type Schema, schemasUnder } from "./schemaForms.ts";
+import {
+	accepts,
+	type Form,
+	formsOf,
+	keysOf,
+	keywordsOf,
+	listedValuesOf,
+	type Schema,
+	schemasUnder,
+} from "./schemaForms.ts";
 
 /** Commas are not allowed, because `1,500` is ambiguous. */
 const NUMBER = /^[+-]?(?:\d+(?:_\d{3})*(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
@@ -94,6 +103,7 @@ function scalarValue(scalar: Scalar, forms: readonly Form[]): unknown {
 	if (!takesText) return value;
 	if (value === null)
 		return source === "" || forms.some(({ type }) => type === "null") ? null : nullAsText(scalar, forms);
+	if (value === false && forms.flatMap(listedValuesOf).includes(false)) return false;
 	// Categories are numbers or strings. Read as numbers, 01 and 250.10 would name different categories.
 	const isKept = accepts(forms, typeof value as "number" | "boolean") && String(value) === source;
 	return isKept ? value : source;

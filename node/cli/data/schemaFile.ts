@@ -3,11 +3,21 @@ import { z } from "zod";
 import { AlthingError } from "#crypto/error.ts";
 import { withMiddles } from "#src/data/features/middles.ts";
 import { type DatasetSchema, registeredSchemaShape } from "#src/data/schema.ts";
-import { ANY_MAPPING, readYaml } from "#src/yaml/read.ts";
+import { readYaml } from "#src/yaml/read.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { FILL, openIn, openText } from "../../data/describing/proposal.ts";
 import { readInput } from "../common/inputFile.ts";
 import { dictionarySchema, isDictionary } from "./redcap.ts";
+
+const { person: column } = registeredSchemaShape.shape;
+/** A file may also say `person: false`, which is the choice of single rows. */
+const columnOrFalse = z.union(
+	[column.unwrap(), z.literal(false).transform(() => undefined)],
+	"must be the name of a column, or false",
+);
+const writtenShape = registeredSchemaShape.safeExtend({
+	person: columnOrFalse.optional() as unknown as typeof column,
+});
 
 /**
  * Returns the validated schema, and its original form for the RPC.
@@ -19,17 +29,11 @@ export async function readSchemaFile(
 	path: string,
 ): Promise<{ readonly description: DatasetSchema; readonly written: JsonObject }> {
 	const prepare = (value: unknown) => withMiddles(completed(value, path));
-	const schema = z.preprocess(prepare, registeredSchemaShape);
 	const text = (await isDictionary(path)) ? await dictionarySchema(path) : await readInput(path);
 	const origin = { file: path, code: "data.bad_description" };
-	const { data, written } = readYaml(text, schema, origin);
-	const whole = withMiddles(written) as JsonObject;
-	// The schema's shape reads every scalar of this key as a column's name, so only an untyped reading finds `false`.
-	if (!/^false$/i.test(data.person ?? "") || readYaml(text, ANY_MAPPING, origin).data.person !== false)
-		return { description: data, written: whole };
-
-	const { person: _, ...description } = data;
-	return { description, written: { ...whole, person: false } };
+	const { data, written } = readYaml(text, z.preprocess(prepare, writtenShape), origin);
+	if (data.person === undefined) delete data.person;
+	return { description: data, written: withMiddles(written) as JsonObject };
 }
 
 function completed(value: unknown, path: string): unknown {

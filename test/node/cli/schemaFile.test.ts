@@ -9,6 +9,7 @@ const REST =
 
 it.each([
 	["false", undefined, false],
+	["False", undefined, false],
 	['"false"', "false", "false"],
 	["patient", "patient", "patient"],
 ])("reads person: %s", async (text, column, choice) => {
