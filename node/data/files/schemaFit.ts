@@ -1,5 +1,5 @@
 /** Tests cells against a schema, to tell which of two readings of a text the schema was written for. */
-import { isMissingWord, missingCodeTest, valueReader } from "#src/data/features/cellCodes.ts";
+import { valueReader } from "#src/data/features/cellCodes.ts";
 import type { ColumnFormat } from "#src/data/features/columnFormat.ts";
 import { DATE_ORDERS } from "#src/data/features/dateTexts.ts";
 import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
@@ -7,13 +7,6 @@ import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns
 import { DECIMAL_MARKS } from "#src/data/features/numberTexts.ts";
 import { caseless, normalText } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-
-export interface Fit {
-	/** The cells that are listed or within the bounds, under some decimal mark or date order. */
-	readonly valid: number;
-	/** The cells that are neither valid nor missing. */
-	readonly invalid: number;
-}
 
 /** Returns the schema's column of a name, unless any text is valid in it. */
 export function typedColumn(schema: DatasetSchema | undefined, name: string): FeatureColumn | undefined {
@@ -27,18 +20,12 @@ export function typedColumn(schema: DatasetSchema | undefined, name: string): Fe
 	return columns.find((column) => caseless(column.name) === caseless(name));
 }
 
-export function fitOf(column: FeatureColumn, cells: readonly string[]): Fit {
-	const readers = formatsOf(column).map((format) => valueReader(column, format));
-	const isCode = missingCodeTest(column, {});
+/** Whether any cell is listed or within the bounds, under some decimal mark or date order. */
+export function hasValidCell(column: FeatureColumn, cells: readonly string[]): boolean {
 	const [least, most] = column.kind === "number" ? column.bounds : [-Infinity, Infinity];
-
-	let [valid, invalid] = [0, 0];
-	for (const text of cells.map(normalText)) {
-		const values = readers.map((read) => read(text));
-		if (values.some((value) => value !== undefined && value >= least && value <= most)) valid++;
-		else if (!isMissingWord(text) && !isCode(text, values[0])) invalid++;
-	}
-	return { valid, invalid };
+	return formatsOf(column)
+		.flatMap((format) => cells.map(normalText).map(valueReader(column, format)))
+		.some((value) => value !== undefined && value >= least && value <= most);
 }
 
 function formatsOf({ kind }: FeatureColumn): ColumnFormat[] {

@@ -1,14 +1,26 @@
-/** Detects the separator of a delimited text file from its first rows. */
+/**
+ * Chooses the separator of a delimited text file. The header decides, because its names are public. Otherwise only the
+ * number of cells in most rows counts. A file is refused unless all its records have that number, so adding one record
+ * cannot change how the others are split.
+ */
 import { withTabs } from "./blankSeparated.ts";
-import { commonWidth, isBlank, isComment, isNumberLike, knownNames, MAX_ROWS_ABOVE } from "./header.ts";
+import {
+	commonWidth,
+	isBlank,
+	isComment,
+	isNumberLike,
+	isQuantity,
+	knownNames,
+	MAX_ROWS_ABOVE,
+} from "./header.ts";
 
 export const SEPARATORS = [",", ";", "\t", "|"];
 /** Enough to recognize a header. */
 const MAX_SAMPLE_ROWS = 20_000;
 /** The share of rows that must have the same number of cells when blanks separate them. */
 const MIN_BLANK_SHARE = 0.9;
-/** The share of records, rounded up, whose number of cells does not count against a separator. */
-const MAX_FAULTY_SHARE = 0.01;
+/** Added to the number of cells. Commas also occur within texts, and decimal commas give `1,5;2,5` a cell too many. */
+const HEAD_START: Readonly<Record<string, number>> = { ";": 1.5, "\t": 1.5, "|": 0.5 };
 /** Equals no character. */
 const NO_QUOTE = "";
 
@@ -32,7 +44,15 @@ export interface SeparatedSample {
 	readonly rows: readonly (readonly string[])[];
 }
 
-type Misfits = (rows: SeparatedSample["rows"]) => number;
+/** What the schema and the flags say about a file. */
+export interface Declared {
+	/** The schema's column names, normalized with `caseless`. */
+	readonly names: ReadonlySet<string>;
+	/** The header's line, counted from 1. */
+	readonly line: number | undefined;
+	/** Whether the schema fits records of so many cells, if the file has no header. */
+	fits(cells: number): boolean;
+}
 
 interface Choice extends SeparatedSample {
 	/** The largest number of schema column names found in one row. */
@@ -42,15 +62,12 @@ interface Choice extends SeparatedSample {
 	readonly share: number;
 }
 
-/**
- * Splits a sample with the separator that yields the most known names, or else the most even rows.
- * @param misfits how badly rows fit the schema, which decides between equally even ones
- */
+/** Splits a sample with the separator that ranks highest. */
 export function separated(
 	{ text: sample, isWhole, separator: known, literalQuotes }: TextSample,
-	names: ReadonlySet<string>,
-	misfits: Misfits,
+	declared: Declared,
 ): SeparatedSample {
+	const { names } = declared;
 	const split = (text: string, separator: string, quote?: string): Choice => {
 		const rows = rowsOf(text, separator, isWhole, MAX_SAMPLE_ROWS, quote);
 		const known = Math.max(0, ...rows.slice(0, MAX_ROWS_ABOVE).map((row) => knownNames(row, names)));
@@ -72,7 +89,7 @@ export function separated(
 	const absent = SEPARATORS.filter((separator) => !sample.includes(separator)).slice(1);
 	const best = SEPARATORS.filter((separator) => !absent.includes(separator))
 		.map(choiceOf)
-		.reduce((one, other) => better(one, other, misfits));
+		.reduce((one, other) => (outranks(other, one, declared) ? other : one));
 	if (!sample.includes(" ") || (best.known > 0 && best.known === names.size)) return best;
 	const blanks: Choice = { ...split(withTabs(sample), "\t"), blankSeparated: true };
 	return prefersBlanks(blanks, best) ? blanks : best;
@@ -84,38 +101,25 @@ function withoutSwallowing(quoted: Choice, literal: Choice): Choice {
 	return isAsGood && literal.rows.length > quoted.rows.length ? literal : quoted;
 }
 
-function better(best: Choice, other: Choice, misfits: Misfits): Choice {
-	if (other.known !== best.known) return other.known > best.known ? other : best;
-	const isOpen = best.known === 0 && other.share > 0;
-	const lead = evenness(other) - evenness(best) || (isOpen ? misfits(best.rows) - misfits(other.rows) : 0);
-	if (lead !== 0) return lead > 0 ? other : best;
-	// The comma is tried first. It may be a decimal mark, and is the likelier one to occur within texts.
-	if (best.separator !== "," || other.share === 0) return other.width > best.width ? other : best;
-	return (digitsInNumbers(other) - digitsInNumbers(best) || other.width - best.width) >= 0 ? other : best;
-}
-
-/**
- * Returns the share of rows with the common number of cells, and forgives a few faulty records. Those must get the file
- * refused, and not have it split at a comma that every line happens to have.
- */
-function evenness({ separator, rows, width, share }: Choice): number {
-	if (share === 0 || separator === ",") return share;
-	const filled = rows.filter((row) => !isBlank(row));
-	const first = filled.findIndex((row) => row.length === width);
-	const below = filled.slice(first);
-	// A header may lack a cell for the row names, or the records' last separator.
-	const header = Number(width > 2 && filled[first - 1]?.length === width - 1);
-	const faulty = below.filter((row) => row.length !== width).length;
-	return faulty <= Math.ceil(MAX_FAULTY_SHARE * below.length)
-		? (header + below.length) / filled.length
-		: share;
-}
-
-/** Returns how many digits the median row has in cells that are numbers. Split at its commas, `1,5;2,5` has two of four. */
-function digitsInNumbers({ rows }: Choice): number {
-	const isNumber = (cell: string) => isNumberLike(cell) && cell.indexOf(",") === cell.lastIndexOf(",");
-	const counts = rows.map((row) => row.filter(isNumber).join("").replace(/\D/g, "").length);
-	return counts.sort((a, b) => a - b)[counts.length >> 1] ?? 0;
+function outranks(one: Choice, other: Choice, { line, fits }: Declared): boolean {
+	const rank = ({ separator, rows, known, width, share }: Choice): number[] => {
+		if (share <= 0.5) return [known, 0, 0, 0, share];
+		const first = (line ? rows[line - 1] : rows.find((row) => !isBlank(row) && !isComment(row))) ?? [];
+		// A header may lack a cell for the row names, or the records' last separator.
+		const isAsWide = first.length > 1 && [width, width - 1].includes(first.length);
+		// A title, such as `Ward 4, May`, has a blank after its comma.
+		const hasNames = !first.some((cell) => isQuantity(cell) || cell.startsWith(" "));
+		const isHeader = isAsWide && (line !== undefined || hasNames);
+		return [
+			known,
+			1,
+			Number(known === 0 && fits(width)),
+			Number(isHeader),
+			width + (HEAD_START[separator] ?? 0),
+		];
+	};
+	const [own, others] = [rank(one), rank(other)];
+	return (own.map((score, i) => score - others[i]!).find(Boolean) ?? 0) > 0;
 }
 
 /**

@@ -21,7 +21,15 @@ export function malformed(path: string, faults: readonly Fault[], hasHeader: boo
 			count === 1 ? `line ${lines[0]} ${one}` : `${count} lines ${many} (line ${lines.join(", ")}${more})`,
 		);
 	}
-	return notWellFormed(path, `${problems.join("; ")}. Correct it or export it again`, faults[0]?.lines[0]);
+	const isUneven = faults.some(({ kind, count }) => kind === "cells" && count > 1);
+	const other = isUneven
+		? '. If the separator was mistaken, name it in a new first line, such as "sep=;"'
+		: "";
+	return notWellFormed(
+		path,
+		`${problems.join("; ")}. Correct it or export it again${other}`,
+		faults[0]?.lines[0],
+	);
 }
 
 export function swallowedRecords(path: string, [first, last]: readonly [number, number]): AlthingError {

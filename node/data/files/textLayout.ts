@@ -27,7 +27,6 @@ import {
 	namedHeader,
 } from "./header.ts";
 import { lineTooLong, MAX_COLUMNS, tooManyColumns } from "./limits.ts";
-import { fitOf, typedColumn } from "./schemaFit.ts";
 import { SEPARATORS, type SeparatedSample, separated, type TextSample } from "./separator.ts";
 import { type Surplus, surplusOf } from "./surplusCell.ts";
 import type { ScannedLayout } from "./textScan.ts";
@@ -72,9 +71,9 @@ export function layoutOf(
 	const { path, text, isWhole } = sample;
 	const names = new Set(description === undefined ? [] : columnsNamed(description).map(caseless));
 	requireFirstLineEnd(sample);
-	const { rows, separator, blankSeparated, literalQuotes } = separated(sample, names, (cells) =>
-		headerlessMisfits(cells, description),
-	);
+	const fits = (cells: number) =>
+		description !== undefined && headerlessNames(description, cells) !== undefined;
+	const { rows, separator, blankSeparated, literalQuotes } = separated(sample, { names, line, fits });
 	if (rows.every(isBlank)) throw isWhole ? empty(path) : lineTooLong(path, rows.length + 1);
 	if (commonWidth(rows).width > MAX_COLUMNS) throw tooManyColumns(path);
 	const isOrdered = description?.columnOrder !== undefined;
@@ -95,7 +94,7 @@ export function layoutOf(
 		? statedRowNames(surplus, traits)
 		: traits.includes("trailing-separator")
 			? statedTrailing(surplus)
-			: surplusOf(header, records, { path, text, ...found, description, earlier });
+			: surplusOf(header, records, { path, text, ...found, earlier });
 	const isShort = reading === "row-names";
 	const cells = header.length + Number(isShort);
 	return {
@@ -174,23 +173,6 @@ function unnamedHeader(
 	);
 	if (row === undefined || description === undefined || !statesOrder(description)) return row;
 	return !isComment(rows[row]!) && hasTextAboveNumbers(rows[row]!, rows.slice(row + 1)) ? row : undefined;
-}
-
-/** Returns the share of cells that do not fit the schema if the rows have no header, and 1 if their number does not. */
-function headerlessMisfits(rows: SeparatedSample["rows"], description: DatasetSchema | undefined): number {
-	if (description === undefined) return 0;
-	const names =
-		headerlessNames(description, commonWidth(rows).width) ??
-		headerlessNames(description, Math.max(...rows.map(lastFilled)));
-	if (names === undefined) return 1;
-
-	const first = rows.slice(0, MAX_ROWS_ABOVE);
-	const invalid = names.map((name, place) => {
-		const column = typedColumn(description, name);
-		const cells = first.map((row) => row[place] ?? "");
-		return column === undefined ? 0 : fitOf(column, cells).invalid;
-	});
-	return invalid.reduce((sum, count) => sum + count, 0) / (first.length * names.length);
 }
 
 /** R quotes the whole header, and a record's row number, but no other number. A writer that quotes every cell may begin a record like this too. */

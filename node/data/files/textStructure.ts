@@ -3,7 +3,7 @@ import type { Encoding } from "#src/data/encodingNames.ts";
 import { caseless } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { scannedBytes } from "./encodingChoice.ts";
-import { fitOf, typedColumn } from "./schemaFit.ts";
+import { hasValidCell, typedColumn } from "./schemaFit.ts";
 import { judgeSpans } from "./strayQuotes.ts";
 import { inUtf8, type PackedText } from "./textBytes.ts";
 import { malformed, swallowedRecords, twoQuotings } from "./textFaults.ts";
@@ -96,7 +96,7 @@ function quotesValues({ names, records }: TextLayout, description: DatasetSchema
 		const column = typedColumn(description, name);
 		const isCustom = contents.length >= MIN_QUOTED_CELLS && 2 * contents.length > cells.length;
 		const hasEscapes = contents.some((content) => content.includes('""'));
-		return isCustom || hasEscapes || (column !== undefined && fitOf(column, contents).valid > 0);
+		return isCustom || hasEscapes || (column !== undefined && hasValidCell(column, contents));
 	});
 }
 

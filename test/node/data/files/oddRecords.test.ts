@@ -78,6 +78,7 @@ it.each([
 	],
 	["pairs of numbers", lines((i) => `${i},0|1,150,0`), ",", 4],
 	["a list among words", lines((i) => `f,red;big,north,${i % 2 ? "yes" : "no"}`), ",", 4],
+	["long lists below a header", [["id,tags"], ...lines((i) => `${i},a|b|c|d`)], ",", 2],
 	["a list in each record", lines((i) => `${i},a|b,${i % 2}`), ",", 3],
 ])("finds the separator beside %s", async (_, rows, separator, cells) => {
 	expect(await formatOf(rows)).toMatchObject({ separator, cells });
@@ -121,11 +122,34 @@ it("finds tabs beside a comma in every line, if the records end with a tab", asy
 	expect(await formatOf([HEADER, ...rows])).toMatchObject({ separator: "\t", columns: HEADER });
 });
 
-it.each([
-	[",", { colors: ["red;big"], ward: ["W1"] }, "red;big,W1"],
-	[";", { name: ["Doe,Jo"], ward: ["W1"] }, "Doe,Jo;W1"],
-])("splits even lines without a header at the %j that fits the schema", async (separator, lists, line) => {
+it("splits lines without a header into as many cells as the schema has", async () => {
+	const lists = { colors: ["red;big;new"], ward: ["W1"] };
 	const columns = Object.entries(lists).map(([name, values]) => [name, { kind: "category", values }]);
 	const expectation = { description: schemaOf(Object.fromEntries(columns)) };
-	expect(await formatOf([[line], [line], [line]], expectation)).toMatchObject({ separator, records: 3 });
+	expect(
+		await formatOf(
+			lines(() => "red;big;new,W1"),
+			expectation,
+		),
+	).toMatchObject({ separator: "," });
+});
+
+describe.each([
+	["decimal commas", [], (i: number) => `${i},5;${i},25`],
+	["a comma in a name", [["name, first;ward"]], (i: number) => `Doe${i}, Jo;W${i % 3}`],
+	["lists", [], (i: number) => `${i},a|b,${i % 2}`],
+])("one more record among %s", (_, header, line) => {
+	it.each(["1,2", "1;2", "1,2,3", "1|2", "a,b,c|d;e", "7", "1,2;3;4"])(
+		"is refused or changes no separator: %s",
+		async (odd) => {
+			const { separator } = await formatOf([...header, ...lines(line)]);
+			for (const place of [0, 200]) {
+				const outcome = await formatOf([...header, ...lines(line).toSpliced(place, 0, [odd])]).then(
+					(format) => format.separator,
+					(error) => error.code,
+				);
+				expect([separator, "data.malformed", "data.no_header"]).toContain(outcome);
+			}
+		},
+	);
 });

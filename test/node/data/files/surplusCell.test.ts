@@ -37,25 +37,28 @@ it.each<[string, string, (row: number) => string]>([
 	["R's quotes", '"age"\t"note"', (i) => `"${i + 1}"\t${age(i)}\t${i === 5 ? '"moved"' : ""}`],
 	["row numbers", "age\tnote", (i) => `${i + 1}\t${age(i)}\t${i === 5 ? "moved" : ""}`],
 	["names", "age\tnote", (i) => `gene${i}\t${age(i)}\t${i % 10 === 5 ? "moved" : ""}`],
-])("finds row names before a sparse last column by %s", async (_, header, line) => {
-	expect(await columnsOf(table(header, line))).toBe("column 1,age,note");
+])("lets no few filled last cells shift the columns: %s", async (_, header, line) => {
+	const path = table(header, line);
+	const inherited = { separator: "\t", encoding: "utf-8", header: "short" } as const;
+	await expect(columnsOf(path)).rejects.toMatchObject(ASKED);
+	expect(await columnsOf(path, { layout: ["row-names"] })).toBe("column 1,age,note");
+	expect(await columnsOf(path, { inherited })).toBe("column 1,age,note");
 });
 
-it("asks about R's empty last column, unless the schema or an earlier file settles it", async () => {
+it("asks about R's empty last column, unless an earlier file settles it", async () => {
 	const path = table('"age"\t"note"', (i) => `"${i + 1}"\t${age(i)}\t`);
-	const adults = schemaOf({ age: { kind: "number", bounds: [20, 60] } }, { ignore: ["note"] });
 	const earlier = { separator: "\t", encoding: "utf-8", header: "short" } as const;
 
 	await expect(columnsOf(path)).rejects.toMatchObject(ASKED);
 	await expect(columnsOf(path, { description: ages })).rejects.toMatchObject(ASKED);
 	await expect(columnsOf(path, { inherited: { ...earlier, separator: "," } })).rejects.toMatchObject(ASKED);
-	expect(await columnsOf(path, { description: adults })).toBe("column 1,age,note");
 	expect(await columnsOf(path, { inherited: earlier })).toBe("column 1,age,note");
 });
 
-it("asks if only the shifted columns fit the schema", async () => {
-	const path = table("age\tnote", (i) => `gene${i}\t${age(i)}\t`);
-	await expect(columnsOf(path, { description: ages })).rejects.toMatchObject(ASKED);
+it("asks if a file is unlike the earlier ones, which had row names", async () => {
+	const path = table("id\tage\tnote", (i) => `${i + 1}\t${age(i)}\twell\t`);
+	const inherited = { separator: "\t", encoding: "utf-8", header: "short" } as const;
+	await expect(columnsOf(path, { inherited })).rejects.toMatchObject(ASKED);
 });
 
 it.each([undefined, ages])("takes no stray tab in a note for a sign of row names", async (description) => {
@@ -90,15 +93,6 @@ it.each<[string, string, (row: number) => string]>([
 
 	await expect(columnsOf(path)).rejects.toMatchObject(ASKED);
 	expect(await columnsOf(path, { layout: ["row-names"] })).toBe(`column 1,${names}`);
-});
-
-it("lets the schema settle a comma at the end of numbered records", async () => {
-	const description = schemaOf({ age: { kind: "number", bounds: [20, 60] } }, { ignore: ["day", "note"] });
-	const ofR = table("age,day,note", (i) => `${i + 1},${age(i)},70,`);
-	const trailing = table("day,age,note", (i) => `${i + 1},${age(i)},well,`);
-
-	expect(await columnsOf(ofR, { description })).toBe("column 1,age,day,note");
-	expect(await columnsOf(trailing, { description })).toBe("day,age,note");
 });
 
 it.each<[string, (row: number) => string, true | undefined]>([
