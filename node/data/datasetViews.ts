@@ -197,16 +197,12 @@ function budgetWarning(dataset: RegisteredDataset): string[] {
 			`Because of --budget-of, jobs on this dataset are charged to privacy budget ${account ?? name}. A budget is named after the first dataset that used it. If the same records are also in a dataset with another budget, the two budgets do not count each other's spending.`,
 		];
 	const shared = description.person === undefined ? "records" : "persons";
-	const doubt = {
-		records: "it lacks their ids, and many rows are otherwise equal",
-		persons: "one of the two has too many to compare all ids",
-	}[shared];
 	const why = isAlike
-		? `Dataset ${name} may have ${shared} of dataset ${overlaps}: ${doubt}. So`
+		? `Dataset ${name} may have ${shared} of dataset ${overlaps}, but not all of their ids could be compared. So`
 		: `Its ${shared} overlap those of dataset ${overlaps}, and`;
 	if (overlaps !== undefined)
 		return [
-			`${why} it shares its budget (${account}): a charge to either counts against both. If they are different ${shared}, remove it and add it again with \`--budget-of ${name} --reason TEXT\`.`,
+			`${why} it shares its budget (${account}): a charge to either counts against both. If they are different ${shared}, remove it, and run \`althing data add ${name} FILE --schema SCHEMA --budget-of ${name} --reason TEXT\`.`,
 		];
 	return account === undefined
 		? []

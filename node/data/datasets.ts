@@ -392,7 +392,7 @@ export class Datasets implements DataService {
 				this.#grown().flatMap((one) => exportsOf(one).map((digests) => ({ ...one, ...digests }))),
 			sketchKey: await this.#index.key(),
 			// New pseudonyms can equal a few old ones by chance, and must not continue the split.
-			withSamePersons: (sketch) => this.#index.withPersons(sketch, ["many"]),
+			withSamePersons: (sketch) => this.#index.withSamePersons(sketch),
 		});
 	}
 

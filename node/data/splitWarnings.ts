@@ -13,6 +13,7 @@ import {
 	repetitionsAmong,
 } from "../../src/data/survey/repeatedRecords.ts";
 import { warnOfPersons } from "./describing/repeatedIds.ts";
+import { areNumberedAlike } from "./overlap/rowNumbers.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
 import { type RegisteredDataset, splitKind } from "./registered.ts";
 import { fileName } from "./sources/folders/shownPaths.ts";
@@ -84,13 +85,15 @@ export function copiedRowWarnings({ counts, threshold }: Sketch, repeatedRows: n
 }
 
 /** Estimates the number of rows that two tables with the same columns have in common beyond chance. */
-export function equalRowsIn(one: Sketch, other: Sketch, isIdentified: boolean): number {
-	const threshold = Math.min(one.threshold, other.threshold);
-	const samples = [one, other].map(
+export function equalRowsIn(earlier: Sketch, added: Sketch, isIdentified: boolean): number {
+	const threshold = Math.min(earlier.threshold, added.threshold);
+	const samples = [earlier, added].map(
 		({ digests, counts }) =>
 			new Map([...digests].flatMap((digest, row) => (digest < threshold ? [[digest, counts[row]!]] : []))),
 	);
-	return repetitionsAmong(samples, threshold / DIGEST_RANGE, isIdentified)[0]?.rows ?? 0;
+	const rate = threshold / DIGEST_RANGE;
+	const rows = repetitionsAmong(samples, rate, isIdentified)[0]?.rows ?? 0;
+	return rows > 0 && !areNumberedAlike(earlier, added, rows * rate) ? rows : 0;
 }
 
 /** @param earlier the registration whose split the dataset continues */

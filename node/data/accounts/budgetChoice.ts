@@ -79,7 +79,7 @@ export function chooseBudget(
 		: `The records of ${name} ${overlap} those of ${others.join(", ")}`;
 	throw new AlthingError(
 		"data.several_budgets",
-		`${conflict}. That makes ${accounts.size} privacy budgets (${[...accounts].join(", ")}), and a dataset can be charged to only one. Nothing was registered. ${isOwn ? "Use another name" : "Register the parts separately"}, or choose one budget with \`althing data add ... --budget-of DATASET --reason TEXT\` and lower its limit by the amount that has been or will be spent from the other budgets. Only if it has no record or person of any of them, give it its own budget with \`--budget-of ${name} --reason TEXT\`.`,
+		`${conflict}. That makes ${accounts.size} privacy budgets (${[...accounts].join(", ")}), and a dataset can be charged to only one. Nothing was registered. ${isOwn ? "Use another name" : "Register the parts separately"}, or choose one budget with \`althing data add ... --budget-of DATASET --reason TEXT\` and lower its limit by the amount that has been or will be spent from the other budgets. Only if it has no record or person of any of them, give it its own budget with \`--budget-of ${name} --reason TEXT\`. \`althing data describe\` drafts a schema for \`data add\`, and \`althing train --data ${name}\` trains on the result.`,
 		{ datasets: others, accounts: [...accounts] },
 	);
 }

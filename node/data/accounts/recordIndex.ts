@@ -7,7 +7,7 @@ import { statedAs } from "../files/textFormat.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import { equalImagesIn, sharesImages } from "../overlap/imageSketch.ts";
 import { MIN_OVERLAP } from "../overlap/overlap.ts";
-import { type CommonPersons, comparePersons } from "../overlap/personSketch.ts";
+import { type CommonPersons, comparePersons, listIdColumns } from "../overlap/personSketch.ts";
 import { sketchedFiles } from "../overlap/sharedFiles.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import { unionOf } from "../overlap/union.ts";
@@ -15,6 +15,7 @@ import {
 	accountOf,
 	hasImages,
 	locationOf,
+	mappingOf,
 	personColumnOf,
 	type RegisteredDataset,
 	trainerOf,
@@ -25,7 +26,7 @@ import type { DataStreams } from "../streaming/streams.ts";
 import type { StreamedSet, Surveyed } from "../streaming/streamTasks.ts";
 import type { Match } from "./budgetChoice.ts";
 import { compareRows, type Sketched } from "./comparison.ts";
-import { sharedIdColumn } from "./sharedIds.ts";
+import { findCommonPersons, sharedIdColumn } from "./sharedIds.ts";
 import { type SketchedRecords, SketchStore } from "./sketchStore.ts";
 
 export interface RecordIndexOptions {
@@ -107,7 +108,7 @@ export class RecordIndex {
 	async complete(): Promise<RegisteredDataset[]> {
 		const unsketched: RegisteredDataset[] = [];
 		for (const dataset of this.#options.registered()) {
-			const state = await this.#sketches.state(recordsOf(dataset));
+			const state = await this.#sketches.state(recordsOf(dataset), needsIds(dataset));
 			const isSketched = state === "final" || (await this.#sketchAgain(dataset));
 			if (state !== "missing") continue;
 
@@ -121,12 +122,13 @@ export class RecordIndex {
 	}
 
 	async #completeDeliveries(grown: RegisteredDataset): Promise<void> {
-		const isFinal = async (records: SketchedRecords) => (await this.#sketches.state(records)) === "final";
-		if (await isFinal(unionRecordsOf(grown))) return;
+		const isFinal = async (records: SketchedRecords, hasIds = false) =>
+			(await this.#sketches.state(records, hasIds)) === "final";
 		let isComplete = true;
 		for (const part of this.#options.partsOf(grown))
-			if (!(await isFinal(recordsOf(part))) && !(await this.#sketchAgain(part))) isComplete = false;
-		if (isComplete) await this.addUnion(grown);
+			if (!(await isFinal(recordsOf(part), needsIds(part))) && !(await this.#sketchAgain(part)))
+				isComplete &&= await isFinal(recordsOf(part));
+		if (isComplete && !(await isFinal(unionRecordsOf(grown)))) await this.addUnion(grown);
 	}
 
 	/** @throws AlthingError `data.*` if the new dataset has to be read again and cannot be */
@@ -143,16 +145,23 @@ export class RecordIndex {
 			if (!isSettled(account)) matches.set(account, { dataset, account });
 		};
 		for (const other of opaque) if (hasSameSource(other, added)) note(other.name, accountOf(other));
-		for (const { dataset, account } of await this.withPersons(sketch, ["some", "many"]))
-			note(dataset, account);
 		const atSource = registered().filter((other) => hasSameSource(other, added));
 		const doubts = [...opaque, ...atSource].map((other) => ({
 			dataset: other.name,
 			account: accountOf(other),
 		}));
 		const alike: Match[] = [];
-		const isOpen = ({ dataset, account, sketch: other, ...records }: Sketched) => {
-			const isKnown = isSettled(account) || hasSameRecords(records, added) || sharesImages(other, sketch);
+		const unknown: Match[] = [];
+		const personsIn = await this.#comparingPersons(added, sketch);
+		const isOpen = (earlier: Sketched) => {
+			const { dataset, account, union } = earlier;
+			const common = personsIn(earlier);
+			if (common === "unknown" && union === undefined) unknown.push({ dataset, account, isAlike: true });
+			const isKnown =
+				isSettled(account) ||
+				isCommon(common) ||
+				hasSameRecords(earlier, added) ||
+				sharesImages(earlier.sketch, sketch);
 			if (isKnown) note(dataset, account);
 			return !isKnown;
 		};
@@ -175,8 +184,7 @@ export class RecordIndex {
 			for (const match of alike) matches.set(match.account, match);
 		else doubts.push(...alike);
 		// A known name keeps its budget, which was chosen with the same doubt.
-		for (const { dataset, account } of isNewName ? await this.withPersons(sketch, ["unknown"]) : [])
-			matches.getOrInsert(account, { dataset, account, isAlike: true });
+		for (const match of isNewName ? unknown : []) matches.getOrInsert(match.account, match);
 		const uncompared = doubts.filter(({ account }) => !matches.has(account));
 		return { matches: [...matches.values()], uncompared };
 	}
@@ -187,7 +195,7 @@ export class RecordIndex {
 	 */
 	async related(added: RegisteredDataset, sketch: Sketch): Promise<Related[]> {
 		await this.complete();
-		const ids = new Set(sketch.persons?.digests);
+		const personsIn = await this.#comparingPersons(added, sketch);
 		const related: Related[] = [];
 		for await (const { earlier, relation, readings } of this.#compared(added, sketch)) {
 			const { sketch: other, ...records } = earlier;
@@ -198,11 +206,19 @@ export class RecordIndex {
 			const rows = isSame ? "same" : sharesImages(other, sketch) ? "overlaps" : relation;
 			const isOwn = records.dataset === added.name;
 			const equalRows = Math.max(isOwn ? equalImages : 0, countEqualRows(added, readings, other));
-			const hasCommonPerson = other.persons?.digests.some((id) => ids.has(id)) ?? false;
+			const hasCommonPerson = isCommon(personsIn(earlier));
 			const sharedId = isOwn ? sharedIdColumn(await this.key(), added, [other, sketch]) : undefined;
 			related.push({ ...records, rows, hasCommonPerson, equalRows, sharedId });
 		}
 		return related;
+	}
+
+	async #comparingPersons(added: RegisteredDataset, sketch: Sketch) {
+		const key = await this.key();
+		const latest = new Map(this.#options.registered().map((one) => [one.name, one]));
+		const own = { sketch, person: personColumnOf(added), latest: added };
+		return (earlier: Sketched) =>
+			findCommonPersons(key, own, { ...earlier, latest: latest.get(earlier.dataset) });
 	}
 
 	/** Yields each wanted sketch, and how the rows of a new dataset relate to it. */
@@ -244,12 +260,12 @@ export class RecordIndex {
 		return this.#write(() => this.#sketches.move(...move));
 	}
 
-	/** Finds the versions of datasets, current or replaced, that have so many person ids in common with a sketch. */
-	async withPersons({ persons }: Sketch, wanted: readonly CommonPersons[]): Promise<SketchedRecords[]> {
+	/** Finds the versions of datasets, current or replaced, that have many persons in common with a sketch. */
+	async withSamePersons({ persons }: Sketch): Promise<SketchedRecords[]> {
 		const matches: SketchedRecords[] = [];
 		if (persons === undefined) return matches;
-		for await (const { ids, ...match } of this.#sketches.persons())
-			if (wanted.includes(comparePersons(ids, persons))) matches.push(match);
+		for await (const { sketch, ...records } of this.#sketches.all())
+			if (sketch.persons && comparePersons(sketch.persons, persons) === "many") matches.push(records);
 		return matches;
 	}
 
@@ -365,6 +381,18 @@ export class RecordIndex {
 		}
 		return false;
 	}
+}
+
+function isCommon(persons: CommonPersons): boolean {
+	return persons === "some" || persons === "many";
+}
+
+/** Only files count. A database table may have lost persons since, whom a new sketch would forget. */
+function needsIds(dataset: RegisteredDataset): boolean {
+	const { description, trainingRows, heldOutRows } = dataset;
+	const columns = listIdColumns(description, mappingOf(dataset), trainingRows + heldOutRows);
+	const hasIdColumn = description.person !== undefined || columns.length > 0;
+	return hasIdColumn && "path" in (locationOf(dataset) ?? {});
 }
 
 /** @param readings the sketches of the added dataset */

@@ -1,14 +1,42 @@
-/** Finds an id column whose values recur in another table, whatever the rest of their rows holds. */
+/** Finds ids that recur in another table, whatever the rest of their rows holds. */
 import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
 import { caseless } from "#src/data/features/text.ts";
 import { isRecordKeyName } from "#src/data/identifierNames.ts";
 import { fileNamer } from "#src/data/mapping/keys.ts";
 import { suggestsPerson } from "../describing/repeatedIds.ts";
+import { type CommonPersons, comparePersons, listIdColumns } from "../overlap/personSketch.ts";
 import { type Sketch, Tokenizer } from "../overlap/sketch.ts";
-import { locationOf, type RegisteredDataset } from "../registered.ts";
+import { locationOf, mappingOf, type RegisteredDataset } from "../registered.ts";
 
 /** A text's raw code has 24 bits, so different ids can have the same token. */
 const CODES = 2 ** 24;
+
+interface Version {
+	readonly sketch: Sketch;
+	/** The file's name for the person column. */
+	readonly person?: string | undefined;
+	/** The latest registration under its dataset's name. */
+	readonly latest: RegisteredDataset | undefined;
+}
+
+/**
+ * Compares the persons of one table with the persons of another, or with its ids if their column is named like a person's
+ * or like that person column. Tables that both protect single rows have no persons in common.
+ * @param key the node's secret 32-byte sketch key
+ */
+export function findCommonPersons(key: Uint8Array, one: Version, other: Version): CommonPersons {
+	const [named, { sketch, latest }] = one.sketch.persons ? [one, other] : [other, one];
+	const { persons } = named.sketch;
+	if (persons === undefined) return "none";
+	if (sketch.persons) return comparePersons(persons, sketch.persons);
+
+	const columns = latest ? listIdColumns(latest.description, mappingOf(latest)).filter(suggestsPerson) : [];
+	const allColumns = [named.person ?? "", ...columns].map(caseless);
+	const names = new Tokenizer(key, { allColumns }, allColumns.length).columns.map(({ name }) => name);
+	const hasColumn = sketch.columns.some(({ name }) => names.includes(name));
+	if (sketch.ids === undefined) return hasColumn ? "unknown" : "none";
+	return hasColumn || columns.length > 0 ? comparePersons(persons, sketch.ids) : "none";
+}
 
 /**
  * Compares the sampled rows of a delivery and of an earlier one. It only chooses messages, and decides no budget.

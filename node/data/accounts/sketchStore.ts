@@ -10,8 +10,9 @@ import { randomBytes } from "#crypto/primitives/random.ts";
 import { deliveryAccountsSchema } from "#src/privacy/budget/records.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
+import { SMALL_SAMPLE } from "../overlap/personSketch.ts";
 import { reduceToDigests } from "../overlap/remnant.ts";
-import type { PersonSketch, Remnant, Sketch } from "../overlap/sketch.ts";
+import { DIGEST_RANGE, type PersonSketch, type Remnant, type Sketch } from "../overlap/sketch.ts";
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array, "must be bytes");
 
@@ -35,6 +36,7 @@ const sketchSchema = z.strictObject({
 	digests: bytes,
 	counts: bytes,
 	persons: sampleSchema.optional(),
+	ids: sampleSchema.optional(),
 	images: sampleSchema.optional(),
 	person: z.string().optional(),
 	files: z
@@ -110,25 +112,32 @@ export class SketchStore {
 
 	async put(records: SketchedRecords, sketch: Sketch): Promise<void> {
 		const id = await this.#idOf(records);
-		const { columns, threshold, digests, counts, detail, persons, images, files } = sketch;
+		const { columns, threshold, digests, counts, detail, persons, ids, images, files } = sketch;
 		const sample = { threshold, digests: bytesOf(digests), counts: bytesOf(counts) };
-		const ids = {
+		const samples = {
 			...(persons && { persons: storedSample(persons) }),
+			...(ids && { ids: storedSample(ids) }),
 			...(images && { images: storedSample(images) }),
 		};
 		// Its old detail describes other rows, and must not survive a crash.
 		if (records.union !== undefined) await this.#deleteDetail(id);
-		await this.#sketches.put(id, { ...records, columns: [...columns], ...sample, ...ids, files });
+		await this.#sketches.put(id, { ...records, columns: [...columns], ...sample, ...samples, files });
 		if (detail !== undefined)
 			await this.#details.put(id, { tokens: bytesOf(detail.tokens), profiles: [...detail.profiles] });
 	}
 
-	/** Whether a registration has a sketch, and whether reading its source again would add to it. */
-	async state(records: SketchedRecords): Promise<"missing" | "lacks_detail" | "final"> {
+	/**
+	 * Whether a registration has a sketch, and whether reading its source again would add to it.
+	 * @param needsIds whether it should have all ids. Releases up to 0.5.0 kept a small sample, and only of a person column
+	 */
+	async state(records: SketchedRecords, needsIds = false): Promise<"missing" | "lacks_detail" | "final"> {
 		const id = await this.#idOf(records);
 		const stored = await this.#sketches.get(id);
 		if (stored === undefined) return "missing";
 		if (stored.erased) return "final";
+		const { persons, ids } = stored;
+		const isSmall = persons?.digests.length === 8 * SMALL_SAMPLE && persons.threshold < DIGEST_RANGE;
+		if (needsIds && (isSmall || (persons ?? ids) === undefined)) return "lacks_detail";
 		for (const collection of [this.#details, this.#remnants])
 			for await (const key of collection.keys(id)) if (key === id) return "final";
 		return "lacks_detail";
@@ -164,15 +173,15 @@ export class SketchStore {
 	}
 
 	/**
-	 * Yields the sketches one at a time. Each takes up to 2.2 MiB, or more with hundreds of columns.
+	 * Yields the sketches one at a time. Each takes up to 2 MiB and 8 bytes for each id, or more with hundreds of columns.
 	 * @param name selects those of one dataset
 	 */
 	async *all(name?: string): AsyncGenerator<SketchedRecords & { readonly sketch: Sketch }> {
 		for await (const [id, stored] of this.#sketches.entries()) {
 			if (name !== undefined && stored.dataset !== name) continue;
-			const { dataset, account, deliveryAccounts, content, fingerprint, union } = stored;
+			const { dataset, account, deliveryAccounts, content, fingerprint, person, union } = stored;
 			const sketch = await this.#decoded(id, stored);
-			yield { dataset, account, deliveryAccounts, content, fingerprint, union, sketch };
+			yield { dataset, account, deliveryAccounts, content, fingerprint, person, union, sketch };
 		}
 	}
 
@@ -184,7 +193,7 @@ export class SketchStore {
 	}
 
 	async #decoded(id: string, stored: z.infer<typeof sketchSchema>): Promise<Sketch> {
-		const { columns, threshold, erased, persons, images } = stored;
+		const { columns, threshold, erased, persons, ids, images } = stored;
 		const detail = erased ? undefined : await this.#details.get(id);
 		const remnant = erased || detail ? undefined : await this.#remnants.get(id);
 		return {
@@ -196,16 +205,9 @@ export class SketchStore {
 			detail: detail && { ...detail, tokens: new Uint32Array(bufferOf(detail.tokens)) },
 			...(remnant && { remnant: decodeRemnant(remnant) }),
 			...(persons && { persons: sampleOf(persons) }),
+			...(ids && { ids: sampleOf(ids) }),
 			...(images && { images: sampleOf(images) }),
 		};
-	}
-
-	/** Yields the person ids of each version that has them. */
-	async *persons(): AsyncGenerator<SketchedRecords & { readonly ids: PersonSketch }> {
-		for await (const [, { dataset, account, content, person, persons }] of this.#sketches.entries()) {
-			if (persons === undefined) continue;
-			yield { dataset, account, content, person, ids: sampleOf(persons) };
-		}
 	}
 
 	/** Deletes the details and remnants of every dataset registered under a name or an account. Safe to repeat. */

@@ -7,7 +7,7 @@ import { addDigests } from "#src/data/split/splitSurvey.ts";
 import { ImageError } from "../../encoders/imageFaults.ts";
 import { readImage } from "../../encoders/images.ts";
 import { MIN_MATCHES } from "./evidence.ts";
-import { comparePersons, MAX_PERSONS } from "./personSketch.ts";
+import { comparePersons, countShared, SMALL_SAMPLE } from "./personSketch.ts";
 import { DIGEST_RANGE, type Sketch } from "./sketch.ts";
 
 const DIGEST_BYTES = 6;
@@ -40,7 +40,7 @@ export async function sketchImages<Facts>(
 	signal: AbortSignal,
 	observer?: ImageObserver<Facts>,
 ): Promise<SketchedImages> {
-	const sample = new SmallestHashes(MAX_PERSONS, DIGEST_RANGE);
+	const sample = new SmallestHashes(SMALL_SAMPLE, DIGEST_RANGE);
 	const read = async (name: string): Promise<{ term: number; facts?: Facts | undefined }> => {
 		const file = await readImage(folder, name).catch((error: unknown) => {
 			if (!(error instanceof ImageError)) throw error;
@@ -82,7 +82,6 @@ export function sharesImages({ images }: Sketch, { images: others }: Sketch): bo
 /** Estimates the number of distinct images in both tables. It is 0 if the samples share too few for an estimate. */
 export function equalImagesIn({ images }: Sketch, { images: others }: Sketch): number {
 	if (images === undefined || others === undefined) return 0;
-	const shared = new Set(images.digests).intersection(new Set(others.digests)).size;
-	const rate = Math.min(images.threshold, others.threshold) / DIGEST_RANGE;
+	const { shared, rate } = countShared(images, others);
 	return rate < 1 && shared < MIN_MATCHES ? 0 : Math.round(shared / rate);
 }

@@ -1,14 +1,25 @@
 /** Keyed bottom-k sample of a table's person ids. It recognizes the same persons in tables that share no row. */
-import type { ColumnChunk } from "#src/data/columns.ts";
+import type { ColumnChunk, SourceTexts } from "#src/data/columns.ts";
+import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
+import { caseless } from "#src/data/features/text.ts";
 import { SmallestHashes } from "#src/data/hashing/smallestHashes.ts";
+import { fileNamer, ignoredBy, type Mapping } from "#src/data/mapping/keys.ts";
+import { MAX_DISTINCT } from "#src/data/occurrenceCounter.ts";
 import { type PersonHash, personHash } from "#src/data/persons/personHash.ts";
-import { PERSON_WORDS } from "#src/data/persons/personIds.ts";
+import { isId, PERSON_WORDS, personHashes } from "#src/data/persons/personIds.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { inTurns } from "../../workers/inTurns.ts";
+import { namesPerson, suggestsId, suggestsPerson } from "../describing/repeatedIds.ts";
 import { MIN_OVERLAP } from "./overlap.ts";
 import { DIGEST_RANGE, DIGEST_WORDS, type PersonSketch } from "./sketch.ts";
 
-/** 256 KiB of digests. */
-export const MAX_PERSONS = 32_768;
+/** 8 MiB of digests, which is half of what the store takes in one value. */
+export const MAX_PERSONS = 2 ** 20;
+/** The size of a sample that only has to show large overlaps: 256 KiB. */
+export const SMALL_SAMPLE = 32_768;
+
+/** Most tables have a column such as `id`, and few of those hold persons, so only small ones are worth a pass. */
+const MAX_ROWS_FOR_PLAIN_IDS = 100_000;
 
 export type CommonPersons = "none" | "unknown" | "some" | "many";
 
@@ -48,15 +59,52 @@ export async function personSketchOfDigests(key: Uint8Array, digests: Uint32Arra
 }
 
 /**
- * Returns how many persons two tables have in common: `many` from {@link MIN_OVERLAP} of the smaller one's. Below the
- * lower threshold both samples are complete, so the answer is exact for tables of up to 32,768 persons. In a larger one, a
- * few may be outside the sample, which is `unknown`.
+ * Returns the file's names for the key and ignored columns that may identify persons.
+ * @param rows leaves out the columns that are not sketched in so large a table. One thread has to read them
+ */
+export function listIdColumns(description: DatasetSchema, mapping: Mapping = {}, rows = 0): string[] {
+	if (rows > MAX_DISTINCT) return [];
+	const unread = [...keyColumnsOf(description), ...(description.ignore ?? []), ...ignoredBy(mapping)];
+	const skipsPlainIds = unread.some(namesPerson) || rows > MAX_ROWS_FOR_PLAIN_IDS;
+	return unread.filter(skipsPlainIds ? suggestsPerson : suggestsId).map(fileNamer(mapping));
+}
+
+/** Sketches the ids in some columns as if each were the person column. It skips cells that identify nobody. */
+export async function sketchIds(key: Uint8Array, texts: SourceTexts, names: readonly string[]) {
+	const builder = new PersonSketchBuilder(key);
+	const wanted = new Set(names.map(caseless));
+	const places = texts.columns.flatMap(({ name }, place) => (wanted.has(caseless(name)) ? place : []));
+	if (places.length === 0) return builder.finish();
+
+	for await (const chunk of texts.chunks(places))
+		for (const [i, cells] of chunk.entries()) {
+			const { name, holds } = texts.columns[places[i]!]!;
+			const type = holds === "numbers" ? "number" : "text";
+			const ids = cells.filter((cell) => isId(cell, type));
+			builder.add({ rows: ids.length, persons: personHashes(ids, { source: "", name, type }, 0) });
+		}
+	return builder.finish();
+}
+
+/**
+ * Returns how many persons two tables have in common: `many` from {@link MIN_OVERLAP} of the smaller one's. The answer is
+ * exact unless a table has more persons than its sample holds. A few may then be outside the sample, which is `unknown`.
  */
 export function comparePersons(one: PersonSketch, other: PersonSketch): CommonPersons {
-	const threshold = Math.min(one.threshold, other.threshold);
-	const sampled = ({ digests }: PersonSketch) => new Set(digests.filter((digest) => digest < threshold));
-	const [first, second] = [sampled(one), sampled(other)];
-	const shared = first.intersection(second).size;
-	if (shared === 0) return threshold < DIGEST_RANGE ? "unknown" : "none";
-	return shared / Math.min(first.size, second.size) >= MIN_OVERLAP ? "many" : "some";
+	const { shared, rate } = countShared(one, other);
+	if (shared === 0) return rate < 1 ? "unknown" : "none";
+	const sizes = [one, other].map(
+		({ digests }) => digests.findLastIndex((digest) => digest < rate * DIGEST_RANGE) + 1,
+	);
+	return shared / Math.min(...sizes) >= MIN_OVERLAP ? "many" : "some";
+}
+
+/** Counts the digests in both samples, and returns the fraction of all common ones that this count covers. */
+export function countShared(one: PersonSketch, other: PersonSketch): { shared: number; rate: number } {
+	let [shared, at] = [0, 0];
+	for (const digest of one.digests) {
+		while (at < other.digests.length && other.digests[at]! < digest) at++;
+		if (other.digests[at] === digest) shared++;
+	}
+	return { shared, rate: Math.min(one.threshold, other.threshold) / DIGEST_RANGE };
 }

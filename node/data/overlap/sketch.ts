@@ -43,6 +43,8 @@ export interface Sketch {
 	readonly allTokens?: Uint32Array | undefined;
 	/** Present if the schema names a person. */
 	readonly persons?: PersonSketch | undefined;
+	/** Without a person: the ids in the key and ignored columns that may identify persons (personSketch.ts). */
+	readonly ids?: PersonSketch | undefined;
 	/** Present if the table names images. It samples their files as `persons` does ids (imageSketch.ts). */
 	readonly images?: PersonSketch | undefined;
 	/** Absent if an earlier release made the sketch. */

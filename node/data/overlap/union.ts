@@ -1,7 +1,7 @@
 /** Combines the sketches of a dataset's deliveries. A sample of the dataset may overlap no single one enough. */
 import { SmallestHashes } from "#src/data/hashing/smallestHashes.ts";
 import { BottomK } from "./bottomK.ts";
-import { MAX_PERSONS } from "./personSketch.ts";
+import { SMALL_SAMPLE } from "./personSketch.ts";
 import {
 	type ColumnProfile,
 	estimatedRows,
@@ -68,9 +68,10 @@ function mergedRows(one: Sketch, other: Sketch, limit: number) {
 	}
 }
 
+/** A union is stored again with each delivery, so all ids are only in the sketches of the deliveries. */
 function merged(...samples: (PersonSketch | undefined)[]): PersonSketch {
 	const present = samples.filter((one) => one !== undefined);
-	const all = new SmallestHashes(MAX_PERSONS, Math.min(...present.map(({ threshold }) => threshold)));
+	const all = new SmallestHashes(SMALL_SAMPLE, Math.min(...present.map(({ threshold }) => threshold)));
 	for (const { digests } of present) for (const hash of digests) all.add(hash);
 	const digests = all.sample();
 	return { threshold: all.threshold, digests };

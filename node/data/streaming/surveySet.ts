@@ -27,13 +27,14 @@ import {
 	repeatedIdWarning,
 } from "../describing/repeatedIds.ts";
 import { headerlessWarning } from "../files/textWarnings.ts";
-import { PersonSketchBuilder } from "../overlap/personSketch.ts";
+import { listIdColumns, PersonSketchBuilder, sketchIds } from "../overlap/personSketch.ts";
 import type { CellCounts } from "../sources/columns/cellCounts.ts";
 import { SharedEngine } from "../sources/engine/lockedEngine.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";
 import { recognized, requireUnchanged, type StreamedLocation } from "../sources/location.ts";
 import { inColumnsNotation, inNotation } from "../sources/notation.ts";
 import { examined, limitsOf } from "../sources/openLocation.ts";
+import { textsUntil } from "../sources/sourceFormats.ts";
 import {
 	copiedRowWarnings,
 	hasIds,
@@ -166,6 +167,9 @@ async function surveyAt(
 		};
 	};
 	const counted = await countSplit();
+	const idColumns = personSketch ? [] : listIdColumns(description, location.mapping, summary.rows);
+	const idsKey = idColumns.length > 0 ? sketchKey : undefined;
+	const ids = idsKey && (await sketchIds(idsKey, textsUntil(source, signal), idColumns));
 	const sampler = mapper && idSampler(set, mapper);
 	const repetitions = totals.ids
 		? await repetitionWarnings(source, local, keys.finish(), totals.ids, signal, sampler)
@@ -209,7 +213,7 @@ async function surveyAt(
 			...(byPerson && { persons: byPerson.summary }),
 			...(repetitions.length > 0 && { repetitions }),
 		},
-		sketch: sketched && { ...sketched, ...(personSketch && { persons: personSketch.finish() }) },
+		sketch: sketched && { ...sketched, persons: personSketch?.finish(), ids },
 	};
 	return withImages(surveyed, set, source, signal);
 }

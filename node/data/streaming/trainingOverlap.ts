@@ -4,14 +4,8 @@ import type { ColumnChunk, RecordSource } from "#src/data/columns.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { lookUp } from "../overlap/lookup.ts";
 import { overlapping, type Reread } from "../overlap/overlap.ts";
-import { PersonSketchBuilder } from "../overlap/personSketch.ts";
-import {
-	DIGEST_RANGE,
-	type PersonSketch,
-	type Sketch,
-	SketchBuilder,
-	type SourceLayout,
-} from "../overlap/sketch.ts";
+import { countShared, PersonSketchBuilder } from "../overlap/personSketch.ts";
+import { type PersonSketch, type Sketch, SketchBuilder, type SourceLayout } from "../overlap/sketch.ts";
 import type { StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
 import { inColumnsNotation } from "../sources/notation.ts";
 import { closingAfter, openLocation } from "../sources/openLocation.ts";
@@ -133,6 +127,6 @@ export async function compareSketches(
 
 function estimateSharedPersons(one: PersonSketch | undefined, other: PersonSketch | undefined): number {
 	if (one === undefined || other === undefined) return 0;
-	const shared = new Set(one.digests).intersection(new Set(other.digests)).size;
-	return Math.round((shared * DIGEST_RANGE) / Math.min(one.threshold, other.threshold));
+	const { shared, rate } = countShared(one, other);
+	return Math.round(shared / rate);
 }

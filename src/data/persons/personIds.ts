@@ -59,6 +59,10 @@ function normalId(cell: string, type: IdType): string | { readonly problem: keyo
 	return id.startsWith("0") ? id.replace(PADDED_INTEGER, "") : id;
 }
 
+export function isId(cell: string, type: IdType): boolean {
+	return typeof normalId(cell, type) === "string";
+}
+
 /**
  * Hashes the ids of a chunk with SHA-256.
  * @param first the index of the chunk's first record in the source, for errors

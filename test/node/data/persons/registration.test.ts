@@ -6,9 +6,10 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import type { CallContext } from "#node/api/call.ts";
 import { type DatasetDetail, datasetDetail } from "#node/api/data/datasets.ts";
 import { Budgets } from "#node/budget/budgets.ts";
+import { SketchStore } from "#node/data/accounts/sketchStore.ts";
 import { dataUsed } from "#node/data/auditEntries.ts";
 import { Datasets } from "#node/data/datasets.ts";
-import { MAX_PERSONS } from "#node/data/overlap/personSketch.ts";
+import { SMALL_SAMPLE } from "#node/data/overlap/personSketch.ts";
 import { accountOf, splitIdOf } from "#node/data/registered.ts";
 import { withPublicCounts } from "#node/rpc/visibility/publicValues.ts";
 import { visibleResult } from "#node/rpc/visibility/visibility.ts";
@@ -60,9 +61,9 @@ let doses = 0;
 const visits = (ids: readonly number[]) =>
 	ids.map((id) => `${id},${id},${(doses++ * 7919) % 999_983},${id % 2}`);
 
-async function add(name: string, lines: readonly string[], more: object = {}) {
+async function add(name: string, lines: readonly string[], more: object = {}, column = "patient_id") {
 	const path = join(folder, `${name}.csv`);
-	await writeFile(path, ["patient_id,who,dose,ill", ...lines].join("\n"));
+	await writeFile(path, [`${column},who,dose,ill`, ...lines].join("\n"));
 	return datasets.add({ name, path, description: BY_PERSON, ...more });
 }
 
@@ -184,10 +185,73 @@ it("tells how to add other persons whose ids occur under two budgets", { tags: "
 	expect(identityOf("thirdTrial")[0]).toBe("thirdTrial");
 });
 
-it("shares the budget if there are too many persons to compare all ids", { tags: "slow" }, async () => {
-	const registry = { stream: true, budgetOf: "registry", reason: "Other persons" };
-	await add("registry", visits(range(100_000, MAX_PERSONS + 1)), registry);
-	const trial = await add("trial", visits(range(9000, 50)));
-	expect(trial.warnings?.join()).toMatch(/may have persons of dataset registry.*--budget-of trial/);
-	expect(identityOf("trial")[0]).toBe("registry");
+const AS_KEY = { description: { ...SCHEMA, key: "patient_id" } };
+const IGNORED = { description: { ...SCHEMA, ignore: ["patient_id"], person: false } };
+
+it.each([
+	["key", 10_000, AS_KEY, {}],
+	["ignored", 11_000, IGNORED, {}],
+	["laterKey", 12_000, {}, AS_KEY],
+	["laterIgnored", 13_000, {}, IGNORED],
+])(
+	"follows one returning person if a dataset has no person column: %s",
+	{ tags: "slow" },
+	async (name, from, first, second) => {
+		await add(name, visits(range(from, 100)), first);
+		await datasets.remove({ name });
+		await rm(join(folder, `${name}.csv`));
+		await add(`${name}Others`, visits(range(from + 500, 100)), second);
+		await add(`${name}Again`, visits(range(from + 99, 100)), second);
+		expect([identityOf(`${name}Others`)[0], identityOf(`${name}Again`)[0]]).toEqual([`${name}Others`, name]);
+	},
+);
+
+it("takes a plain id for a person's only if another dataset says so", { tags: "slow" }, async () => {
+	await add("plain", visits(range(17_000, 100)), { description: { ...SCHEMA, key: "id" } }, "id");
+	await add("otherName", visits(range(17_000, 10)));
+	await add("sameName", visits(range(17_099, 100)), { description: { ...SCHEMA, person: "id" } }, "id");
+	expect([identityOf("otherName")[0], identityOf("sameName")[0]]).toEqual(["otherName", "plain"]);
+});
+
+it("keeps datasets of single rows apart, whatever ids they share", { tags: "slow" }, async () => {
+	await add("labs", visits(range(14_000, 100)), AS_KEY);
+	await add("drugs", visits(range(14_000, 100)), AS_KEY);
+	expect(identityOf("drugs")[0]).toBe("drugs");
+});
+
+/** Leaves a dataset's sketch with the ids that release 0.5.0 kept. */
+async function dropIds(name: string): Promise<void> {
+	const sketches = new SketchStore(store);
+	for (const { sketch, ...records } of await Array.fromAsync(sketches.all(name))) {
+		const digests = sketch.persons?.digests;
+		const persons = digests && { threshold: digests[SMALL_SAMPLE]!, digests: digests.slice(0, SMALL_SAMPLE) };
+		await sketches.put(records, { ...sketch, persons, ids: undefined });
+	}
+}
+
+it("compares all ids of a large dataset, also of one from an earlier release", { tags: "slow" }, async () => {
+	await add("registry", visits(range(100_000, 2 * SMALL_SAMPLE)), { stream: true });
+	await dropIds("registry");
+	await add("trial", visits(range(9000, 50)));
+	expect(identityOf("trial")[0]).toBe("trial");
+	for (const id of range(100_000, 3)) {
+		const added = await add(`with${id}`, visits([id]).concat(visits(range(id * 5 + (id % 10) * 100, 30))));
+		expect(added.warnings?.join()).toContain("Its persons overlap those of dataset registry");
+	}
+});
+
+it("reads the ids that an earlier release left out, and shares the budget if it cannot", {
+	tags: "slow",
+}, async () => {
+	await add("old", visits(range(15_000, 100)), IGNORED);
+	await dropIds("old");
+	await add("newcomers", visits(range(15_500, 100)));
+	await add("returning", visits(range(15_099, 100)));
+	expect([identityOf("newcomers")[0], identityOf("returning")[0]]).toEqual(["newcomers", "old"]);
+
+	await dropIds("old");
+	await rm(join(folder, "old.csv"));
+	const doubted = await add("doubted", visits(range(16_000, 100)));
+	expect(doubted.warnings?.join()).toMatch(/may have persons of dataset old.*--budget-of doubted/);
+	expect(identityOf("doubted")[0]).toBe("old");
 });
