@@ -3,11 +3,12 @@
 import { hasCode } from "#crypto/error.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { Store } from "../../store/index.ts";
+import { listIdColumns } from "../describing/repeatedIds.ts";
 import { statedAs } from "../files/textFormat.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import { equalImagesIn, sharesImages } from "../overlap/imageSketch.ts";
 import { MIN_OVERLAP } from "../overlap/overlap.ts";
-import { type CommonPersons, comparePersons, listIdColumns } from "../overlap/personSketch.ts";
+import { type CommonPersons, comparePersons } from "../overlap/personSketch.ts";
 import { sketchedFiles } from "../overlap/sharedFiles.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import { unionOf } from "../overlap/union.ts";

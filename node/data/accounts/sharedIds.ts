@@ -3,8 +3,8 @@ import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
 import { caseless } from "#src/data/features/text.ts";
 import { isRecordKeyName } from "#src/data/identifierNames.ts";
 import { fileNamer } from "#src/data/mapping/keys.ts";
-import { suggestsPerson } from "../describing/repeatedIds.ts";
-import { type CommonPersons, comparePersons, listIdColumns } from "../overlap/personSketch.ts";
+import { listIdColumns, suggestsPerson } from "../describing/repeatedIds.ts";
+import { type CommonPersons, comparePersons } from "../overlap/personSketch.ts";
 import { type Sketch, Tokenizer } from "../overlap/sketch.ts";
 import { locationOf, mappingOf, type RegisteredDataset } from "../registered.ts";
 

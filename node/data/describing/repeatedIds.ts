@@ -8,6 +8,8 @@ import { caseless } from "#src/data/features/text.ts";
 import { textHashes } from "#src/data/hashing/textHash.ts";
 import { isRecordKeyName } from "#src/data/identifierNames.ts";
 import { matchesNobody } from "#src/data/keys/fields.ts";
+import { fileNamer, ignoredBy, type Mapping } from "#src/data/mapping/keys.ts";
+import { MAX_DISTINCT } from "#src/data/occurrenceCounter.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import type { RowWarning } from "#src/data/survey/recordSurvey.ts";
 import { RepeatScreen } from "#src/data/survey/repeatScreen.ts";
@@ -44,6 +46,8 @@ const MIN_REPEATED_SHARE = 0.05;
 /** The distinct values of a column that a pass counts. */
 const SAMPLED_VALUES = 8192;
 const SAMPLE_RANGE = 2 ** 48;
+/** Most tables have a column such as `id`, and few of those hold persons, so only small ones are worth a pass. */
+const MAX_ROWS_FOR_PLAIN_IDS = 100_000;
 
 /** Splits `PatientID` and `patient_id` into the same lowercase words. */
 function wordsOf(name: string): string {
@@ -72,6 +76,17 @@ export function suggestsId(name: string): boolean {
 export function namesPerson(name: string): boolean {
 	const words = wordsOf(name);
 	return CERTAIN_NAME.test(words) && !/^(?:has|is|no|missing|valid) /.test(words);
+}
+
+/**
+ * Returns the file's names for the key and ignored columns that may identify persons.
+ * @param rows leaves out the columns that are not sketched in so large a table. One thread has to read them
+ */
+export function listIdColumns(description: DatasetSchema, mapping: Mapping = {}, rows = 0): string[] {
+	if (rows > MAX_DISTINCT) return [];
+	const unread = [...keyColumnsOf(description), ...(description.ignore ?? []), ...ignoredBy(mapping)];
+	const skipsPlainIds = unread.some(namesPerson) || rows > MAX_ROWS_FOR_PLAIN_IDS;
+	return unread.filter(skipsPlainIds ? suggestsPerson : suggestsId).map(fileNamer(mapping));
 }
 
 /** Whether a column such as `case_id` or `household_id` only groups the records that a column `id` identifies. */

@@ -1,15 +1,10 @@
 /** Keyed bottom-k sample of a table's person ids. It recognizes the same persons in tables that share no row. */
 import type { ColumnChunk, SourceTexts } from "#src/data/columns.ts";
-import { keyColumnsOf } from "#src/data/features/keyColumns.ts";
 import { caseless } from "#src/data/features/text.ts";
 import { SmallestHashes } from "#src/data/hashing/smallestHashes.ts";
-import { fileNamer, ignoredBy, type Mapping } from "#src/data/mapping/keys.ts";
-import { MAX_DISTINCT } from "#src/data/occurrenceCounter.ts";
 import { type PersonHash, personHash } from "#src/data/persons/personHash.ts";
 import { isId, PERSON_WORDS, personHashes } from "#src/data/persons/personIds.ts";
-import type { DatasetSchema } from "#src/data/schema.ts";
 import { inTurns } from "../../workers/inTurns.ts";
-import { namesPerson, suggestsId, suggestsPerson } from "../describing/repeatedIds.ts";
 import { MIN_OVERLAP } from "./overlap.ts";
 import { DIGEST_RANGE, DIGEST_WORDS, type PersonSketch } from "./sketch.ts";
 
@@ -17,9 +12,6 @@ import { DIGEST_RANGE, DIGEST_WORDS, type PersonSketch } from "./sketch.ts";
 export const MAX_PERSONS = 2 ** 20;
 /** The size of a sample that only has to show large overlaps: 256 KiB. */
 export const SMALL_SAMPLE = 32_768;
-
-/** Most tables have a column such as `id`, and few of those hold persons, so only small ones are worth a pass. */
-const MAX_ROWS_FOR_PLAIN_IDS = 100_000;
 
 export type CommonPersons = "none" | "unknown" | "some" | "many";
 
@@ -56,17 +48,6 @@ export async function personSketchOfDigests(key: Uint8Array, digests: Uint32Arra
 			builder.add({ rows: 1, persons: digests.subarray(at, at + PERSON_WORDS) });
 	});
 	return builder.finish();
-}
-
-/**
- * Returns the file's names for the key and ignored columns that may identify persons.
- * @param rows leaves out the columns that are not sketched in so large a table. One thread has to read them
- */
-export function listIdColumns(description: DatasetSchema, mapping: Mapping = {}, rows = 0): string[] {
-	if (rows > MAX_DISTINCT) return [];
-	const unread = [...keyColumnsOf(description), ...(description.ignore ?? []), ...ignoredBy(mapping)];
-	const skipsPlainIds = unread.some(namesPerson) || rows > MAX_ROWS_FOR_PLAIN_IDS;
-	return unread.filter(skipsPlainIds ? suggestsPerson : suggestsId).map(fileNamer(mapping));
 }
 
 /** Sketches the ids in some columns as if each were the person column. It skips cells that identify nobody. */

@@ -23,11 +23,12 @@ import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
 import {
 	type IdSampler,
 	type IdScreen,
+	listIdColumns,
 	repeatedIdsIn,
 	repeatedIdWarning,
 } from "../describing/repeatedIds.ts";
 import { headerlessWarning } from "../files/textWarnings.ts";
-import { listIdColumns, PersonSketchBuilder, sketchIds } from "../overlap/personSketch.ts";
+import { PersonSketchBuilder, sketchIds } from "../overlap/personSketch.ts";
 import type { CellCounts } from "../sources/columns/cellCounts.ts";
 import { SharedEngine } from "../sources/engine/lockedEngine.ts";
 import { digestOf, versionOf } from "../sources/fileDigest.ts";

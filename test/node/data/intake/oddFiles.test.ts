@@ -186,7 +186,8 @@ describe("copies within one file", () => {
 		[600, 2, 1200],
 		[150, 1, 150],
 	])("are counted if %i of 600 rows are appended %i times", async (rows, times, copies) => {
-		expect(await warningsOf({ "1.csv": appended(table("age", ages(600)), rows, times) }, AGE)).toContainEqual(
+		const files = { "1.csv": appended(table("age", ages(600)), rows, times) };
+		expect(await warningsOf(files, AGE, {}, { person: false })).toContainEqual(
 			expect.stringMatching(`^${copies} rows repeat an earlier one .* count twice`),
 		);
 	});
