@@ -41,7 +41,7 @@ export interface CurveAnalysis extends Counted {
 	 * `atTimes`.
 	 */
 	readonly isGrouped?: true;
-	/** Present if the job chose it. Otherwise the intervals of an exact study are on the log-log scale. */
+	/** Without it, the intervals of an exact study are on the log-log scale. */
 	readonly intervalScale?: "log-log" | "log";
 }
 

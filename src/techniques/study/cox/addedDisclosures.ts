@@ -34,7 +34,7 @@ export function describeAddedSums(
 	const ofCurve = [
 		revealTimes
 			? "for the transform km, the time of every single event and the number at risk then (anyone who knows a person's time may learn that it ended in an event)"
-			: `for the transform km, the numbers of events in intervals of time, which are halved only while they hold at least ${smallestCell} (these counts can be 1), and the numbers at risk in intervals with at least ${smallestCell} events`,
+			: `for the transform km, the numbers of records and persons whose follow-up starts or ends in ranges of time, which are halved only while they hold at least ${smallestCell}, and the numbers of events in intervals with at least ${smallestCell} of them (all these counts can be 1)`,
 		"the sums that test proportional hazards, weighted by the Kaplan-Meier estimate in place of the time",
 	];
 	return [

@@ -95,7 +95,7 @@ function incidenceSection(result: CumulativeIncidence, context: Context): Sectio
 		tables: [events, timeTables(all, context).atRisk, ...incidences].filter(({ rows }) => rows.length > 0),
 		notes: [
 			explainNoValue(result, context),
-			describeIntervals(result, context),
+			describeIntervals(all, context),
 			...hiddenNotes(events.rows, context),
 			...weightNotes(context),
 			...(context.spec.weights && result.by ? ["Gray's test does not allow for weights."] : []),

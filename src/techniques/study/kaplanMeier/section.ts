@@ -17,19 +17,12 @@ import {
 import { tabulateContrasts, tabulateEstimates } from "../presentation/contrastTables.ts";
 import { hideCurveCounts } from "../presentation/curveCounts.ts";
 import { listCurveCounts } from "../presentation/groupCounts.ts";
-import {
-	countText,
-	decimalsOf,
-	fixed,
-	NO_VALUE,
-	percentText,
-	testText,
-	timeText,
-} from "../presentation/numbers.ts";
+import { countText, decimalsOf, fixed, NO_VALUE, testText, timeText } from "../presentation/numbers.ts";
 import { sortGroups } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
 import { cellText, hiddenNotes, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
 import { estimateAt } from "../survival/chosenTimes.ts";
+import { findGrain } from "../survival/grain.ts";
 import type { KaplanMeierSpec } from "../survival/survivalKeys.ts";
 import { gridTicks, isBeyond, MAX_TICKS } from "../survival/timeGrid.ts";
 
@@ -122,9 +115,12 @@ export function timeTables(result: Curves, context: Context) {
 	return {
 		atRisk: byTime("Numbers at risk", times, (curve) => atRiskTexts(result, curve, times, context)),
 		estimates: (title: string, initial: 0 | 1) =>
-			byTime(title, later, (curve) =>
-				later.map((time, at) => percentWithInterval(curve.atTimes?.[at] ?? estimateAt(curve, time, initial))),
-			),
+			byTime(title, later, (curve) => {
+				const decimals = result.isGrouped && findPercentStep(curve, context) >= 1 ? 0 : 1;
+				return later.map((time, at) =>
+					percentWithInterval(curve.atTimes?.[at] ?? estimateAt(curve, time, initial), decimals),
+				);
+			}),
 	};
 }
 
@@ -137,13 +133,14 @@ export function weightNotes({ spec: { weights } }: Context): string[] {
 }
 
 export function describeIntervals(
-	{ intervalScale = "log-log", isGrouped }: CurveAnalysis,
-	{ isPrivate, setting }: Context,
+	{ intervalScale = "log-log", isGrouped, curves }: Curves,
+	context: Context,
 ): string {
-	if (isPrivate) return "The curves' intervals include the noise.";
+	if (context.isPrivate) return "The curves' intervals include the noise.";
 	const scale = `The curves' intervals are computed on the ${intervalScale} scale.`;
 	if (!isGrouped) return scale;
-	return `${scale} Times are grouped into steps of at least ${setting.smallestCell} events or censored records. Estimates and numbers at risk are rounded, the latter can be too high, and a value is omitted where grouping makes it inaccurate.`;
+	const steps = [...new Set(curves.map((curve) => String(findPercentStep(curve, context))))];
+	return `${scale} Times are grouped into steps of at least ${context.setting.smallestCell} events or censored records. Estimates are rounded to multiples of ${steps.join("% or ")}%, by the size of their group, and their intervals allow for that. Numbers at risk are rounded and can be too high, and a value is omitted where grouping makes it inaccurate.`;
 }
 
 export function explainNoValue({ isGrouped }: CurveAnalysis, { isPrivate }: Context): string {
@@ -230,8 +227,14 @@ function medianText({ estimate, lower, upper }: Estimate, isPrivate: boolean): s
 	return `${text(estimate)} (${text(lower)} to ${text(upper)})`;
 }
 
-function percentWithInterval({ estimate, lower, upper }: Estimate): string {
-	return percentText(estimate) + (lower === null ? "" : ` (${percentText(lower)} to ${percentText(upper)})`);
+function percentWithInterval({ estimate, lower, upper }: Estimate, decimals: number): string {
+	const text = (share: number | null) => fixed(share && 100 * share, decimals);
+	return text(estimate) + (lower === null ? "" : ` (${text(lower)} to ${text(upper)})`);
+}
+
+/** Returns the percentage points to which a grouped curve is rounded. */
+function findPercentStep({ records }: Curve, { setting }: Context): number {
+	return findGrain((100 * setting.smallestCell) / records);
 }
 
 function survivalMethod(result: KaplanMeier, context: Context): string {

@@ -19,7 +19,7 @@ const HALF = 0.5 + 1e-10;
 /** Eigenvalues below this share of the largest are rounding errors. */
 const RANK_TOLERANCE = 1e-11;
 
-/** Undefined is the log-log scale. */
+/** Undefined is the log scale, as in R's `survfit`. */
 export type IntervalScale = CurveAnalysis["intervalScale"];
 
 /** One group's counts in each cell of the grid. */
@@ -47,7 +47,7 @@ export function computeInterval(survival: number, logVariance: number, scale: In
 	if (survival <= 0) return { estimate: 0, lower: null, upper: null };
 	if (survival >= 1) return { estimate: 1, lower: 1, upper: 1 };
 	const reach = normalQuantile(0.975) * Math.sqrt(logVariance);
-	if (scale === "log")
+	if (scale !== "log-log")
 		return { estimate: survival, lower: survival * exp(-reach), upper: Math.min(1, survival * exp(reach)) };
 	const power = exp(reach / -log(survival));
 	return { estimate: survival, lower: pow(survival, power), upper: pow(survival, 1 / power) };

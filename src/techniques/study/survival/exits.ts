@@ -261,7 +261,7 @@ function summaryOf(
 		event: spec.event,
 		...(spec.by === undefined ? {} : { by: spec.by }),
 		step: grid.step,
-		...(spec.intervalScale && { intervalScale: spec.intervalScale }),
+		...(spec.intervalScale !== "log-log" && { intervalScale: "log" }),
 		records: rows,
 		dropped,
 		...(setting.hasPersons ? { persons: units } : {}),

@@ -112,8 +112,8 @@ export function reduceCurve<Own extends Curve>(
 }
 
 /**
- * Returns a curve's value at a time as a multiple of the grain. The interval is that of the point nearest to this multiple,
- * rounded outward, because the interval at the time itself would tell in which direction the value was rounded.
+ * Returns a curve's value at a time as a multiple of the grain. Its interval covers those of all points that round to this
+ * multiple, because the interval at the time itself would tell in which direction the value was rounded.
  */
 function roundEstimate(
 	points: readonly SurvivalPoint[],
@@ -126,12 +126,16 @@ function roundEstimate(
 	// An interval would tell a single event from none, and one of no width would deny a few.
 	if (estimate === initial) return { estimate, lower: null, upper: null };
 
-	const distance = (point: SurvivalPoint) => Math.abs(point.estimate! - estimate);
-	const { lower, upper } = points.reduce((best, point) => (distance(point) < distance(best) ? point : best));
+	const alike = points.filter(
+		(point) => point.lower !== null && roundTo(point.estimate!, grain) === estimate,
+	);
+	if (alike.length === 0) return { estimate, lower: null, upper: null };
+	const lower = alike.reduce((least, point) => Math.min(least, point.lower!), estimate);
+	const upper = alike.reduce((largest, point) => Math.max(largest, point.upper!), estimate);
 	return {
 		estimate,
-		lower: lower && Math.min(estimate, roundTo(lower, grain, Math.floor)),
-		upper: upper && clamp(roundTo(upper, grain, Math.ceil), estimate, 1),
+		lower: roundTo(lower, grain, Math.floor),
+		upper: Math.min(1, roundTo(upper, grain, Math.ceil)),
 	};
 }
 

@@ -43,7 +43,7 @@ export const kaplanMeierKeys = z
 			.enum(["log-log", "log"])
 			.optional()
 			.describe(
-				"The scale on which the curves' intervals are computed. The default is `log-log`, as in SAS and Stata. `log` is the default of R's `survfit`. Only in an exact study.",
+				"The scale on which the curves' intervals are computed. The default is `log`, as in R's `survfit`. SAS and Stata use `log-log`. Only in an exact study.",
 			),
 		step: duration
 			.optional()

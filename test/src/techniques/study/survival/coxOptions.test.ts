@@ -77,11 +77,20 @@ describe("a common baseline with revealed times", () => {
 	});
 });
 
-test("the transform km groups the times by default, and stays near R", () => {
-	const { global } = fitOf(lung, IN_DAYS, { proportionalHazardsTest: "km" }).proportionalHazards!;
-	expect(Math.abs(Math.sqrt(global!.statistic) - Math.sqrt(inR.efron!.km.at(-1)!))).toBeLessThan(0.15);
-	expect(listReveals({ proportionalHazardsTest: "km" }).join()).not.toContain("every single event");
-});
+test.each([
+	["efron", lung, IN_DAYS, {}, {}],
+	["breslow", lung, IN_MONTHS, BRESLOW, RUNS[1]],
+	["heart", heart, "Surv(start, stop, event) ~ age + transplant", {}, {}],
+])(
+	"the transform km groups the times by default, and stays near R: %s",
+	(name, table, formula, keys, run) => {
+		const fit = fitOf(table, formula, { ...keys, proportionalHazardsTest: "km" }, run);
+		const { terms, global } = fit.proportionalHazards!;
+		for (const [at, test] of [...terms.map(({ test }) => test), global].entries())
+			expect(Math.abs(Math.sqrt(test!.statistic) - Math.sqrt(inR[name]!.km[at]!))).toBeLessThan(0.08);
+		expect(listReveals({ proportionalHazardsTest: "km" }).join()).not.toContain("every single event");
+	},
+);
 
 test.each([REVEALED, { proportionalHazardsTest: "km", revealTimes: true }])(
 	"the statement and the trial know that %j lists times",

@@ -80,8 +80,8 @@ describe("a stratified log-rank test", { tags: "slow" }, () => {
 	});
 });
 
-describe("intervals on the log scale", { tags: "slow" }, () => {
-	const keys = { intervalScale: "log", times: [180, 365] };
+describe("the default intervals", { tags: "slow" }, () => {
+	const keys = { times: [180, 365] };
 	test.each<[string, () => readonly Curve[]]>([
 		["plain", () => curves(keys).curves],
 		["weighted", () => curves({ ...keys, weights: "share" }).curves],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { KaplanMeier } from "#src/techniques/study/contract/answer.ts";
-import { atRiskTexts } from "#src/techniques/study/kaplanMeier/section.ts";
+import { atRiskTexts, timeTables } from "#src/techniques/study/kaplanMeier/section.ts";
 import type { Context } from "#src/techniques/study/presentation/context.ts";
 import { sampleSize } from "#test/sampleSize.ts";
 import { splitStudy } from "../harness.ts";
@@ -69,6 +69,27 @@ describe("curves of grouped times", () => {
 		expect(intervals.size).toBe(new Set(curve!.points.map(({ estimate }) => estimate)).size);
 		expect(curve!.points.length).toBeGreaterThan(5 * intervals.size);
 	});
+
+	test.each([36, 100])(
+		"of %i records have whole percentages, and intervals that allow for the rounding",
+		(size) => {
+			const study = simulate(SCENARIOS["one end of follow-up"], size, 1, 3);
+			const keys = { times: [200, 400, 600] };
+			const [grouped, single] = [runCurves(study, keys), runCurves(study, { ...keys, revealTimes: true })];
+			const [own, exact] = [grouped, single].map(({ curves }) => curves.flatMap(({ atTimes }) => atTimes!));
+			const shown = [...own!.keys()].filter((at) => own![at]!.lower !== null);
+			expect(shown.length).toBeGreaterThan(2);
+			for (const at of shown) {
+				expect(own![at]!.lower).toBeLessThanOrEqual(exact![at]!.lower!);
+				expect(own![at]!.upper).toBeGreaterThanOrEqual(exact![at]!.upper!);
+			}
+
+			const context = { setting: study.setting, labels: new Map() } as Context;
+			const { rows } = timeTables(grouped.result as KaplanMeier, context).estimates("", 1);
+			expect(rows.join()).toMatch(/\d \(\d+ to \d+\)/);
+			expect(rows.join()).not.toContain(".");
+		},
+	);
 
 	test.each([{}, { strata: "s" }, { weights: "w" }])(
 		"keep the test's power with yearly visits: %j",

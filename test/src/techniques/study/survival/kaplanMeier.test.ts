@@ -38,7 +38,10 @@ describe("Kaplan-Meier curves with revealTimes", () => {
 		["months", rotterdam, { time: "months", event: "death", by: "size" }],
 		["horizon", rotterdam, { time: "dtime", event: "death", by: "size", horizon: 3000 }],
 	] as const)("agree with R's survfit and survdiff: %s", (name, study, keys) => {
-		const [result, reference] = [curves(study(), keys), references.curves[name]!];
+		const [result, reference] = [
+			curves(study(), { ...keys, intervalScale: "log-log" }),
+			references.curves[name]!,
+		];
 		const points = result.curves.flatMap((curve) => curve.points);
 		expect(points).toHaveLength(reference.points![0]!);
 		for (const [at, index] of reference.kept!.entries()) {

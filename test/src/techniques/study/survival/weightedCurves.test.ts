@@ -7,12 +7,13 @@ import { category, numeric, rotterdam, sequence } from "./tables.ts";
 import { columns, inR, type Study, studyOf, weightedRotterdam } from "./timeToEvent.ts";
 
 const DAYS = [365, 1825, 3000];
+const AS_IN_R = { revealTimes: true, intervalScale: "log-log" } as const;
 const DEATHS = { kind: "kaplan_meier" as const, time: "dtime", event: "death", by: "hormon", times: DAYS };
 
 function survival({ setting, tables }: Study, keys: object, run: ExactRun = {}) {
 	return runExact(
 		kaplanMeierKind.exact(
-			{ kind: "kaplan_meier", time: "time", event: "event", revealTimes: true, ...keys },
+			{ kind: "kaplan_meier", time: "time", event: "event", ...AS_IN_R, ...keys },
 			setting,
 		),
 		tables,
@@ -25,7 +26,7 @@ function incidence({ setting, tables }: Study, keys: object, run: ExactRun = {})
 		kind: "cumulative_incidence",
 		time: "time",
 		event: "status",
-		revealTimes: true,
+		...AS_IN_R,
 		...keys,
 	} as const;
 	return runExact(cumulativeIncidenceKind.exact(spec, setting), tables, run);
