@@ -15,6 +15,11 @@ vi.mock(import("../../src/techniques/study/survival/grain.ts"), async (importOri
 	roundTo: (value: number) => value,
 }));
 
+// The recorded studies did not count unlisted categories, which changes their plans. cohort/otherLevels.test.ts tests that.
+vi.mock(import("../../src/techniques/study/cohort/otherLevels.ts"), () => ({
+	withOtherLevels: (kind) => kind,
+}));
+
 const recording = readStudies("e17b3432");
 
 type Analysis = StudyAnswer["analyses"][number];
@@ -32,11 +37,16 @@ const listedTimes = ({ kind, proportionalHazardsTest, horizons }: Record<string,
 	kind === "cumulative_incidence" ||
 	proportionalHazardsTest === "km";
 
-/** Exact survival analyses now group their times, so the recorded sums and numbers are those of `revealTimes`. */
+/** Exact survival analyses now group their times, so the recorded sums and numbers are those of `revealTimes` and the log-log scale. */
 function runRevealing({ study, description, outcome }: Recorded): Outcome {
 	const job = study.job as Job;
 	if (job.privacy.mechanism !== "none" || !job.analyses.some(listedTimes)) return runCase(study, description);
-	const analyses = job.analyses.map((one) => (listedTimes(one) ? { ...one, revealTimes: true } : one));
+	const reveal = (one: Job["analyses"][number]) => ({
+		...("time" in one && { intervalScale: "log-log" }),
+		...one,
+		revealTimes: true,
+	});
+	const analyses = job.analyses.map((one) => (listedTimes(one) ? reveal(one) : one));
 	// The key is part of the job, and so of the plan's hash.
 	return { ...runCase({ ...study, job: { ...job, analyses } }, description), planHash: outcome.planHash };
 }

@@ -66,10 +66,10 @@ compare_tests <- function(what, ours, theirs) {
   compare_p(what, p(ours), p(theirs))
 }
 
-# The study's bands are on the log-log scale, from which the standard errors follow.
+# The study's bands are on the log scale, from which the standard errors follow.
 compare_curves <- function(rows, estimate, error) {
-  spread <- abs(log(log(rows$conf.low) / log(rows$conf.high))) / (2 * qnorm(0.975))
-  compare_estimates(paste(rows$strata, "at", rows$time), rows$estimate, -spread * rows$estimate * log(rows$estimate), estimate, error)
+  spread <- log(rows$estimate / rows$conf.low) / qnorm(0.975)
+  compare_estimates(paste(rows$strata, "at", rows$time), rows$estimate, spread * rows$estimate, estimate, error)
 }
 
 # Compares Table 1's columns, in order. theirs: for each column, R's summary by group and its test.

@@ -52,7 +52,7 @@ hazards <- coxph(Surv(days, recurred) ~ arm + age + grade + strata(hospital), d,
   control = coxph.control(eps = 1e-13, toler.chol = 1e-14))
 
 curve_entries <- function(group) {
-  fit <- survfit(Surv(days, recurred) ~ 1, groups[[group]], conf.type = "log-log")
+  fit <- survfit(Surv(days, recurred) ~ 1, groups[[group]])
   at <- summary(fit)
   name <- function(what) paste0(what, ", ", group, ", day ", at$time)
   c(entry(paste0(c("events", "median", "median lower", "median upper"), ", ", group),

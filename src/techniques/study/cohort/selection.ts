@@ -200,6 +200,7 @@ function selectedTable(table: StudyTable, places: Uint32Array): StudyTable {
 		values,
 		codes,
 		outside(column) {
+			if (table.outside(column) === 0) return 0;
 			const inside = values(column);
 			return codes(column).filter((code, row) => code !== inside[row] && !Number.isNaN(code)).length;
 		},

@@ -5,7 +5,7 @@ import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { extendKeys } from "../contract/addedKeys.ts";
 import type { ExactAnalysis, ExactSum, NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
-import { alongside, overView } from "../contract/composition.ts";
+import { alongside, mapSteps, overView } from "../contract/composition.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { AnalysisKind, AnalysisSpec, SpecWithKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -141,12 +141,7 @@ function privateOver<Result extends AnalysisResult>(
 		shares: analysis.shares,
 		maxLength: analysis.maxLength,
 		*steps(mu) {
-			const steps = analysis.steps(mu);
-			let step = steps.next();
-			while (!step.done)
-				step = steps.next(yield selection.stepCount === 0 ? step.value : sumOver(step.value, selection));
-
-			const result = step.value;
+			const result = yield* mapSteps(analysis.steps(mu), (sum) => sumOver(sum, selection));
 			return {
 				...result,
 				warnings: [...result.warnings, ...(result.dropped > 0 ? levelWarnings(cohort) : [])],
@@ -156,7 +151,8 @@ function privateOver<Result extends AnalysisResult>(
 }
 
 /** A unit without a selected row adds zeros. */
-function sumOver(sum: NoisedSum, { view, placesOf }: Selection): NoisedSum {
+export function sumOver(sum: NoisedSum, { view, placesOf, stepCount }: Selection): NoisedSum {
+	if (stepCount === 0) return sum;
 	return {
 		...sum,
 		local(table) {

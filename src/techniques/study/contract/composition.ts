@@ -15,38 +15,39 @@ export function cachedView(view: View): View {
 	};
 }
 
-/** Takes every sum of `steps` over a view of the records. */
-export function* overView<Result>(steps: Steps<ExactSum, Result>, view: View): Steps<ExactSum, Result> {
-	const viewOf = cachedView(view);
+/** Yields what `change` makes of each sum or scan of a computation. */
+export function* mapSteps<Step, Result, Totals>(
+	steps: Generator<Step, Result, Totals>,
+	change: (step: Step) => Step,
+): Generator<Step, Result, Totals> {
 	let step = steps.next();
-	while (!step.done) {
-		const sum = step.value;
-		const scanOf = (scan: Scan): Scan => ({ ...scan, add: (block, tally) => scan.add(viewOf(block), tally) });
-		step = steps.next(
-			yield {
-				...sum,
-				local: (table) => sum.local(viewOf(table)),
-				...(sum.scans && { scans: () => mappedScans(scansOf(sum), scanOf) }),
-			},
-		);
-	}
+	while (!step.done) step = steps.next(yield change(step.value));
 	return step.value;
+}
+
+/** Takes every sum of `steps` over a view of the records. */
+export function overView<Result>(steps: Steps<ExactSum, Result>, view: View): Steps<ExactSum, Result> {
+	const viewOf = cachedView(view);
+	const scanOf = (scan: Scan): Scan => ({ ...scan, add: (block, tally) => scan.add(viewOf(block), tally) });
+	return mapSteps(steps, (sum) => ({
+		...sum,
+		local: (table) => sum.local(viewOf(table)),
+		...(sum.scans && { scans: () => mapSteps(scansOf(sum), scanOf) }),
+	}));
 }
 
 /**
  * Lets streamed records be scanned before every sum of `steps`.
  * @param first returns what to do with each block before the sum reads it
  */
-export function* afterScans<Result>(
+export function afterScans<Result>(
 	steps: Steps<ExactSum, Result>,
 	first: () => Scans<(block: StudyTable) => void>,
 ): Steps<ExactSum, Result> {
-	let step = steps.next();
-	while (!step.done) {
-		const sum = step.value;
+	return mapSteps(steps, (sum) => {
 		function* scans(): Scans<Float64Array> {
 			const prepare = yield* first();
-			return yield* mappedScans(scansOf(sum), (scan) => ({
+			return yield* mapSteps(scansOf(sum), (scan) => ({
 				...scan,
 				add(block, tally) {
 					prepare(block);
@@ -54,9 +55,8 @@ export function* afterScans<Result>(
 				},
 			}));
 		}
-		step = steps.next(yield { ...sum, scans });
-	}
-	return step.value;
+		return { ...sum, scans };
+	});
 }
 
 /**
@@ -95,10 +95,8 @@ export function* together<Result>(
 }
 
 /** Marks every sum of `steps` as one that no disclosure guard follows. */
-export function* pastGuards<Result>(steps: Steps<ExactSum, Result>): Steps<ExactSum, Result> {
-	let step = steps.next();
-	while (!step.done) step = steps.next(yield { ...step.value, isPastGuards: true });
-	return step.value;
+export function pastGuards<Result>(steps: Steps<ExactSum, Result>): Steps<ExactSum, Result> {
+	return mapSteps(steps, (sum) => ({ ...sum, isPastGuards: true }));
 }
 
 /**
@@ -132,7 +130,7 @@ export function* alongside<Main, Side>(
 const COUNT_SPAN = 2 ** 32;
 
 /** Returns the totals of both sums, but none for counts that a wider span has blurred. */
-function* carry(
+export function* carry(
 	sum: ExactSum,
 	other: ExactSum,
 	organizations: number,
@@ -184,15 +182,7 @@ function joinedSum(
 
 /** Renames the lasting scans, so that they are not taken for those of another computation. */
 export function scopedScans<Result>(scans: Scans<Result>, scope: string): Scans<Result> {
-	return mappedScans(scans, (scan) =>
-		scan.lasting ? { ...scan, lasting: `${scope} ${scan.lasting}` } : scan,
-	);
-}
-
-function* mappedScans<Result>(scans: Scans<Result>, scanOf: (scan: Scan) => Scan): Scans<Result> {
-	let step = scans.next();
-	while (!step.done) step = scans.next(yield scanOf(step.value));
-	return step.value;
+	return mapSteps(scans, (scan) => (scan.lasting ? { ...scan, lasting: `${scope} ${scan.lasting}` } : scan));
 }
 
 function concatenated(parts: readonly Float64Array[]): Float64Array {

@@ -14,6 +14,8 @@ export interface Counted {
 	readonly flow?: CohortFlow;
 	/** Present if `smallLevels: merge` has merged some. Each entry's levels count as one, named as in `III + IV`. */
 	readonly mergedLevels?: readonly { readonly factor: string; readonly levels: readonly string[] }[];
+	/** The categories whose unlisted values form the level "other", if there are any. */
+	readonly otherLevels?: readonly string[];
 	readonly warnings: readonly Warning[];
 	/** Present once the result has passed the gate. */
 	readonly bounds?: Bounds;

@@ -20,6 +20,8 @@ export type StudyColumn = { readonly name: string } & (
 	| {
 			readonly kind: "category";
 			readonly levels: readonly string[];
+			/** The index of the level that unlisted values have. Without it, they are missing. */
+			readonly other?: number;
 			readonly hashed?: true;
 			readonly codes?: true;
 			/** It has no levels, and its values only tell which rows of an organization belong together. */
@@ -32,7 +34,7 @@ export interface StudyTable {
 	readonly rows: number;
 	/**
 	 * Returns one value per row: a number, 0 or 1, or the index of a level. A number is within the column's bounds, unless
-	 * the column `isUnclamped`. NaN is a missing value or an unlisted category.
+	 * the column `isUnclamped`. NaN is a missing value, or an unlisted category that has no level.
 	 */
 	values(column: string): Float64Array;
 	/**

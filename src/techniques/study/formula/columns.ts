@@ -13,6 +13,7 @@ export const MAX_LEVELS = 40;
 export const SITE = "site()";
 /** Joins the peer ids of organizations that form one group. */
 export const SITE_SEPARATOR = " + ";
+const OTHER = "other";
 const MAX_LISTED_NAMES = 12;
 /** The levels that name an event or a treatment, besides the words for yes, and those that name its absence. */
 const EVENT = /^(dead|death|deceased|died|event|case|treated|treatment)$/;
@@ -112,6 +113,18 @@ export function withListedLevels(
 		changed[columns.indexOf(column)] = { ...column, listed };
 	}
 	return changed;
+}
+
+/** Gives the unlisted values of these categories a level: the schema's own "other", or else a last one of that name. */
+export function withOtherLevel(setting: StudySetting, names: readonly string[] = []): StudySetting {
+	if (names.length === 0) return setting;
+	const columns = setting.columns.map((column) => {
+		if (column.kind !== "category" || !names.includes(column.name)) return column;
+		const listed = column.levels.findIndex((level) => caseless(level) === OTHER);
+		if (listed >= 0) return { ...column, other: listed };
+		return { ...column, levels: [...column.levels, OTHER], other: column.levels.length };
+	});
+	return { ...setting, columns };
 }
 
 /**

@@ -247,7 +247,6 @@ function compileChoice(call: SyntaxOf<"call">, setting: StudySetting): Numeric {
 	};
 }
 
-/** An unlisted category is missing too, as it is everywhere in a formula. */
 function compileMissingTest(call: SyntaxOf<"call">, setting: StudySetting): Numeric {
 	const node = argumentsOf(call, ["x"], "Write is.na(x).")[0]!;
 	const name = node.kind === "name" ? columnAt(node, setting).name : undefined;

@@ -1,6 +1,7 @@
 /** Finds the kind of an analysis, with the keys and steps that all kinds share. */
 
 import type { z } from "zod";
+import { withOtherLevels } from "../cohort/otherLevels.ts";
 import { type KindWithCohort, withCohort } from "../cohort/withCohort.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import { withSmallLevels } from "../recoding/smallLevels.ts";
@@ -16,7 +17,10 @@ function readName({ keys }: AnalysisKind): string {
 export const KINDS = Object.fromEntries(
 	Object.values<AnalysisKind>(allKinds)
 		.sort((a, b) => (readName(a) < readName(b) ? -1 : 1))
-		.map((kind) => [readName(kind), withCohort(withSmallLevels(withExpressions(withTerms(kind))))]),
+		.map((kind) => [
+			readName(kind),
+			withOtherLevels(withCohort(withSmallLevels(withExpressions(withTerms(kind))))),
+		]),
 ) as Readonly<Record<AnalysisSpec["kind"], KindWithCohort>>;
 
 /** Returns the index of the analysis whose weights `spec` names, if there is one. */

@@ -18,7 +18,7 @@ export interface Coding {
 	readonly column: StudyColumn;
 	/** The codes that a record can have: those of the listed levels, then an unlisted value and a missing one. */
 	readonly states: readonly number[];
-	/** The number of listed levels. */
+	/** The number of levels, among which a category's unlisted values count as one. */
 	readonly levelCount: number;
 	/** For each state, the group that it falls in, or NaN if its rows are dropped. Undefined if the sums may separate any two. */
 	readonly groups: readonly number[] | undefined;
@@ -84,7 +84,7 @@ export class Coder {
 			);
 			const states = [...listed, ...(column.kind === "category" ? [UNLISTED] : []), Number.NaN];
 			const unknown = { groups: undefined, role: undefined, mergesRare: false };
-			const coding = { name, column, states, levelCount: listed.length, ...unknown };
+			const coding = { name, column, states, levelCount: states.length - 1, ...unknown };
 			if (sources.length > 1) return coding;
 
 			const codes = new Map([[source, Float64Array.from(states) as Float64Array]]);
@@ -123,7 +123,7 @@ export function listGroup(groups: readonly number[], state: number): number[] {
 	return [...groups.keys()].filter((other) => groups[other] === groups[state]);
 }
 
-/** Whether each group has a listed level, and the guards count it or it is only tabulated. */
+/** Whether each group has a level, and the guards count it or it is only tabulated. */
 export function isUnionOfLevels({ groups, role, levelCount }: Coding): boolean {
 	if (groups === undefined || role === undefined) return false;
 	return groups.every((group) => Number.isNaN(group) || groups.indexOf(group) < levelCount);

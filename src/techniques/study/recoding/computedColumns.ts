@@ -4,7 +4,7 @@ import { cachedView, type View } from "../contract/composition.ts";
 import type { Counted } from "../contract/counts.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
-import { findColumn, groupingOf, SITE } from "../formula/columns.ts";
+import { findColumn, groupingOf, SITE, withOtherLevel } from "../formula/columns.ts";
 import { mergeLevels } from "../formula/factors.ts";
 import { parseExpression } from "../formula/parse.ts";
 import { type Syntax, textOf } from "../formula/syntax.ts";
@@ -120,15 +120,15 @@ export function withColumns(setting: StudySetting, computed: readonly ComputedCo
 }
 
 /**
- * Returns the setting in which an analysis's result has its names: with its computed columns, and its merged levels.
+ * Returns the setting in which an analysis's result has its names: with its computed columns, and its added and merged levels.
  * @param result is absent for an analysis that was refused, or has not run
  */
 export function restoreSetting(
 	setting: StudySetting,
 	spec: AnalysisSpec,
-	result: Pick<Counted, "mergedLevels"> = {},
+	result: Pick<Counted, "mergedLevels" | "otherLevels"> = {},
 ): StudySetting {
-	const merged = withMerged(setting, result.mergedLevels);
+	const merged = withMerged(withOtherLevel(setting, result.otherLevels), result.mergedLevels);
 	return withColumns(merged, listComputedColumns(spec, merged));
 }
 

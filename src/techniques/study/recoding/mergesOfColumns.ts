@@ -46,7 +46,11 @@ export function listMergedLevels(
 
 	/** Returns the group of each level, or undefined if the variable does not keep the levels whole. */
 	function regroup(use: Use): number[] | undefined {
-		if (JSON.stringify([use.columns, use.levels]) === JSON.stringify([own!.columns, levels]))
+		// A use also lists the level "other", which the table has only if some value is unlisted.
+		if (
+			JSON.stringify([use.columns, use.levels?.slice(0, levels.length)]) ===
+			JSON.stringify([own!.columns, levels])
+		)
 			return [...levels.keys()];
 		const other = coder.codeInput(use, false).find(({ column }) => column.name === coding?.column.name);
 		return other && groupByLevel(levelOfState, other, levels.length);

@@ -1,5 +1,6 @@
 /** Lets a kind that names columns take expressions. The kind itself sees them as further columns. */
-import { overView, type View } from "../contract/composition.ts";
+import type { NoisedSum } from "../contract/analysis.ts";
+import { mapSteps, overView, type View } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec, Need } from "../contract/kind.ts";
 import type { Quantity, Summed } from "../contract/summed.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -32,18 +33,11 @@ export function withExpressions(kind: AnalysisKind): AnalysisKind {
 		const extension = extend(spec, setting);
 		const analysis = kind.private!(spec, extension?.setting ?? setting, bounds);
 		if (extension === undefined) return analysis;
-		return {
-			...analysis,
-			*steps(mu) {
-				const steps = analysis.steps(mu);
-				let step = steps.next();
-				while (!step.done) {
-					const sum = step.value;
-					step = steps.next(yield { ...sum, local: (table) => sum.local(extension.view(table)) });
-				}
-				return step.value;
-			},
-		};
+		const viewSum = (sum: NoisedSum): NoisedSum => ({
+			...sum,
+			local: (table) => sum.local(extension.view(table)),
+		});
+		return { ...analysis, steps: (mu) => mapSteps(analysis.steps(mu), viewSum) };
 	};
 	return {
 		...kind,
@@ -87,7 +81,7 @@ function traceNeed(need: Need, { view, find, trace }: Extension): Need {
 }
 
 /** A computed column is the submitter's expression, so the trial must not take it for a registered one. */
-function traceSet(set: Summed, { view, find, trace }: Extension): Summed {
+export function traceSet(set: Summed, { view, find, trace }: Omit<Extension, "setting">): Summed {
 	const traceQuantity = (quantity: Quantity): Quantity => ({
 		...quantity,
 		column: find(quantity.column) ? undefined : quantity.column,

@@ -81,7 +81,7 @@ function readColumn(
 	return { values: hasHours ? codes.map(Math.floor) : codes, codes, outside };
 }
 
-/** Returns a function that clamps a number to its bounds, and turns an unlisted category into NaN. */
+/** Returns a function that clamps a number to its bounds, and turns an unlisted category into "other" or NaN. */
 function domainOf(column: StudyColumn): (code: number) => number {
 	if ("isCluster" in column) return (code) => code;
 	if ("bounds" in column) {
@@ -89,5 +89,9 @@ function domainOf(column: StudyColumn): (code: number) => number {
 		return (code) => Math.max(least, Math.min(largest, code));
 	}
 	const levels = column.kind === "category" ? column.levels.length : 2;
-	return (code) => (Number.isInteger(code) && code >= 0 && code < levels ? code : Number.NaN);
+	const other = (column.kind === "category" ? column.other : undefined) ?? Number.NaN;
+	return (code) => {
+		if (code < 0) return other;
+		return Number.isInteger(code) && code < levels ? code : Number.NaN;
+	};
 }

@@ -141,14 +141,14 @@ export class Records {
 		const codes = new Map<string, Float64Array>();
 		const gaps = new Map<string, Uint32Array>();
 
-		for (const { name, kind } of this.#columns) {
+		for (const { name } of this.#columns) {
 			const own = block.codes(name).subarray(start, start + rows);
 			const words = new Int32Array(own.buffer, own.byteOffset, 2 * rows);
 			const missing: number[] = [];
 			for (let row = 0; row < rows; row++) {
-				// NaN has many encodings. A study reads an unlisted category as missing too.
+				// NaN has many encodings.
 				const isNumber = !Number.isNaN(own[row]);
-				if (!isNumber || (own[row] === -1 && kind === "category")) missing.push(row);
+				if (!isNumber) missing.push(row);
 				const half = mixed(hashes[row]! ^ (isNumber ? words[2 * row]! : -1));
 				hashes[row] = mixed(half ^ (isNumber ? words[2 * row + 1]! : -1));
 			}

@@ -36,7 +36,7 @@ describe("an exact study of 40 billion records", { tags: "slow" }, () => {
 				dropped: (400 - POOLED.records) * COPIES,
 			});
 			expectAgreement(fit, EXPECTED[fit.family]);
-			expect(codesOf(fit)).toEqual(["study.outside_bounds"]);
+			expect(codesOf(fit)).toEqual([]);
 			const { estimate, standardError, upper } = fit.coefficients[1]!;
 			expect((upper! - estimate!) / standardError!).toBeCloseTo(1.959964, 5);
 		}

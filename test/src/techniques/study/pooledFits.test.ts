@@ -1,7 +1,7 @@
 /** Exact studies from CSV files and schemas as users write them, against statsmodels and lifelines. */
 import { describe, expect, it } from "vitest";
 import type { CoxFit, GlmFit, KaplanMeier, TableOne } from "#src/techniques/study/contract/answer.ts";
-import { GLMS, jobOf, POOLED, planOf, recordsOfSites, TERMS } from "./pooledTable.ts";
+import { CURVES, GLMS, jobOf, POOLED, planOf, recordsOfSites, TERMS } from "./pooledTable.ts";
 import { codesOf, expectAgreement } from "./regression/fitting.ts";
 import { runStudy } from "./wholeStudy.ts";
 
@@ -26,7 +26,7 @@ describe("an exact study of files with missing values", { tags: "slow" }, () => 
 	it("agrees with lifelines", async () => {
 		const [cox, { curves, logRank }] = (await answersTo([
 			{ kind: "cox", formula: `Surv(days, status) ${TERMS}` },
-			{ kind: "kaplan_meier", time: "days", event: "status", by: "smoker", revealTimes: true },
+			{ ...CURVES, revealTimes: true, intervalScale: "log-log" },
 		])) as [CoxFit, KaplanMeier];
 		expectAgreement(cox, POOLED.cox);
 		expect(cox.concordance).toBeCloseTo(POOLED.cox.concordance, 8);
@@ -38,14 +38,14 @@ describe("an exact study of files with missing values", { tags: "slow" }, () => 
 		}
 	});
 
-	it("takes 1 and 2 as a binomial outcome, and warns of unlisted groups", async () => {
+	it("takes 1 and 2 as a binomial outcome, and makes no level of a missing code", async () => {
 		const [fit, table] = (await answersTo([
 			{ kind: "glm", family: "binomial", formula: `coded ${TERMS}` },
 			{ kind: "table_one", by: "stage", columns: ["age", "start", "status"] },
 		])) as [GlmFit, TableOne];
 		expectAgreement(fit, POOLED.glm["binomial model"]);
-		expect(codesOf(fit)).toEqual(["study.outside_bounds"]);
+		expect(codesOf(fit)).toEqual([]);
 		expect(table.rows.map(({ kind }) => kind)).toEqual(["number", "date", "category"]);
-		expect(table.warnings).toMatchObject([{ message: expect.stringContaining('"stage"') }]);
+		expect(table).not.toHaveProperty("otherLevels");
 	});
 });

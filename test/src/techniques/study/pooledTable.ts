@@ -28,7 +28,7 @@ const WHO = {
 const DATE = { kind: "date", bounds: ["2019-01-01", "2035-01-01"] };
 const COLUMNS = {
 	age: { kind: "number", bounds: [0, 120], missing: 60 },
-	stage: { kind: "category", values: ["I", "II", "III", "IV"] },
+	stage: { kind: "category", values: ["I", "II", "III", "IV"], missingValues: ["unknown"] },
 	smoker: { kind: "yes-no", missing: "no" },
 	start: DATE,
 	stop: DATE,

@@ -18,7 +18,7 @@ const KEPT_ADVICE =
 
 export const COHORT_SENTENCES = {
 	"study.outside_bounds/category": ({ column }) =>
-		`Some values of "${column}" are not among those that the schema lists, and count as missing. ${WIDEN_ADVICE}`,
+		`Some values of "${column}" are not among those that the schema lists. They count as missing, because the column is an outcome or cannot have a further level in this analysis. ${WIDEN_ADVICE}`,
 	"study.outside_bounds/listed": ({ column }) =>
 		`Some values of "${column}" are outside its bounds or its \`levels\`. When the column is used for grouping, a value that is not listed under \`levels\` counts as missing. For other purposes, it was used as recorded.`,
 	"study.outside_bounds/number": ({ column, formsGroups }) => {

@@ -148,7 +148,10 @@ describe("the cohort flow", () => {
 			column("dose", 2, (row) => (between(row, 36, 50) ? 0.5 : 1 + ((row >> 1) % 2))),
 			column("w", 2, (row) => Number(!between(row, 50, 65))),
 		];
-		const fit = analyze({ kind: "glm", formula: "y ~ log(x) + arm + factor(dose)", weights: "w" }, columns);
+		const fit = analyze(
+			{ kind: "glm", formula: "y ~ log(x) + factor(arm, labels = c('A', 'B')) + factor(dose)", weights: "w" },
+			columns,
+		);
 		expect(
 			fit.flow!.dropped.map(({ reasons, records }) => [reasons[0]!.cause, reasons[0]!.subject, records]),
 		).toEqual([

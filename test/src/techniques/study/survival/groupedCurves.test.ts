@@ -84,7 +84,7 @@ describe("curves of grouped times", () => {
 				expect(own![at]!.upper).toBeGreaterThanOrEqual(exact![at]!.upper!);
 			}
 
-			const context = { setting: study.setting, labels: new Map() } as Context;
+			const context = { setting: study.setting, labels: new Map() } as unknown as Context;
 			const { rows } = timeTables(grouped.result as KaplanMeier, context).estimates("", 1);
 			expect(rows.join()).toMatch(/\d \(\d+ to \d+\)/);
 			expect(rows.join()).not.toContain(".");
