@@ -1,5 +1,6 @@
 import { clamp } from "#src/statistics/clamp.ts";
 import { log10 } from "#src/statistics/elementary.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
@@ -59,9 +60,28 @@ export function* placeKnots(spline: Spline, { smallestCell }: StudySetting): Ste
 	}
 
 	const chosen = knotBins(bins, spline, isFull).map((bin) => bin.low);
-	if (chosen.length === binsNeeded(spline))
-		return spline.states.boundary ? [low, ...chosen, high] : withTails(chosen, bins, isFull);
-	throw createRefusal("study.collinear/knots", { spline: spline.name });
+	if (chosen.length !== binsNeeded(spline))
+		throw createRefusal("study.collinear/knots", { spline: spline.name });
+	const knots = spline.states.boundary ? [low, ...chosen, high] : withTails(chosen, bins, isFull);
+	return interpolateKnots(knots, bins);
+}
+
+/** Moves each interior knot from the edge of its quantile's bin toward the quantile, if that bin was too sparse to split. */
+function interpolateKnots(knots: readonly number[], bins: readonly Bin[]): number[] {
+	const rows = sumOf(bins.map((bin) => bin.rows));
+	const df = knots.length - 1;
+	return knots.map((knot, k) => {
+		const at = binAt(bins, k / df);
+		const bin = bins[at]!;
+		const width = bin.high - bin.low;
+		// A bin from one integer to the next usually holds only the first, as with ages and counts.
+		const isCoarse = width !== 1 && width > PRECISION * (knots[df]! - knots[0]!);
+		if (k === 0 || k === df || knot !== bin.low || !isCoarse) return knot;
+
+		const rank = (k / df) * rows - sumOf(bins.slice(0, at).map((one) => one.rows));
+		const parts = partsOf(bin);
+		return parts[Math.floor((parts.length * rank) / (bin.rows + 1))]?.low ?? knot;
+	});
 }
 
 function binsNeeded({ knots, states }: Spline): number {

@@ -81,6 +81,14 @@ describe("ns(x, df)", () => {
 		`);
 	});
 
+	test("has its interior knots near R's in sparse bins, and none at an extreme", () => {
+		// R's quartiles of the times of `lung` are 166.75, 255.5 and 396.5, and their range is from 5 to 1022.
+		const [knots] = allKnots(fitOf(tableOf("lung"), "age ~ ns(time, 4)"));
+		for (const [at, quartile] of [166.75, 255.5, 396.5].entries())
+			expect(Math.abs(knots![at + 1]! - quartile)).toBeLessThan(5);
+		expect([knots![0]! > 5, knots![4]! < 1022]).toEqual([true, true]);
+	});
+
 	test("has its boundary knots near the quantiles of a small study", () => {
 		// The 137 patients of `bmt` (Klein and Moeschberger; R's KMsurv). R's quantiles at 5% and 95% are 15 and 45.
 		const ages =
