@@ -1,6 +1,7 @@
 /** Adds up the organizations' groups, keeps small groups hidden, and reads what was opened. */
 import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import { type Estimate, gaussianLaw, type NoiseLaw } from "#src/techniques/queries/estimate.ts";
+import { cellCount } from "#src/techniques/queries/spec.ts";
 import { addVectors, boundedInputs } from "../../arithmetic/bounds.ts";
 import { isAtLeast } from "../../arithmetic/comparison.ts";
 import { Numbers } from "../../arithmetic/numbers.ts";
@@ -23,13 +24,13 @@ const MIN_PRECISE = 1000;
 /**
  * Sums the organizations' groups and opens them: with noise under differential privacy, and otherwise only
  * the groups that {@link chooseShown} allows. One record changes each vector by at most {@link STEPS}. An exact job
- * takes the rounds of one comparison plus 1, or three times as many for several groups.
+ * takes the rounds of one comparison plus 1, and those of two more for each direction in which it has several groups.
  */
 export function openGroups(
 	circuit: StageCircuit,
 	groups: number,
 	names: readonly GroupSum[],
-	limits: GroupLimits,
+	limits: GroupLimits & Pick<GroupQuery, "by">,
 ): void {
 	if (circuit.isPrivate) {
 		for (const name of names) openSum(circuit, name, groups);
@@ -46,7 +47,7 @@ export function openGroups(
 	const records = summed("records", 0, 1);
 	const counts = guardedCounts(circuit, records, limits);
 	const enough = isAtLeast(counts, [BigInt(limits.minimumRecords)]);
-	const shown = chooseShown(counts, enough, limits);
+	const shown = chooseShown(counts, enough, limits.minimumRecords, limits.by?.map(cellCount));
 	circuit.output("enough", enough.vector);
 	if (shown !== enough) circuit.output("shown", shown.vector);
 	// Only the counts are compared. The other sums pass no mask, so they need not be consistent with the counts.
@@ -62,23 +63,50 @@ export function openGroups(
 }
 
 /**
- * Returns 1 for each group that may be opened. If the small groups together are small too, another job's total would
- * reveal them by subtraction, so the last group with enough records stays closed with them.
+ * Returns 1 for each group that may be opened. Another job's margin or total must not reveal the small groups by
+ * subtraction, so each row and column of the table is protected, and then the whole.
+ * @param sizes of the table's dimensions. The last varies fastest
  */
-function chooseShown(counts: Numbers, enough: Numbers, { minimumRecords }: GroupLimits): Numbers {
-	const { circuit, length } = counts;
-	if (length === 1 || minimumRecords === 1) return enough;
-	const hidden = counts.times(enough.negated().plus(1)).sum();
-	const reached = isAtLeast(hidden, [1n, BigInt(minimumRecords)]);
-	const isExposed = reached.slice(0, 1).minus(reached.slice(1));
-
-	// Adding shifted copies counts the groups with enough records from each group to the end.
-	let remaining = enough;
-	for (let shift = 1; shift < length; shift *= 2) {
-		const padding = Numbers.constant(circuit, Array(shift).fill(0));
-		remaining = remaining.plus(Numbers.join([remaining.slice(shift), padding]));
+function chooseShown(
+	counts: Numbers,
+	enough: Numbers,
+	least: number,
+	sizes: readonly number[] = [],
+): Numbers {
+	const { length } = counts;
+	if (length === 1 || least === 1) return enough;
+	const small = counts.times(enough.negated().plus(1));
+	let [shown, stride] = [enough, length];
+	for (const size of sizes.filter((one) => one > 1 && one < length)) {
+		stride /= size;
+		// A closed group counts as small, because its other margin would reveal it, and with it the group that it covers.
+		shown = closeLast(shown, small.plus(enough).minus(shown), { size, stride, least });
 	}
-	return enough.times(isAtLeast(remaining.minus(isExposed), [1n]));
+	return closeLast(shown, counts.times(shown.negated().plus(1)), { size: length, stride: 1, least });
+}
+
+/** In each line of `size` groups that lie `stride` apart, closes the last shown one if the line hides only a few records. */
+function closeLast(
+	shown: Numbers,
+	hidden: Numbers,
+	{ size, stride, least }: Record<"size" | "stride" | "least", number>,
+): Numbers {
+	const { circuit, length } = shown;
+	const groups = [...Array(length).keys()];
+	const lines = groups.map((group) => Math.floor(group / stride / size) * stride + (group % stride));
+	const totals = hidden.at(groups.toSorted((a, b) => lines[a]! - lines[b]!)).sum(size);
+	const reached = isAtLeast(totals, [1n, BigInt(least)]);
+	const [hasAny, hasEnough] = [0, 1].map((at) => reached.at(lines.map((line) => 2 * line + at)));
+
+	// Adding shifted copies counts the shown groups from each group to the end of its line.
+	let remaining = shown;
+	for (let shift = 1; shift < size; shift *= 2) {
+		const later = groups.map((group) =>
+			lines[group + shift * stride] === lines[group] ? group + shift * stride : length,
+		);
+		remaining = remaining.plus(Numbers.join([remaining, Numbers.constant(circuit, [0])]).at(later));
+	}
+	return shown.times(isAtLeast(remaining.minus(hasAny!).plus(hasEnough!), [1n]));
 }
 
 /** Opens one sum by additions alone: with noise, or exactly under homomorphic encryption. */
@@ -109,7 +137,8 @@ export function revealedGroups(
 ): Revealed[] {
 	if (isPrivate) return [{ id: "result", what }];
 	const bit = thresholdBit(by === undefined ? "there are" : "each group has", minimumRecords);
-	const ofGroups = `${bit.what}, and whether the other groups together have only a few`;
+	const where = by && by.length > 1 ? ", or those of a row or column," : "";
+	const ofGroups = `${bit.what}, and whether the other groups together${where} have only a few`;
 	return [{ id: "result", what, minimumRecords }, by === undefined ? bit : { ...bit, what: ofGroups }];
 }
 
@@ -156,7 +185,7 @@ export function openedGroups(opened: Opened, names: readonly GroupSum[]): Opened
 const CLOSED_GROUP: AnswerWarning = {
 	code: "mpc.closed_group",
 	message:
-		"The last group with enough records is hidden too, because subtracting the other groups from a total would reveal the small ones. Use wider bins, or list the group that you need least at the end.",
+		"Some groups with enough records are hidden too, because subtracting the other groups from a total or a margin would reveal the small ones. Use wider bins, or list the groups that you need least at the end.",
 };
 
 function nearlyConstant(column: string): AnswerWarning {

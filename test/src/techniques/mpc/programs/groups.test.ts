@@ -115,6 +115,31 @@ describe("groups on shares", () => {
 		}
 	});
 
+	// The rows are the groups a, b and c.
+	it.each([
+		["1 20 20, 20 20 20, 20 20 20", "- 20 -, 20 20 20, - 20 -"],
+		["20 20 20, 20 20 20, 20 20 9", "20 20 20, 20 - -, 20 - -"],
+		["4 20 20, 20 6 20, 20 20 20", "- 20 -, 20 - -, - - -"],
+		["0 20 20, 20 20 10, 20 0 20", "- 20 20, 20 20 10, 20 - 20"],
+		["1 0 0, 0 20 0, 0 0 20", "- - -, - 20 -, - - -"],
+	])("of the table %s show %s, so that no margin reveals a small one", (sizes, shown) => {
+		const categories = ["a", "b", "c"];
+		const some = sizes
+			.split(", ")
+			.flatMap((row, at) =>
+				row
+					.split(" ")
+					.flatMap((count, age) => Array(Number(count)).fill({ ...people[0]!, group: categories[at], age })),
+			);
+		const own = [0, 1, 2].map((site) => peopleRecords(some.filter((_, row) => row % 3 === site)));
+		const by = [
+			{ column: "group", categories },
+			{ column: "age", edges: [0, 1, 2, 3] },
+		];
+		const { groups } = runProgram(histogram, { by }, own).result as { groups: { records: null }[] };
+		expect(groups.map(({ records }) => records ?? "-").join(" ")).toBe(shown.replaceAll(",", ""));
+	});
+
 	it("have means and deviations", () => {
 		const by = [{ column: "group", categories: ["a", "b", "c"] }];
 		expect(runProgram(groupBy, { by, ...ofAges }, sites).result).toEqual({
