@@ -1,5 +1,6 @@
 /** Computes one participant's rows of a design. No value of a record causes an error or affects another row. */
 
+import { selectValues } from "#src/learning/performance/localRows.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { SITE } from "./columns.ts";
@@ -37,7 +38,7 @@ export function frameOf(
 		...[grouping, errorClusters].filter((codes) => codes !== undefined),
 	]);
 	const { x, sourceRows } = matrixOf(products, variables, complete);
-	const kept = (values: Float64Array) => gathered(values, sourceRows);
+	const kept = (values: Float64Array) => selectValues(values, sourceRows);
 	const tableUnitStarts = startsAmong(sourceRows, table.unitStarts);
 	return {
 		rows: sourceRows.length,
@@ -61,12 +62,6 @@ export function frameOf(
 }
 
 // A streamed study builds its frames in every pass, so these are plain loops instead of the typed arrays' methods.
-function gathered(values: Float64Array, rows: Uint32Array): Float64Array {
-	const kept = new Float64Array(rows.length);
-	for (let i = 0; i < rows.length; i++) kept[i] = values[rows[i]!]!;
-	return kept;
-}
-
 function distinct(ascending: Uint32Array): Uint32Array {
 	const values = ascending.slice();
 	let count = 1;
@@ -131,7 +126,7 @@ function matrixOf(
 }
 
 /** For each start, returns how many of the ascending rows lie before it. */
-function startsAmong(rows: Uint32Array, starts: Uint32Array): Uint32Array {
+export function startsAmong(rows: Uint32Array, starts: Uint32Array): Uint32Array {
 	let before = 0;
 	return starts.map((start) => {
 		while (before < rows.length && rows[before]! < start) before++;

@@ -1,6 +1,7 @@
 /** The section and the methods sentence of a generalized linear model. */
 
 import { capitalized } from "#src/jobs/results/presentation.ts";
+import type { CategoricalFit } from "../categorical/result.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { levelClause } from "../presentation/context.ts";
@@ -72,11 +73,11 @@ function describeTheta({ theta, errors }: GlmFit): string[] {
 	];
 }
 
-function describeFit(fit: GlmFit): string[] {
+export function describeFit(fit: GlmFit | CategoricalFit): string[] {
 	return describeMeasures([
 		["deviance", fit.deviance, 1],
 		["null deviance", fit.nullDeviance, 1],
-		["residual variance", fit.family === "gaussian" ? fit.dispersion : undefined, 1],
+		["residual variance", "family" in fit && fit.family === "gaussian" ? fit.dispersion : undefined, 1],
 		["AIC", fit.aic, 1],
 		["log likelihood", fit.logLikelihood, 1],
 	]);

@@ -1,4 +1,5 @@
 /** How messages and approvers' summaries refer to an analysis. */
+import { isMapping } from "#src/yaml/schemaForms.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 
 /** Names its key in the job file, such as `analyses[1] (glm)`, or with the analysis's name in the parentheses. */
@@ -40,8 +41,4 @@ function valueText(value: unknown): string {
 		.map(([key, one]) => `${key} = ${isMapping(one) ? `{${valueText(one)}}` : one}`)
 		.sort()
 		.join(", ");
-}
-
-function isMapping(value: unknown): boolean {
-	return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,7 +1,8 @@
 /** The section and the methods sentence of a multinomial logistic model. */
 import type { CategoricalFit } from "../categorical/result.ts";
-import { describeFit, labelLevels } from "../categorical/section.ts";
+import { labelLevels } from "../categorical/section.ts";
 import type { Context, KindPresentation } from "../contract/presentation.ts";
+import { describeFit } from "../glm/section.ts";
 import { coefficientTable, fitSection, fitText } from "../presentation/fitSection.ts";
 import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
 import { type MultinomialFit, type MultinomialSpec, selectLevel } from "./multinomial.ts";

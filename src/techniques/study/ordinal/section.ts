@@ -1,8 +1,9 @@
 /** The section and the methods sentence of a proportional odds model. */
 import type { PrintedTable } from "#src/jobs/results/presentation.ts";
 import { sliceFit } from "../categorical/result.ts";
-import { describeFit, labelLevels } from "../categorical/section.ts";
+import { labelLevels } from "../categorical/section.ts";
 import type { Context, KindPresentation } from "../contract/presentation.ts";
+import { describeFit } from "../glm/section.ts";
 import { fitSection, fitText } from "../presentation/fitSection.ts";
 import { decimalsOf, estimateText, fixed } from "../presentation/numbers.ts";
 import { sortSiteCoefficients } from "../presentation/siteOrder.ts";

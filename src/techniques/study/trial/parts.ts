@@ -1,4 +1,5 @@
 /** Evaluates a study and other jobs side by side, on the rows of the registered dataset. */
+import { startsAmong } from "../formula/frame.ts";
 import { readableColumns } from "#src/data/derivation/compile.ts";
 import { ChunkDeriver } from "#src/data/derivation/deriveChunk.ts";
 import {
@@ -351,7 +352,7 @@ function cohortReader(schema: DatasetSchema, setting: StudySetting, columns: rea
 			cohort: new Uint32Array(size).map((_, row) => row),
 		};
 
-		const personStarts = rows.length === size ? unitStarts : startsAmong(rows, unitStarts);
+		const personStarts = rows.length === size ? unitStarts : findUnitStarts(rows, unitStarts);
 		const codesOf = (name: string) => {
 			const column = all.columns[placeInRecord(setting, name)] ?? all.labels;
 			return (row: number) => column[rows[row]!]!;
@@ -361,12 +362,8 @@ function cohortReader(schema: DatasetSchema, setting: StudySetting, columns: rea
 }
 
 /** Returns where each unit starts among some rows, if it has any of them. */
-function startsAmong(rows: Uint32Array, unitStarts: Uint32Array): Uint32Array {
-	let before = 0;
-	const starts = unitStarts.map((start) => {
-		while (before < rows.length && rows[before]! < start) before++;
-		return before;
-	});
+function findUnitStarts(rows: Uint32Array, unitStarts: Uint32Array): Uint32Array {
+	const starts = startsAmong(rows, unitStarts);
 	return starts.filter((start, unit) => start !== starts[unit - 1]);
 }
 
