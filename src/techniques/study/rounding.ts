@@ -24,10 +24,18 @@ function chooseStep(least: number): { multiple: number; place: number } {
  * @param shift that amount, such as the standard deviation over the count for a mean
  * @param finest the place at which it is rounded anyway
  */
-export function roundBeyondOne(value: number, shift: number, finest: number): number {
-	if (!(2 * shift > Number(`1e${finest}`))) return roundedAt(value, finest);
+export function roundBeyondOne(value: number, shift: number, finest?: number): number {
+	if (finest !== undefined && !(2 * shift > Number(`1e${finest}`))) return roundedAt(value, finest);
+	if (!(shift > 0 && Number.isFinite(shift + value))) return value;
 	const { multiple, place } = chooseStep(2 * shift);
 	return Number(`${multiple * Math.round(value / Number(`${multiple}e${place}`))}e${place}`);
+}
+
+/** Rounds the field `key` if it is a test's. F and chi-square are squares, so a unit moves them in proportion to their root. */
+export function roundTest(key: string, value: number, units: number): number {
+	if (key === "pValue") return roundedAt(value, placeOfDigit(value, 1));
+	if (key !== "statistic") return value;
+	return roundBeyondOne(value, Math.sqrt(Math.max(1, Math.abs(value)) / units));
 }
 
 export function roundTo(value: number, step: number): number {

@@ -4,9 +4,6 @@ import { createFinding } from "../findings/shared.ts";
 import { placeOfDigit, roundBeyondOne, roundedAt } from "../rounding.ts";
 import type { ModelPerformance } from "./result.ts";
 
-/** Far below any step, so that it never applies. */
-const FINEST_PLACE = -300;
-
 export function roundFigures(result: ModelPerformance): ModelPerformance {
 	const units = result.persons ?? result.records;
 	// Without this measure, the predictions are probabilities.
@@ -15,8 +12,8 @@ export function roundFigures(result: ModelPerformance): ModelPerformance {
 	/** @param outer the fewest units of the parts that contain the value */
 	function roundPart(value: unknown, key: string, outer: number): unknown {
 		if (Array.isArray(value)) return value.map((one) => roundPart(one, key, outer));
-		if (key === "predicted") return roundBeyondOne(value as number, deviation / outer, FINEST_PLACE);
-		if (key === "treatAll") return roundBeyondOne(value as number, 0.5 / outer, FINEST_PLACE);
+		if (key === "predicted") return roundBeyondOne(value as number, deviation / outer);
+		if (key === "treatAll") return roundBeyondOne(value as number, 0.5 / outer);
 		if (typeof value !== "object" || value === null) return value;
 		if ("standardError" in value) return roundEstimate(value as Estimate, outer);
 
@@ -29,7 +26,7 @@ export function roundFigures(result: ModelPerformance): ModelPerformance {
 
 /** Of n units, one moves an estimate by about 1/√n standard errors. */
 function roundEstimate({ value, interval, standardError }: Estimate, units: number): Estimate {
-	const round = (one: number) => roundBeyondOne(one, standardError / Math.sqrt(units), FINEST_PLACE);
+	const round = (one: number) => roundBeyondOne(one, standardError / Math.sqrt(units));
 	return {
 		value: round(value),
 		interval: [round(interval[0]), round(interval[1])],

@@ -2,12 +2,12 @@
  * Rounds a fit in steps that exceed what one typical record contributes. Of n records, one moves an estimate by about
  * 1/√n standard errors, and a variance by about 1/n of its size.
  */
-import { exp, log, log2, pow } from "#src/statistics/elementary.ts";
+import { exp, log } from "#src/statistics/elementary.ts";
 import { cholesky, invertLower, multiply, multiplyVector, transpose } from "#src/statistics/matrices.ts";
 import type { Coefficient, Estimate, Fit } from "../contract/answer.ts";
 import { createFinding } from "../findings/shared.ts";
 import { waldTable } from "../regression/wald.ts";
-import { roundFactor, roundTo } from "../rounding.ts";
+import { roundBeyondOne, roundFactor, roundTest, roundTo } from "../rounding.ts";
 import { findFit } from "./nearFits.ts";
 
 /** The steps, as multiples of those contributions. */
@@ -30,11 +30,9 @@ export function roundFit(gated: object, near: number): object {
 	const rounded = JSON.parse(JSON.stringify(gated), function (this: object, key, value) {
 		if (TOTALS.includes(key)) return undefined;
 		if (typeof value?.lower === "number" && typeof value.upper === "number")
-			return roundInterval(value, step, key === "ratio" || value.measure === "ratio");
+			return roundInterval(value, units, key === "ratio" || value.measure === "ratio");
 		if (typeof value !== "number" || "mean" in this) return value;
-		if (key === "statistic") return Math.sign(value) * roundTo(Math.sqrt(Math.abs(value)), step) ** 2;
-		if (key === "pValue") return Number(value.toPrecision(1));
-		return SCALES.test(key) ? Number(value.toPrecision(2)) : value;
+		return SCALES.test(key) ? Number(value.toPrecision(2)) : roundTest(key, value, units);
 	});
 	rounded.warnings.push(createFinding("study.rounded_fit", { other: near + 1 }));
 
@@ -48,15 +46,12 @@ export function roundFit(gated: object, near: number): object {
 	return rounded;
 }
 
-/** @param step in standard errors, of which the interval has about four */
-function roundInterval(interval: Record<keyof Estimate, number>, step: number, isRatio: boolean): Estimate {
+function roundInterval(interval: Record<keyof Estimate, number>, units: number, isRatio: boolean): Estimate {
 	const [toScale, fromScale] = isRatio ? [log, exp] : [Number, Number];
 	const { estimate, lower, upper } = interval;
-	const width = toScale(upper) - toScale(lower);
-	// A step that followed the width exactly would reveal it.
-	const own = pow(2, Math.ceil(log2((step * width) / 4)));
-	const round = (value: number) =>
-		own > 0 && Number.isFinite(own) ? fromScale(roundTo(toScale(value), own)) : value;
+	// The interval is about four standard errors wide.
+	const shift = (toScale(upper) - toScale(lower)) / 4 / Math.sqrt(units);
+	const round = (value: number) => (shift > 0 ? fromScale(roundBeyondOne(toScale(value), shift)) : value);
 	return { ...interval, estimate: round(estimate), lower: round(lower), upper: round(upper) };
 }
 

@@ -8,7 +8,7 @@ import { fewRecords } from "../presentation/flowTotals.ts";
 import { decimalsOf } from "../presentation/numbers.ts";
 import { exactly, minus } from "../presentation/ranges.ts";
 import type { Rules } from "../presentation/smallCells.ts";
-import { placeOfDigit, roundBeyondOne, roundedAt } from "../rounding.ts";
+import { placeOfDigit, roundBeyondOne, roundedAt, roundTest } from "../rounding.ts";
 import { withoutStoredMissing } from "./exact/fewMissing.ts";
 
 export type ShownRow = Exclude<TableOneRow, { kind: "withheld" }>;
@@ -66,10 +66,7 @@ function roundNumbers(row: NumberRow, table: TableOne, hidesSize: boolean): Tabl
 			return hidesSize && !row.isSkewed ? value.slice(0, -1) : value.map(Math.round);
 		if (typeof value !== "number") return value;
 		if (key === "standardizedDifference") return roundBeyondOne(value, 1 / fewest, -3);
-		if (key === "pValue") return roundedAt(value, placeOfDigit(value, 1));
-		if (key !== "statistic") return value;
-		// F and chi-square are squares, so a record moves them in proportion to their root.
-		return roundBeyondOne(value, Math.sqrt(Math.max(1, Math.abs(value)) / (2 * fewest)), -3);
+		return roundTest(key, value, fewest);
 	});
 }
 

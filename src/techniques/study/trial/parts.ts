@@ -1,5 +1,5 @@
 /** Evaluates a study and other jobs side by side, on the rows of the registered dataset. */
-import { startsAmong } from "../formula/frame.ts";
+
 import { readableColumns } from "#src/data/derivation/compile.ts";
 import { ChunkDeriver } from "#src/data/derivation/deriveChunk.ts";
 import {
@@ -14,6 +14,7 @@ import { conditionsOf, type Selection, selectionOf } from "../cohort/selection.t
 import type { Quantity, Summed, SummedScenarios } from "../contract/summed.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
+import { startsAmong } from "../formula/frame.ts";
 import { buildClampingSetting, kindOf } from "../job/analyses.ts";
 import { findWeightSource } from "../job/kinds.ts";
 import { recallSetting } from "../job/storedSetting.ts";
