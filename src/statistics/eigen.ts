@@ -95,7 +95,7 @@ function toNormal(vector: Float64Array): number {
 	return image;
 }
 
-function subtractMultiple(target: Float64Array, vector: Float64Array, factor: number): void {
+export function subtractMultiple(target: Float64Array, vector: Float64Array, factor: number): void {
 	for (let i = 0; i < target.length; i++) target[i]! -= factor * vector[i]!;
 }
 

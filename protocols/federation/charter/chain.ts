@@ -44,6 +44,7 @@ import {
 	charterHashText,
 	charterSchema,
 	electorateOf,
+	invalidChange,
 	memberOf,
 } from "./charter.ts";
 import type { Declaration } from "./declaration.ts";
@@ -416,10 +417,6 @@ function parseLink(raw: unknown, version: number): ChainLink {
 	if (parsed.success) return parsed.data;
 	const issue = parsed.error.issues[0];
 	throw invalidChain(version, `${issue?.path.join(".") || "the link"}: ${issue?.message}`);
-}
-
-function invalidChange(why: string): AlthingError {
-	return new AlthingError("federation.invalid_change", `The charter change is not valid: ${why}.`);
 }
 
 function invalidChain(version: number, why: string, cause?: unknown): AlthingError {

@@ -188,7 +188,7 @@ function without(members: readonly Member[], peer: PeerId, joinedVersion: number
 	return rest;
 }
 
-function invalidChange(why: string): AlthingError {
+export function invalidChange(why: string): AlthingError {
 	return new AlthingError("federation.invalid_change", `The charter change is not valid: ${why}.`);
 }
 

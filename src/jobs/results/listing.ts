@@ -1,6 +1,7 @@
 /** The default presentation of an answer: every field, rounded, with a table for each list of objects. */
 
 import { isInterval, roundedAnswer } from "../../statistics/presentation/digits.ts";
+import { isMapping } from "../../yaml/schemaForms.ts";
 import { warningsIn, withoutWarnings } from "./answerWarnings.ts";
 import {
 	abbreviated,
@@ -40,7 +41,7 @@ export function labeledValues(object: object): LabeledValue[] {
 function fieldsOf(object: object, path = ""): Field[] {
 	return Object.entries(object).flatMap(([key, value]): Field[] => {
 		const label = path + key.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-		return isObject(value) ? fieldsOf(value, `${label} `) : [[label, key, value]];
+		return isMapping(value) ? fieldsOf(value, `${label} `) : [[label, key, value]];
 	});
 }
 
@@ -64,9 +65,5 @@ function tableOf(title: string, entries: readonly object[]): ResultTable {
 }
 
 function isTable(value: unknown): value is object[] {
-	return Array.isArray(value) && value.length > 0 && value.every(isObject);
-}
-
-function isObject(value: unknown): value is object {
-	return typeof value === "object" && value !== null && !Array.isArray(value);
+	return Array.isArray(value) && value.length > 0 && value.every(isMapping);
 }

@@ -3,6 +3,7 @@
  * of each round's sum. This is post-processing of public values. Operations run in a fixed order, so all
  * nodes get identical bits.
  */
+import { subtractMultiple } from "../../statistics/eigen.ts";
 import { type CorrelationStrategy, firstOfNode } from "./strategy.ts";
 
 /**
@@ -30,12 +31,12 @@ export function decodeRound(
 		const covered = 31 - Math.clz32(round + 1 - firstOfNode(strategy, round));
 		const kept = place === 1 ? [] : state.slice(0, state.length - covered);
 		// The estimate is the difference of consecutive prefix sums, in which the kept nodes cancel.
-		for (const node of place === 1 ? [] : state.slice(kept.length)) subtract(estimate, node, 1);
+		for (const node of place === 1 ? [] : state.slice(kept.length)) subtractMultiple(estimate, node, 1);
 		return { estimate, state: [...kept, released] };
 	}
 	const { coefficients } = strategy;
 	for (let lag = 1; lag <= state.length; lag++)
-		subtract(estimate, state[state.length - lag]!, coefficients[lag]!);
+		subtractMultiple(estimate, state[state.length - lag]!, coefficients[lag]!);
 	const remembered = [...state, estimate];
 	return { estimate, state: remembered.slice(Math.max(0, remembered.length - (coefficients.length - 1))) };
 }
@@ -61,8 +62,4 @@ export function fillVoidRounds(
 		);
 	}
 	return filled;
-}
-
-function subtract(target: Float64Array, values: Float64Array, factor: number): void {
-	for (let i = 0; i < target.length; i++) target[i]! -= factor * values[i]!;
 }
