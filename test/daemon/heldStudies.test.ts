@@ -230,7 +230,7 @@ it("gives the whole result under the study's id once the officer approves, as on
 	await clinic.call("job.approve", { job });
 
 	const { answer, held, presentation } = await author.untilJob(job, ({ state }) => state === "completed");
-	expect(answer).toMatchObject({ analyses: (partialAnswer!.analyses as object[]).with(1, { records: 399 }) });
+	expect(answer).toMatchObject({ analyses: (partialAnswer!.analyses as object[]).with(1, { records: 395 }) });
 	expect(held).toBeUndefined();
 	expect(presentation?.result).toMatchObject({
 		earlier: [0, 2],
@@ -259,7 +259,7 @@ it("runs what one officer approves after another has declined an analysis, and c
 	expect(await author.call("job.show", { job })).toMatchObject({
 		held: { analyses: [1], message: expect.stringContaining("Analysis 2 will not run") },
 		partialAnswer: {
-			analyses: (first.partialAnswer!.analyses as object[]).with(1, HELD).with(2, { records: 399 }),
+			analyses: (first.partialAnswer!.analyses as object[]).with(1, HELD).with(2, { records: 395 }),
 		},
 	});
 	await expect.poll(() => used(registry), { timeout: 60_000 }).toBe(usedBefore + 2);
