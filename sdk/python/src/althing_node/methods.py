@@ -4006,13 +4006,13 @@ class ModelMethods(Group):
         """
         return self._call("model.export", {"job": job, "format": format, "personal": personal, "round": round, "horizons": horizons, "analysis": analysis, "ownNames": ownNames})
 
-    def predict(self, *, job: str, rows: List[List[Any] | dict[str, Any]], personal: bool | None = None, horizons: List[float] | None = None, analysis: int | str | None = None, allowMissing: bool | None = None) -> ModelPredictResult:
+    def predict(self, *, job: str, rows: List[List[Any] | dict[str, Any]], personal: bool | None = None, horizons: List[float] | None = None, analysis: int | str | None = None, allowMissing: bool | None = None, accept: bool | None = None) -> ModelPredictResult:
         """Apply a job's latest model to rows of features.
 
         Roles: admin, data_scientist.
-        Errors: model.not_found, model.removed, model.bad_input, model.bad_horizon, model.not_finite, model.several_fits, model.cannot_predict, model.no_personal, model.clustered, job.not_disclosed.
+        Errors: model.not_found, model.removed, model.bad_input, model.bad_horizon, model.not_finite, data.unlikely_values, model.several_fits, model.cannot_predict, model.no_personal, model.clustered, job.not_disclosed.
         """
-        return self._call("model.predict", {"job": job, "rows": rows, "personal": personal, "horizons": horizons, "analysis": analysis, "allowMissing": allowMissing})
+        return self._call("model.predict", {"job": job, "rows": rows, "personal": personal, "horizons": horizons, "analysis": analysis, "allowMissing": allowMissing, "accept": accept})
 
     def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, analysis: int | str | None = None, againstColumn: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, weights: Literal["persons", "rows"] | None = None, personal: bool | None = None) -> ModelEvaluateResult:
         """Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
