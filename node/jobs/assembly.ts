@@ -19,6 +19,7 @@ import { Resumptions } from "./resumptions.ts";
 import { exactResultsBefore, otherExactJobs } from "./runtime/exactResults.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import { openSharedParts, type SharedParts } from "./sharedParts.ts";
+import { ShownStudies } from "./shownStudies.ts";
 import { StandingShares } from "./standingShares.ts";
 
 export type JobParts = Readonly<Awaited<ReturnType<typeof assembleJobs>>>;
@@ -107,7 +108,8 @@ function connectParts(options: JobsOptions, shared: SharedParts, restored: Promi
 	});
 	const core = { ...shared, trials, diskPauses, progress, decisions };
 
-	const reports = new JobReports(options, core);
+	const studies: ShownStudies = new ShownStudies(options, { ...core, open: (jobId) => closing.open(jobId) });
+	const reports = new JobReports(options, { ...core, studies });
 	const drafts = new JobDrafts(options, core);
 	const recovery = new JournalRecovery(options, core);
 	const shares = new StandingShares(options, core);

@@ -3,7 +3,6 @@
 import { hasCode } from "../../crypto/error.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { excessNotice, mayExceed } from "../../src/privacy/budget/excess.ts";
-import { partOf } from "../../src/techniques/study/held/studyPart.ts";
 import type { Caller } from "../api/call.ts";
 import { JOB_TRAINER_ERROR_EVENT } from "../api/eventTypes.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
@@ -19,6 +18,7 @@ import { jobErrorOf } from "./runs/failures.ts";
 import { organizationOf } from "./runs/jobEvents.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
+import type { ShownStudies } from "./shownStudies.ts";
 import {
 	type RecordedStatement,
 	recordedStatement,
@@ -53,9 +53,9 @@ interface Parts
 		| "code"
 		| "trainerErrors"
 		| "splits"
-		| "notes"
 	> {
 	readonly decisions: JobDecisions;
+	readonly studies: ShownStudies;
 	readonly progress: Pick<JobProgress, "shortfall" | "ownHindrance" | "queuedElsewhere">;
 }
 
@@ -141,7 +141,7 @@ export class JobReports {
 			notices.push(`The result may be incomplete. ${jobErrorOf(job.lastError).message}`);
 		let detail: ReturnType<typeof detailOf>;
 		try {
-			detail = detailWithResult(job, known);
+			detail = await detailWithResult(job, known, this.#parts.studies);
 		} catch (error) {
 			this.#options.log.error({ job: job.jobId, err: error }, "could not present the job's result");
 			detail = detailOf(job, known);
@@ -162,7 +162,7 @@ export class JobReports {
 
 	/** Throws the technique's error if a finished job's result cannot be presented. */
 	async requireResult(job: JobRuntime): Promise<void> {
-		detailWithResult(job, await this.#known(job));
+		await detailWithResult(job, await this.#known(job));
 	}
 
 	async #known(job: JobRuntime): Promise<Parameters<typeof detailOf>[1]> {
@@ -171,24 +171,12 @@ export class JobReports {
 			history: (await this.#parts.history.of(job.jobId)).map((round) => withKnownEpsilon(job, round)),
 			answers: await this.#parts.answers.of(job),
 			peers: this.#options.network.peers(),
-			earlier: this.#shownEarlier(job),
 			earlierVersion: await this.#findVersion(job),
 		};
 	}
 
 	#findVersion({ jobId, proposal }: JobRuntime): Promise<string | undefined> {
 		return findJobVersion(this.#options.store.audit, jobId, proposal.createdAt);
-	}
-
-	/** Returns the places, in this job, of the analyses that its study's first part has shown or may still show. */
-	#shownEarlier({ jobId, spec }: JobRuntime): readonly number[] | undefined {
-		const { notes, states } = this.#parts;
-		const { part } = notes.of(notes.wholeOf(jobId));
-		if (part === undefined || part.job === jobId) return undefined;
-		if (states.hasEnded(part.job) && states.of(part.job) !== "completed") return undefined;
-
-		const own = partOf(spec)?.analyses;
-		return own ? part.analyses.map((index) => own.indexOf(index)) : part.analyses;
 	}
 
 	/** Returns the notice for an earlier version's job that exceeded its epsilon. It may have charges after its last round. */

@@ -123,9 +123,9 @@ export interface Technique<
 	/**
 	 * Returns the answer as clients receive it: without its small counts, and with the warnings that follow from its
 	 * numbers. The participants do not sign it, so it may differ between builds. The result must depend on the
-	 * arguments only.
+	 * arguments only. A study also gets its `comparisons` with the studies that were shown before it.
 	 */
-	showAnswer?(spec: Resolved, answer: object, earlier?: JobOutcome["earlier"]): object;
+	showAnswer?(spec: Resolved, answer: object, comparisons?: object): object;
 	/**
 	 * Describes the job's main settings and its result for people. If this method is absent, clients list every
 	 * field of the answer. Every role that may see the job sees this description, so it must depend on the

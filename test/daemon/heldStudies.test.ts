@@ -233,7 +233,6 @@ it("gives the whole result under the study's id once the officer approves, as on
 	expect(answer).toMatchObject({ analyses: (partialAnswer!.analyses as object[]).with(1, { records: 395 }) });
 	expect(held).toBeUndefined();
 	expect(presentation?.result).toMatchObject({
-		earlier: [0, 2],
 		sections: [{}, { shown: { records: null } }, {}],
 	});
 });

@@ -17,6 +17,8 @@ export const REMOVALS: readonly RegExp[] = [
 	/^budget\.report answers rows\[\] durationMs may be missing now$/,
 	// Studies have one revision.
 	/^error study\.unreleased_finding is gone$/,
+	// The answer has passed the gate, so no client needs to know what a part showed.
+	/^job\.show answers presentation result earlier is gone$/,
 	// A fit's formula is an ordinary one.
 	/^R S3method\(.*,althing_formula(_text)?\) is gone$/,
 	// These are keys of job files, which the recording took for error codes. The keys remain.

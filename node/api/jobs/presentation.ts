@@ -58,11 +58,6 @@ export const presentation = z
 				summary: list(z.string()).optional(),
 				details: list(table).optional(),
 				sections: list(section).optional(),
-				earlier: list(z.int())
-					.optional()
-					.describe(
-						"For a study that was partly held for review, the sections already shown for the analyses that ran first.",
-					),
 				models: list(z.int())
 					.optional()
 					.describe(

@@ -1,4 +1,4 @@
-/** What admission remembers of exact jobs across restarts. A note has no value of a record. */
+/** What a node remembers of exact jobs across restarts. A note has no value of a record. */
 
 import { z } from "zod";
 import { defineCollection } from "../../store/collection.ts";
@@ -26,6 +26,8 @@ const noteSchema = z.strictObject({
 	declinedByMembers: analyses.optional(),
 	/** Of the database's rows that the study or a part read first. It never leaves the node. */
 	rowsDigest: z.string().optional(),
+	/** How the study is shown (shownStudies.ts). `turn` counts the studies that were shown before. */
+	shown: z.strictObject({ dataset: z.string(), turn: z.int(), comparisons: z.string() }).optional(),
 });
 export type StudyNote = z.infer<typeof noteSchema>;
 const STUDY_NOTES = defineCollection("study-notes", noteSchema, "discard");
@@ -61,6 +63,11 @@ export class StudyNotes {
 	/** Returns the id of the study that a job is the part of, or else its own. */
 	wholeOf(jobId: string): string {
 		return this.#wholes.get(jobId) ?? jobId;
+	}
+
+	listShown(): { readonly job: string; readonly dataset: string }[] {
+		const all = [...this.#notes].flatMap(([job, { shown }]) => (shown ? { ...shown, job } : []));
+		return all.sort((a, b) => a.turn - b.turn);
 	}
 
 	/** Takes effect at once, and is durable when it resolves. */

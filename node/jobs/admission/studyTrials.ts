@@ -69,7 +69,6 @@ interface Job extends Omit<ProposedJob, "charter"> {
 const NO_FINDINGS: TrialOutcome = {
 	findings: [],
 	flaggedAnalyses: [],
-	hasOrdinaryDifferences: false,
 	uncompared: [],
 };
 
@@ -435,10 +434,7 @@ function titleOf({ jobId, spec }: Job): string {
 	return nameJob(spec.name, jobId);
 }
 
-function reportOf(
-	{ findings, hasOrdinaryDifferences, uncompared, acceptanceNote }: TrialOutcome,
-	job: Job,
-): LocalTrial {
+function reportOf({ findings, uncompared, acceptanceNote }: TrialOutcome, job: Job): LocalTrial {
 	const isStudy = isExactStudy(job.spec);
 	const noun = isStudy ? "study" : "job";
 	const checked = isStudy ? "tried the study on its own records" : "checked the job's cohort and columns";
@@ -453,8 +449,6 @@ function reportOf(
 			holdOf(job).wasHeld &&
 			`The ${noun} is still waiting for approval because an earlier trial flagged it.`,
 		acceptanceNote,
-		hasOrdinaryDifferences &&
-			`Missing values leave a few of your records out of some results, but not out of others. If the other organizations have few such records too, comparing the results can reveal how many there are, whether they had an event, and often their approximate values. That does not flag the ${noun}.`,
 		uncompared.length > 0 && `It could not be compared with ${uncompared.join(", ")}.`,
 	];
 	return {

@@ -156,7 +156,7 @@ async function reportingOf(job: JobDetail) {
 	const spec = specOf(job);
 	const reporting = answer && (await techniqueOf(spec).reporting?.());
 	if (answer === undefined || reporting === undefined) return undefined;
-	const outcome = { answer, nameOf: namesIn(job), earlier: job.presentation?.result?.earlier };
+	const outcome = { answer, nameOf: namesIn(job) };
 	return {
 		figures: () => reporting.figures(spec, outcome),
 		tidyRows: () => reporting.tidyRows?.(spec, outcome),

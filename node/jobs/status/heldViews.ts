@@ -111,7 +111,6 @@ export function withPartResults(detail: JobDetail, spec: ResolvedStudyJob, part:
 	const answer = partialAnswer(spec, otherAnalyses(spec, held.analyses), ofPart, fate, detail.id);
 	const { result } = presentJob(spec, {
 		answer,
-		earlier: part.presentation?.result?.earlier?.map((at) => otherAnalyses(spec, held.analyses)[at]!),
 		contributors: answer.organizations,
 		corruption: part.assumedCorrupt,
 		nameOf: (peer) => distinctName(participants, peer),

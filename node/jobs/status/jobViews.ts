@@ -92,8 +92,6 @@ function absentFrom({ spec, charter: { members }, askedMembers, participants }: 
 }
 
 interface Known {
-	/** See `JobOutcome.earlier`. */
-	readonly earlier?: readonly number[] | undefined;
 	readonly history: readonly RoundView[];
 	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
 	readonly peers: readonly PeerState[];
@@ -155,16 +153,23 @@ export function detailOf(job: JobRuntime, { history, answers, peers, earlierVers
 	};
 }
 
-/** Returns the details with the job's answer and its presentation. Throws whatever the technique does. */
-export function detailWithResult(job: JobRuntime, known: Known): Detail {
+/**
+ * Returns the details with the job's answer and its presentation. Throws whatever the technique does.
+ * @param studies absent only if the details are not shown
+ */
+export async function detailWithResult(
+	job: JobRuntime,
+	known: Known,
+	studies?: { compare(job: JobRuntime, answer: object | undefined): Promise<object | undefined> },
+): Promise<Detail> {
 	const answer = traitsOf(job.spec).answerFrom?.(known.history) as JsonObject | undefined;
 	const stored: Detail = { ...detailOf(job, known), ...(answer && { answer }), ...job.run?.view() };
-	const shown = stored.answer && techniqueOf(job.spec).showAnswer?.(job.spec, stored.answer, known.earlier);
+	const comparisons = await studies?.compare(job, stored.answer);
+	const shown = stored.answer && techniqueOf(job.spec).showAnswer?.(job.spec, stored.answer, comparisons);
 	const detail = shown ? { ...stored, answer: shown as JsonObject } : stored;
 
 	const { parts, ...presentation } = presentJob(job.spec, {
 		answer: detail.answer,
-		earlier: known.earlier,
 		contributors: detail.history.at(-1)?.survivors.length ?? 0,
 		corruption: detail.assumedCorrupt,
 		nameOf: (peer) => distinctName(detail.participants, peer),

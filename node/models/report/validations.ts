@@ -50,9 +50,9 @@ function presentStudy(
 	const { id, answer, coverage, participants, presentation, promise } = job;
 	if (answer === undefined) return [];
 	const spec = job.spec as unknown as ResolvedStudyJob;
-	const { sections = [], earlier } = presentation?.result ?? {};
+	const { sections = [] } = presentation?.result ?? {};
 	const nameOf = (peer: string) => distinctName(participants, peer);
-	const results = listStoredModelResults(spec, { answer, nameOf, earlier });
+	const results = listStoredModelResults(spec, { answer, nameOf });
 	return results.map(({ index, shown, positiveClass }) => {
 		const { summary = [], warnings = [] } = sections[index] ?? {};
 		const name = makeDistinct(`${spec.data.set}, ${promise === undefined ? "without" : "with"} noise`);

@@ -69,8 +69,6 @@ export interface ResultView {
 	readonly sections?: readonly ResultSection[] | undefined;
 	/** The numbers, from 1, of the sections whose fits are models. */
 	readonly models?: readonly number[] | undefined;
-	/** As in the outcome, so that a report hides the same counts. */
-	readonly earlier?: JobOutcome["earlier"];
 	/**
 	 * Paragraphs for the methods section of a paper (methods.ts). The last restates the disclosure statement, and the node
 	 * replaces it if another statement was approved.
@@ -110,8 +108,6 @@ export interface JobOutcome {
 	readonly corruption?: number | undefined;
 	/** The job's complete disclosure statement. The catalog fills it in once there is an answer. */
 	readonly disclosure?: Disclosure | undefined;
-	/** The indices of the analyses that the first part of a held study has shown. */
-	readonly earlier?: readonly number[] | undefined;
 	/** Returns the name of the organization with this peer id. */
 	nameOf(peer: string): string;
 }

@@ -3,7 +3,7 @@ import type { Figure } from "../../charts/figure.ts";
 import type { CsvValue } from "../../csv.ts";
 import type { JobOutcome } from "./presentation.ts";
 
-export type Answered = Pick<JobOutcome, "nameOf" | "earlier"> & { readonly answer: object };
+export type Answered = Pick<JobOutcome, "nameOf"> & { readonly answer: object };
 
 /** Like a presentation, it depends on its arguments only. */
 export interface Reporting<Resolved> {

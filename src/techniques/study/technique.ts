@@ -22,6 +22,7 @@ import { translateMarked } from "./job/markedExpressions.ts";
 import { boundsOf, REVISION, type ResolvedStudyJob, type StudyJob, studyJobSchema } from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
 import { requireFileValidation } from "./performance/validationStudy.ts";
+import type { Comparisons } from "./results/comparisons.ts";
 import { presentStudy } from "./results/presentStudy.ts";
 import { showStudyAnswer } from "./results/shownAnswer.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";
@@ -41,7 +42,8 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	traits: traitsOf,
 	proposed,
 	disclosure: studyDisclosure,
-	showAnswer: (spec, answer, earlier) => showStudyAnswer(spec, answer as StudyAnswer, earlier),
+	showAnswer: (spec, answer, comparisons) =>
+		showStudyAnswer(spec, answer as StudyAnswer, comparisons as Comparisons),
 	present: presentStudy,
 	reporting: async () => (await import("./results/reporting.ts")).loadReporting(),
 	plan: planStudy,

@@ -1419,7 +1419,6 @@ class JobDetailPresentationResult(TypedDict):
     summary: NotRequired[List[str]]
     details: NotRequired[List[JobDetailPresentationResultTables]]
     sections: NotRequired[List[JobDetailPresentationResultSections]]
-    earlier: NotRequired[List[int]]
     models: NotRequired[List[int]]
     methods: NotRequired[List[str]]
 

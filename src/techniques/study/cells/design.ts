@@ -76,8 +76,7 @@ export function describeDesignedKind<Spec>(
 		countTerms: (spec: Spec, setting: StudySetting) => build(spec, setting).terms.length,
 		summed(spec: Spec, setting: StudySetting): Summed[] {
 			const design = build(spec, setting);
-			// Rates come with the total of the person-time.
-			return [{ ...summedModel(design, {}), ...(design.offset && { gives: "means" }) }];
+			return [{ ...summedModel(design, {}), ...(design.offset && { gives: "time" }) }];
 		},
 	};
 }

@@ -1,4 +1,5 @@
 /** The counts that an analysis prints, and the rules by which a study hides those that would give a small cell away. */
+import type { ColumnMean } from "./modelTerms.ts";
 import type { StudySetting } from "./table.ts";
 
 /** Both ends are included. One is infinite if a few persons, who may have any number of records, are left out. */
@@ -41,12 +42,21 @@ export interface CellCounts {
 	readonly hiddenMissing: readonly string[];
 }
 
+/** Records over which a result gives totals or means. */
+export interface Averaged {
+	readonly records: number;
+	readonly persons?: number | undefined;
+	readonly means?: readonly ColumnMean[] | undefined;
+}
+
 /** The counts that a reader could subtract from another analysis's, apart from the fields of `Counted`. */
 export interface PrintedCounts {
 	readonly groups: readonly GroupCount[];
 	/** The events of all groups together, by cause. */
 	readonly events: readonly EventTotal[];
 	readonly cells?: CellCounts;
+	/** Present in a table that rounds its means if {@link Rules.hasNearSets}. */
+	readonly averaged?: readonly Averaged[];
 	/** The total of the records that it prints for sites that it excludes. */
 	readonly externalRecords?: number;
 }

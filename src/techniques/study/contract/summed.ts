@@ -79,8 +79,8 @@ export interface Summed {
 	/** Whether it is summed in place of the next set, if too few values are missing to impute any. */
 	readonly isFallback?: boolean;
 	/**
-	 * What its result gives with all digits: the quantities' means, a fit's coefficients, or with those a covariance from
+	 * What its result gives with all digits: the quantities' means, the person-time of rates, a fit's coefficients, or with those a covariance from
 	 * which the totals of the terms follow.
 	 */
-	readonly gives?: "means" | "coefficients" | "totals" | undefined;
+	readonly gives?: "means" | "time" | "coefficients" | "totals" | undefined;
 }

@@ -10,16 +10,18 @@ import { boundOnExcluded, isFewDropped, type Rules } from "./smallCells.ts";
 export interface Total {
 	readonly records: number;
 	/** The conditions that they meet. */
-	readonly conditions: ReadonlySet<string>;
+	readonly conditions: readonly string[];
 	/** The columns for which records have been dropped. */
 	readonly columns: readonly string[];
 	/** Present if the step that leads here is hidden: how many records it may leave out. */
 	readonly hiddenStep?: Range | undefined;
 }
 
+export type Conditioned = Pick<Total, "conditions">;
+
 /** Whether one set of records may contain the other. Separate subgroups may have similar sizes. */
-export function areNested({ conditions: one }: Total, { conditions: other }: Total): boolean {
-	return one.isSubsetOf(other) || other.isSubsetOf(one);
+export function areNested({ conditions: one }: Conditioned, { conditions: other }: Conditioned): boolean {
+	return one.every((part) => other.includes(part)) || other.every((part) => one.includes(part));
 }
 
 /**
@@ -32,13 +34,13 @@ export function flowTotals(
 	{ cohort, ...rules }: Rules & { readonly cohort: number },
 ): Total[] {
 	const unmet = [where].flat().map(comparedParts);
-	let last: Total = { records: cohort, conditions: new Set(), columns: [] };
+	let last: Total = { records: cohort, conditions: [], columns: [] };
 	const totals = [last];
 
 	for (const { steps, records } of flow.exclusions) {
 		last = {
 			records: records === null ? flow.selected : last.records - records,
-			conditions: new Set([...last.conditions, ...unmet.splice(0, steps).flat()]),
+			conditions: [...new Set([...last.conditions, ...unmet.splice(0, steps).flat()])],
 			columns: [],
 			hiddenStep: records === null ? fewRecords(rules) : undefined,
 		};
@@ -60,7 +62,7 @@ export function flowTotals(
 }
 
 /** Splits a canonical condition at `and`. Without their thresholds, `age > 18` and `age >= 20` count as nested. */
-function comparedParts(condition: string): string[] {
+export function comparedParts(condition: string): string[] {
 	return condition
 		.replace(/([<>])=? *(-?[\d.]+|"[^"]*"|'[^']*')/g, "$1")
 		.replace(/[()]/g, "")

@@ -2,7 +2,7 @@
  * Keeps the totals of a study's analyses from differing by a small cell. The analyses take turns, and a total becomes a
  * range if it is close to one that is already printed. Ranges are made of printed counts only.
  */
-import type { AnalysisAnswer, AnalysisResult } from "../contract/answer.ts";
+import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { Bounds, CellCounts, EventTotal, PrintedCounts, Range } from "../contract/printedCounts.ts";
 import { areNested, flowTotals, type Total } from "./flowTotals.ts";
@@ -11,9 +11,15 @@ import { exactly, findMiddle, minus, plus, rangeBeside, rangeText } from "./rang
 import { roundPart } from "./sizes.ts";
 import { isAtExcludedSites, isFew, type Rules, shownEvents } from "./smallCells.ts";
 
-interface Flow {
+interface Analysis {
 	readonly result: AnalysisResult;
+	readonly spec: AnalysisSpec;
 	readonly counts: PrintedCounts;
+	/** Present if it was shown before. */
+	readonly first: BoundedTotals | undefined;
+}
+
+interface Flow extends Analysis {
 	readonly totals: readonly Total[];
 	/** The index of the total after the exclusions. */
 	readonly selectedAt: number;
@@ -23,49 +29,52 @@ const UNBOUNDED: Range = { low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_
 
 interface Shown extends Range {
 	/** Absent if the total is exact. Totals that share it are off by the same amount, so their difference is printed. */
-	readonly unknown?: symbol | undefined;
+	readonly unknown?: object | undefined;
+}
+
+/** What a reader knows. */
+interface Printed {
+	readonly totals: { total: Total; shown: Shown }[];
+	readonly present: { total: Total; column: string; range: Range }[];
+	readonly events: (EventTotal & { total: Total })[];
+	readonly groups: { total: Total; counts: Partial<Record<string, readonly KeyedCount[]>> }[];
 }
 
 export interface BoundedTotals {
 	readonly bounds: Bounds;
 	/** The numbers that replace the bounded totals, for programs that calculate with them. */
 	readonly middles: { readonly records?: number | undefined; readonly events?: number | undefined };
+	readonly printed?: Printed;
 }
 
 /**
  * Returns what stands for the exact counts of each analysis.
- * @param printedCounts those of each analysis that has a result
- * @param earlier the analyses of an earlier report, which keep what it printed
+ * @param earlier the analyses of earlier studies, which keep what they printed
  */
 export function boundTotals(
-	answers: readonly AnalysisAnswer[],
-	specs: readonly AnalysisSpec[],
-	printedCounts: readonly (PrintedCounts | undefined)[],
-	earlier: readonly number[],
+	analyses: readonly Analysis[],
+	earlier: readonly BoundedTotals[],
 	rules: Rules,
 ): BoundedTotals[] {
-	const cohort = answers.flatMap((one) => ("flow" in one ? (one.flow?.records ?? []) : []))[0] ?? Number.NaN;
-	const flows = answers.map((result, at): Flow | undefined => {
-		if ("refused" in result || result.flow === undefined) return undefined;
-		const counts = printedCounts[at]!;
-		const totals = flowTotals(result.flow, specs[at]!, {
-			...rules,
-			cohort,
-			externalRecords: counts.externalRecords,
-		});
-		return { result, counts, totals, selectedAt: result.flow.exclusions.length };
+	const cohort = analyses.flatMap(({ result }) => result.flow?.records ?? [])[0] ?? Number.NaN;
+	const flows = analyses.map((one): Flow | undefined => {
+		const [{ flow }, { externalRecords }] = [one.result, one.counts];
+		if (flow === undefined || one.first) return undefined;
+		const totals = flowTotals(flow, one.spec, { ...rules, cohort, externalRecords });
+		return { ...one, totals, selectedAt: flow.exclusions.length };
 	});
 
-	const printed = new PrintedTotals(rules);
-	const bounds = new Map<Flow | undefined, BoundedTotals>();
-	for (const report of [earlier, [...answers.keys()]]) {
-		const added = report.flatMap((at) => flows[at] ?? []).filter((flow) => !bounds.has(flow));
-		const hasSubgroups =
-			new Set(report.flatMap((at) => (flows[at] ? String(specs[at]!.where) : []))).size > 1;
-		for (const flow of added.sort((a, b) => turnOf(a) - turnOf(b)))
-			bounds.set(flow, printed.add(flow, hasSubgroups));
-	}
-	return flows.map((flow) => bounds.get(flow) ?? { bounds: {}, middles: {} });
+	const printed = new PrintedTotals(
+		rules,
+		earlier.flatMap((one) => one.printed ?? []),
+	);
+	const hasSubgroups = new Set(analyses.map(({ spec }) => String(spec.where))).size > 1;
+	const added = flows.filter((flow) => flow !== undefined).sort((a, b) => turnOf(a) - turnOf(b));
+	const bounded = new Map(added.map((flow) => [flow, printed.add(flow, hasSubgroups)]));
+	return analyses.map(
+		({ first }, at) =>
+			bounded.get(flows[at]!) ?? { bounds: first?.bounds ?? {}, middles: first?.middles ?? {} },
+	);
 }
 
 /** A Table 1 goes first, because all its cells must be rounded with its size. */
@@ -74,18 +83,22 @@ function turnOf({ counts, totals }: Flow): number {
 }
 
 function inexact(range: Range): Shown {
-	return { ...range, unknown: Symbol() };
+	return { ...range, unknown: {} };
 }
 
 class PrintedTotals {
 	readonly #rules: Rules;
-	readonly #totals: { total: Total; shown: Shown }[] = [];
-	readonly #present: { total: Total; column: string; range: Range }[] = [];
-	readonly #events: (EventTotal & { total: Total })[] = [];
-	readonly #groups: { total: Total; counts: ReadonlyMap<string, readonly KeyedCount[]> }[] = [];
+	readonly #totals: Printed["totals"];
+	readonly #present: Printed["present"];
+	readonly #events: Printed["events"];
+	readonly #groups: Printed["groups"];
 
-	constructor(rules: Rules) {
+	constructor(rules: Rules, earlier: readonly Printed[]) {
 		this.#rules = rules;
+		this.#totals = earlier.flatMap(({ totals }) => totals);
+		this.#present = earlier.flatMap(({ present }) => present);
+		this.#events = earlier.flatMap(({ events }) => events);
+		this.#groups = earlier.flatMap(({ groups }) => groups);
 	}
 
 	add(flow: Flow, hasSubgroups: boolean): BoundedTotals {
@@ -110,7 +123,14 @@ class PrintedTotals {
 
 		const events = cells ? undefined : this.#addEvents(counts, total);
 		const flowTexts = this.#flowTexts(flow, shown);
+		const isOwn = (one: { total: Total }) => totals.includes(one.total);
 		return {
+			printed: {
+				totals: this.#totals.filter(isOwn),
+				present: this.#present.filter(isOwn),
+				events: this.#events.filter(isOwn),
+				groups: this.#groups.filter(isOwn),
+			},
 			bounds: {
 				...(isRounded && { size: rangeText(analyzed) }),
 				...(events && { events: rangeText(events) }),
@@ -124,14 +144,14 @@ class PrintedTotals {
 	}
 
 	#addGroups(counts: readonly KeyedCount[], total: Total): void {
-		this.#groups.push({ total, counts: Map.groupBy(counts, ({ key }) => key) });
+		this.#groups.push({ total, counts: Object.groupBy(counts, ({ key }) => key) });
 	}
 
 	/** Whether a group's count is close to the same group's in another analysis. */
 	#tellsGroup(counts: readonly KeyedCount[], own: Total): boolean {
 		const others = this.#groups.filter(({ total }) => areNested(total, own));
 		return counts.some(({ key, count }) => {
-			const printed = others.flatMap((one) => one.counts.get(key) ?? []).map((one) => one.count);
+			const printed = others.flatMap((one) => one.counts[key] ?? []).map((one) => one.count);
 			return rangeBeside(count, printed, this.#rules.setting.smallestCell) !== undefined;
 		});
 	}
@@ -228,7 +248,7 @@ class PrintedTotals {
 		);
 		const hidden = present.find(
 			({ total, range: { low, high } }) =>
-				total.conditions.size === conditions.size && low < high && low <= records && records <= high,
+				total.conditions.length === conditions.length && low < high && low <= records && records <= high,
 		);
 		if (hidden && Number.isFinite(hidden.range.low)) return inexact(hidden.range);
 		if (hidden && new Set(columns).size === 1) {

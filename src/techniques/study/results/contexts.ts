@@ -14,9 +14,9 @@ import { showStudyAnswer } from "./shownAnswer.ts";
 /** Returns the answer as clients get it, and one context for each analysis. Nothing that people read has another source. */
 export function readOutcome(
 	job: ResolvedStudyJob,
-	{ answer: given, nameOf, earlier }: Pick<JobOutcome, "answer" | "nameOf" | "earlier">,
+	{ answer: given, nameOf }: Pick<JobOutcome, "answer" | "nameOf">,
 ): { answer: StudyAnswer; contexts: Context[] } {
-	const answer = showStudyAnswer(job, given as StudyAnswer, earlier);
+	const answer = showStudyAnswer(job, given as StudyAnswer);
 	const setting = recallSetting(job);
 	const isPrivate = job.privacy.mechanism !== "none";
 	const labels = readLabels(job, setting);

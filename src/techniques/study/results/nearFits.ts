@@ -1,59 +1,93 @@
-/** Finds the fits of a study from which another fit could be subtracted, leaving the values of a few records. */
+/** Finds the results from which another could be subtracted, leaving the values of a few records. */
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import type { Rules } from "../contract/printedCounts.ts";
+import type { Averaged, PrintedCounts, Rules } from "../contract/printedCounts.ts";
 import { areNested, flowTotals, type Total } from "../presentation/flowTotals.ts";
 import { isFew } from "../presentation/smallCells.ts";
 import { givesTotals } from "../summedSets.ts";
 
-interface Candidate {
-	readonly at: number;
-	readonly fit: Fit & { readonly family?: string };
+export interface Candidate extends Averaged {
 	readonly total: Total;
-	/** Equal for models that differ only in their terms. */
-	readonly outcome: string;
+	readonly givesTotals: boolean;
+	/** Equal for models that differ only in their terms. A table has none. */
+	readonly outcome?: string;
+}
+
+/** The analysis that stays exact, from 1. It has a `job` if it belongs to an earlier study. */
+export interface Near {
+	readonly other: number;
+	readonly job?: string;
+	/** Present unless it has fewer records, to which the rounded fit could be restricted. */
+	readonly smallestCell?: number;
+}
+
+interface Exact {
+	readonly at: number;
+	readonly job?: string;
+	readonly exact: readonly Candidate[];
 }
 
 /** The share of a standard deviation by which two sums over the same records may give different means. */
 const SAME_MEAN = 1e-8;
 
-/**
- * Maps the index of each fit that must be rounded to that of the near fit that stays exact. The one with fewer records
- * stays exact, because the other can be repeated on those records.
- * @param earlier the analyses that a part of the study has shown, which come first
- */
-export function findNearFits(
-	results: readonly (AnalysisResult | undefined)[],
-	specs: readonly AnalysisSpec[],
-	earlier: readonly number[],
+export function listCandidates(
+	result: AnalysisResult,
+	spec: AnalysisSpec,
+	counts: PrintedCounts,
 	rules: Rules,
-): Map<number, number> {
-	const candidates = results.flatMap((result, at): Candidate | [] => {
-		const fit = result && findFit(result);
-		if (fit === undefined || result?.flow === undefined) return [];
-		const total = flowTotals(result.flow, specs[at]!, { ...rules, cohort: Number.NaN }).at(-1)!;
-		const outcome = [
-			"fit" in result ? result.fit.kind : result.kind,
-			fit.ratio,
-			specs[at]!.weights,
-			fit.formula.split("~")[0]!.trim(),
-		].join();
-		return { at, fit, total, outcome };
-	});
-	const turnOf = ({ at }: Candidate) => Number(!earlier.includes(at));
-	candidates.sort((a, b) => turnOf(a) - turnOf(b) || a.fit.records - b.fit.records);
+): Candidate[] {
+	if (result.flow === undefined) return [];
+	const total = flowTotals(result.flow, spec, { ...rules, cohort: Number.NaN }).at(-1)!;
+	const fit = findFit(result);
+	if (fit === undefined) {
+		const whole =
+			result.kind === "model_performance" ? [{ records: result.records, persons: result.persons }] : [];
+		return (counts.averaged ?? whole).map((one) => ({ ...one, total, givesTotals: true }));
+	}
 
-	const rounded = new Map<number, number>();
-	for (const [turn, one] of candidates.entries()) {
-		const exact = candidates.slice(0, turn).filter(({ at }) => !rounded.has(at));
-		const near = exact.find((other) => canSubtract(one, other) && differByFew(one, other, rules));
-		if (near !== undefined) rounded.set(one.at, near.at);
+	const { kind, records, persons, means, ratio, formula } = fit;
+	const outcome = [kind, ratio, spec.weights, formula.split("~")[0]!.trim()].join();
+	return [{ records, persons, means, total, outcome, givesTotals: givesTotals(fit) }];
+}
+
+/**
+ * Maps the index of each analysis that must be rounded to the near one that stays exact. That is the one that was shown
+ * first. Within a study it is the fit with fewer records, because the other can be repeated on those records.
+ */
+export function findNear(
+	analyses: readonly { at: number; candidates: readonly Candidate[]; first: Exact | undefined }[],
+	earlier: readonly Exact[],
+	rules: Rules,
+): Map<number, Near> {
+	const own = analyses.flatMap(({ candidates, ...analysis }) =>
+		candidates.map((one) => ({ ...analysis, one })),
+	);
+	const fits: Exact[] = [];
+	const tables: Exact[] = [];
+	const rounded = new Map<number, Near>();
+	for (const { at, first, one } of own.sort((a, b) => a.one.records - b.one.records)) {
+		const isNear = (other: Candidate) => canSubtract(one, other) && differByFew(one, other, rules);
+		// Beside a fit of its own study, a table is rounded anyway because of their near sizes.
+		const peers = one.outcome ? fits : tables;
+		const others = first?.exact.length ? [] : [...peers, ...earlier];
+		const near = others.find(({ exact }) => exact.some(isNear));
+		if (near !== undefined) {
+			const { smallestCell } = rules.setting;
+			const hasFewer = near.exact.find(isNear)!.records < one.records;
+			rounded.set(at, {
+				other: near.at + 1,
+				...(near.job && { job: near.job }),
+				...(!hasFewer && { smallestCell }),
+			});
+		} else peers.push({ at, exact: [one] });
 	}
 	return rounded;
 }
 
 /** Returns the result itself if it is a fit, or else the fit that a validation contains. */
-export function findFit(result: object): Fit | undefined {
+export function findFit(
+	result: object,
+): (Fit & { readonly kind?: string; readonly family?: string }) | undefined {
 	const fit = "fit" in result ? (result.fit as object) : result;
 	return "covariance" in fit ? (fit as Fit) : undefined;
 }
@@ -63,18 +97,20 @@ export function findFit(result: object): Fit | undefined {
  * tells what the coefficients would be without a term.
  */
 function canSubtract(one: Candidate, other: Candidate): boolean {
-	return (givesTotals(one.fit) && givesTotals(other.fit)) || one.outcome === other.outcome;
+	// Tables with near sizes are rounded because of those, column by column.
+	if (!one.outcome && !other.outcome) return one.records === other.records;
+	return (one.givesTotals && other.givesTotals) || one.outcome === other.outcome;
 }
 
-function differByFew({ fit, total }: Candidate, other: Candidate, rules: Rules): boolean {
-	if (!areNested(total, other.total)) return false;
-	const { records, persons = 0, means = [] } = other.fit;
-	if (fit.records !== records)
-		return [fit.records - records, (fit.persons ?? 0) - persons].some((gap) => isFew(Math.abs(gap), rules));
+function differByFew(one: Candidate, other: Candidate, rules: Rules): boolean {
+	if (!areNested(one.total, other.total)) return false;
+	const { records, persons = 0, means = [] } = other;
+	if (one.records !== records)
+		return [one.records - records, (one.persons ?? 0) - persons].some((gap) => isFew(Math.abs(gap), rules));
 
 	// Each of the two may lack other records, but equally many.
 	return means.some(({ column, mean, standardDeviation = mean }) =>
-		fit.means?.some(
+		one.means?.some(
 			(own) => own.column === column && Math.abs(own.mean - mean) > SAME_MEAN * Math.abs(standardDeviation),
 		),
 	);

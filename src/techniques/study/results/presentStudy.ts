@@ -59,7 +59,6 @@ function readable(view: ResultView, outcome: JobOutcome): ResultView {
 }
 
 function resultOf(job: ResolvedStudyJob, outcome: JobOutcome): ResultView {
-	const { disclosure, earlier } = outcome;
 	const { answer, contexts } = readOutcome(job, outcome);
 	const repeated = repeatedFlows(answer.analyses, contexts);
 	const models = listUsableFits(answer).map((index) => index + 1);
@@ -74,9 +73,8 @@ function resultOf(job: ResolvedStudyJob, outcome: JobOutcome): ResultView {
 			const design = "covariance" in one ? describeDesign(one, context) : undefined;
 			return { ...section, ...(!context.isPrivate && { shown: listFrameFields(one, context) }), design };
 		}),
-		earlier,
 		...(models.length > 0 && { models }),
-		methods: studyMethods(job, answer, contexts, disclosure ?? studyDisclosure(job)),
+		methods: studyMethods(job, answer, contexts, outcome.disclosure ?? studyDisclosure(job)),
 	};
 }
 

@@ -8,7 +8,7 @@ import type { Coefficient, Estimate, Fit } from "../contract/answer.ts";
 import { createFinding } from "../findings/shared.ts";
 import { waldTable } from "../regression/wald.ts";
 import { roundBeyondOne, roundFactor, roundTest, roundTo } from "../rounding.ts";
-import { findFit } from "./nearFits.ts";
+import { findFit, type Near } from "./nearFits.ts";
 
 /** The steps, as multiples of those contributions. */
 const ESTIMATE_STEP = 2;
@@ -21,9 +21,8 @@ const SCALES =
 
 /**
  * @param gated a fit, or a result that contains one. It has passed the rest of the gate, so that no step depends on a hidden count
- * @param near the index of the fit that stays exact
  */
-export function roundFit(gated: object, near: number): object {
+export function roundFit(gated: object, near: Near): object {
 	const fit = findFit(gated) as Fit & { readonly events?: number | null };
 	const units = Math.min(fit.persons ?? fit.records, fit.events || Number.POSITIVE_INFINITY);
 	const step = ESTIMATE_STEP / Math.sqrt(units);
@@ -34,7 +33,7 @@ export function roundFit(gated: object, near: number): object {
 		if (typeof value !== "number" || "mean" in this) return value;
 		return SCALES.test(key) ? Number(value.toPrecision(2)) : roundTest(key, value, units);
 	});
-	rounded.warnings.push(createFinding("study.rounded_fit", { other: near + 1 }));
+	rounded.warnings.push(createFinding("study.rounded_fit", near));
 
 	const entries = Float64Array.from(fit.covariance.flat(), (entry) => entry ?? Number.NaN);
 	const lower = cholesky(entries, 1e-12);

@@ -7,17 +7,18 @@ import { kindOf } from "../job/analyses.ts";
 import { withLabeledWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { addRemedy } from "../remedies/remedies.ts";
+import { type Comparisons, compareAnalyses } from "./comparisons.ts";
 import { gateAnalyses } from "./gate.ts";
 
 /**
  * Passes the answer through the gate, writes each finding's sentence, and adds the remedies of refusals and the warnings
  * that follow from the numbers. A second call changes nothing.
- * @param earlier as in {@link gateAnalyses}
+ * @param comparisons by default, those of a study that has no other before it
  */
 export function showStudyAnswer(
 	job: ResolvedStudyJob,
 	answer: StudyAnswer,
-	earlier: readonly number[] = [],
+	comparisons?: Comparisons,
 ): StudyAnswer {
 	const write = (one: AnalysisAnswer) => writeSentences(one, kindOf(one).findings);
 	const analyses: AnalysisAnswer[] = [];
@@ -26,7 +27,9 @@ export function showStudyAnswer(
 
 	const isGated = analyses.every((one) => "refused" in one || hasPassed(one));
 	// A warning that loses its count needs a new sentence.
-	const gated = isGated ? analyses : gateAnalyses(job, analyses, earlier).map(write);
+	const gated = isGated
+		? analyses
+		: gateAnalyses(job, analyses, comparisons ?? compareAnalyses(job, analyses)).map(write);
 	return withLabeledWarnings({ ...answer, analyses: gated });
 }
 

@@ -26,7 +26,6 @@ interface Checked {
 	/** Uses of marked columns and of dates, which no earlier acceptance covers. */
 	readonly identifying: readonly string[];
 	readonly findings: readonly Finding[];
-	readonly hasOrdinaryDifferences: boolean;
 }
 
 /**
@@ -61,7 +60,7 @@ export async function checkStudy(
 		return findings.filter((finding) => !isAccepted(finding, known));
 	};
 	// A plainer finding stands in for a more involved one, but only if it is shown.
-	const sets = await unaccepted([...small, ...near.findings]);
+	const sets = await unaccepted([...small, ...near]);
 	const overlaps =
 		sets.length > 0 ? [] : await unaccepted((await records.run(reader, findOverlaps(census)))[0]);
 	const copies = await unaccepted(allCopies);
@@ -82,5 +81,5 @@ export async function checkStudy(
 	// What singles out units among all rows usually does so in their groups too, and one approval covers both.
 	const grouped = [...(await unaccepted(groupCopies)), ...leverages.filter(({ group }) => group)];
 	const findings = [...plain, ...grouped.filter((one) => !isAccepted(one, plain))];
-	return { census, identifying, findings, hasOrdinaryDifferences: near.hasOrdinaryDifferences };
+	return { census, identifying, findings };
 }

@@ -1,6 +1,7 @@
 /** Tells the differences that a study would reveal from those that accepted jobs already reveal among themselves. */
 
 import { sumOf } from "#src/statistics/sumOf.ts";
+import { areNested } from "../presentation/flowTotals.ts";
 import type { Census } from "./census.ts";
 import type { Part } from "./parts.ts";
 
@@ -34,9 +35,7 @@ export function isAlreadyRevealed(one: Difference, all: readonly Difference[]): 
  * Returns nothing if accepted jobs already allow that subtraction for the same columns.
  */
 export function findSubtraction(one: Part, other: Part, census: Census): [Part, Part] | undefined {
-	const listExact = (own: Part, near: Part) =>
-		census.partsLike(own).filter((part) => part.gives && !isRounded(part, near, census));
-	const [ones, others] = [listExact(one, other), listExact(other, one)];
+	const [ones, others] = [census.partsLike(one), census.partsLike(other)];
 	const listPairs = (isFirst: (part: Part) => boolean, isSecond: (part: Part) => boolean) =>
 		[...ones, ...others].filter(isFirst).flatMap((part) => {
 			census.requireTime();
@@ -55,6 +54,7 @@ const isNew = (part: Part) => part.isNew;
 const isAccepted = (part: Part) => part.isAccepted;
 
 function canSubtract(one: Part, other: Part): boolean {
+	if (!one.gives || !other.gives || isGated(one, other)) return false;
 	if (one.gives !== "coefficients" && other.gives !== "coefficients")
 		return !one.summarized.isDisjointFrom(other.summarized);
 	return one.gives === other.gives && isSameModel(one, other);
@@ -66,20 +66,10 @@ function isSameModel({ values }: Part, other: Part): boolean {
 	);
 }
 
-/** Whether the gate rounds a part's result, because another analysis of its study has the rows of `near`. */
-function isRounded(part: Part, near: Part, census: Census): boolean {
-	const siblings = census
-		.partsLike(near)
-		.filter((one) => one.readJob === part.readJob && one.place !== part.place);
-	if (part.gives === "means") return siblings.length > 0;
-	const isLarger = census.sizeOf(part).units > census.sizeOf(near).units;
-	const findOutcome = ({ values }: Part) => values.find(({ role }) => role === "outcome")?.key;
-	return (
-		isLarger &&
-		siblings.some(
-			(one) => one.gives === part.gives && (one.gives === "totals" || findOutcome(one) === findOutcome(part)),
-		)
-	);
+/** Whether the gate compares the two results, and rounds one. It cannot round person-time. */
+function isGated(one: Part, other: Part): boolean {
+	if (one.gives === "time" || other.gives === "time") return false;
+	return one.gated !== undefined && other.gated !== undefined && areNested(one.gated, other.gated);
 }
 
 /** A subtraction reveals only the registered columns that every side reads. */

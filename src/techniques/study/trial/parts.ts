@@ -19,6 +19,7 @@ import { buildClampingSetting, kindOf } from "../job/analyses.ts";
 import { findWeightSource } from "../job/kinds.ts";
 import { recallSetting } from "../job/storedSetting.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { type Conditioned, comparedParts } from "../presentation/flowTotals.ts";
 import { type Coding, hasUnion, isUnionOfLevels } from "../recoding/codings.ts";
 import { placeInRecord, studyTable } from "../rounds/studyTable.ts";
 import { digestOf } from "./digest.ts";
@@ -50,6 +51,8 @@ export interface Part {
 	readonly isCurve: boolean;
 	readonly isFallback: boolean;
 	readonly gives: Summed["gives"];
+	/** How the gate reads its `where`. Only a study passes the gate. */
+	readonly gated?: Conditioned | undefined;
 	readonly values: readonly Value[];
 	/** The registered columns that its values are computed from. */
 	readonly sources: ReadonlySet<string>;
@@ -122,6 +125,7 @@ interface Analysis {
 	readonly selection?: Selection;
 	/** Those of its own `where`. */
 	readonly conditions?: readonly Expression[];
+	readonly gated?: Conditioned;
 	/** Whether it has `smallLevels: merge`. */
 	readonly mergesRare?: boolean;
 	/** The index of the analysis whose rows alone have weights. */
@@ -186,6 +190,7 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 			sets: summedBy(spec, setting, columns),
 			selection,
 			conditions: conditionsOf(spec, setting),
+			gated: { conditions: [spec.where ?? []].flat().flatMap(comparedParts) },
 			mergesRare: spec.smallLevels !== undefined,
 			weightsFrom,
 		};
@@ -207,11 +212,11 @@ function triedJob(
 	const origins = traceOrigins(schema, setting, settingFor(registeredSchemaOf(schema)));
 	const derivation = digestOf(derivationKeysOf(schema));
 	const parts = analyses.map(
-		({ definition, name, sets, selection, conditions: own = [], mergesRare = false }, place) => {
+		({ definition, name, sets, selection, conditions: own = [], gated, mergesRare = false }, place) => {
 			const conditions = origins.sourcesOf([...origins.cohortColumns, ...(selection?.columns ?? [])]);
 			const key = digestOf([derivation, definition]);
 			const codings = origins.codeSelection(own, Object.values(name.onePerPerson ?? {}));
-			const shared = { ...standing, place, conditions, codings, readJob: read };
+			const shared = { ...standing, place, conditions, gated, codings, readJob: read };
 			return sets.map((set, at) =>
 				partOf(
 					set,
@@ -273,7 +278,7 @@ function partOf(
 	}: Summed,
 	shared: Pick<
 		Part,
-		"key" | "place" | "readJob" | "name" | "isNew" | "isAccepted" | "conditions" | "codings"
+		"key" | "place" | "readJob" | "name" | "isNew" | "isAccepted" | "conditions" | "gated" | "codings"
 	>,
 	origins: Origins,
 	setting: StudySetting,

@@ -57,8 +57,6 @@ export interface TrialOutcome {
 	readonly acceptanceNote?: string;
 	/** Identifies the findings that the note is about. */
 	readonly findingKeys?: string[];
-	/** Whether missing values in registered columns make some sums differ by a few units. That is not a finding. */
-	readonly hasOrdinaryDifferences: boolean;
 	/** The titles of the other jobs that no longer fit the dataset's schema. */
 	readonly uncompared: readonly string[];
 }

@@ -51,9 +51,7 @@ export function* findSmallSets(census: Census): Passes<Finding[]> {
 	}));
 }
 
-export function* findNearSets(
-	census: Census,
-): Passes<{ findings: Finding[]; hasOrdinaryDifferences: boolean }> {
+export function* findNearSets(census: Census): Passes<Finding[]> {
 	const own = yield* differencesOf(census, () => newPairs(census));
 	const suspects = own.filter((one) => one.chosen.length > 0 && !isAlreadyRevealed(one, own));
 	// Pairs of accepted sets show which differences are not new. A study without a suspect never pays for them.
@@ -82,13 +80,10 @@ export function* findNearSets(
 			}),
 		);
 	const ordinary = own.filter(({ other, chosen }) => !other.group && chosen.length === 0);
-	return {
-		findings: [...findings, ...ordinary.flatMap((pair) => judgeMissing(pair, census))],
-		hasOrdinaryDifferences: ordinary.length > 0,
-	};
+	return [...findings, ...ordinary.flatMap((pair) => judgeMissing(pair, census))];
 }
 
-/** The gate compares only the analyses of one study, so it cannot hide what missing values leave between two jobs. */
+/** The gate does not hide what missing values leave between a study and another kind of job, or unrelated conditions. */
 function judgeMissing({ one, other, differing, units }: RowDifference, census: Census): Finding | [] {
 	// Sets that small are findings of their own.
 	if ([one, other.part].every((part) => census.isFew(census.sizeOf(part).units))) return [];

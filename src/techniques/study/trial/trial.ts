@@ -69,7 +69,7 @@ async function tryWith(
 		return replayed;
 	};
 	const checked = await checkStudy(study, others, dataset, accepted);
-	const { census, identifying, hasOrdinaryDifferences } = checked;
+	const { census, identifying } = checked;
 	const findings =
 		isStudy || hasExpressions(asked) ? checked.findings : checked.findings.filter(isAboutOtherJob);
 
@@ -101,7 +101,6 @@ async function tryWith(
 			acceptanceNote: acceptanceNote(study.setting.hasPersons),
 			findingKeys: findingKeys([...hidden, ...findings]),
 		}),
-		hasOrdinaryDifferences,
 		uncompared: compared.flatMap(({ other, tried }) => (tried ? [] : other.title)),
 	};
 }

@@ -33,7 +33,6 @@ function trialsWith(
 		return {
 			findings,
 			flaggedAnalyses,
-			hasOrdinaryDifferences: false,
 			uncompared: [],
 			...(findings.includes("rows") && { acceptanceNote: "For good.", findingKeys: ["key"] }),
 		};

@@ -48,8 +48,13 @@ export const FIT_SENTENCES = {
 	"study.withheld/zero_variance": () => "Its variance is estimated as zero.",
 	"study.imprecise": () =>
 		"Rounding may have moved the estimates or their standard errors by more than 1e-5 standard errors. The fit is almost perfect, or the weights or outcomes are extreme.",
-	"study.rounded_fit": ({ other }) =>
-		`This fit is rounded, by about as much as one record changes it, and has no likelihood. Its records differ from those of analysis ${other} by only a few, whose values would follow by subtraction. For exact estimates, fit both to the same records, with a \`where\` such as \`bmi is not null\`.`,
+	"study.rounded_fit": ({ other, job, smallestCell }) => {
+		const source = job ? `analysis ${other} of job ${job.slice(0, 12)}` : `analysis ${other}`;
+		const remedy = smallestCell
+			? `leave out at least ${smallestCell} more records or persons with a \`where\`. Next time, run the analysis with fewer records first`
+			: "fit it to the records of that analysis, with a `where` such as `bmi is not null`";
+		return `This fit is rounded, by about as much as one record changes it, and has no likelihood. Its records differ from those of ${source} by only a few, whose values would follow by subtraction. For exact estimates, ${remedy}.`;
+	},
 	"study.ridge": () =>
 		"Ridge shrinks the estimates toward 0, so the intervals and p-values do not have their usual coverage. Model-based standard errors are those of a Bayesian fit with a normal prior. Robust standard errors measure how the estimates vary between samples, but not their bias.",
 	"study.model_errors/glm": () =>

@@ -1,7 +1,8 @@
 /**
- * Plants a patient without a BMI, runs each kind of analysis with and without that column, and searches what each role can
- * fetch. `PROPERTY_SEED` changes the other patients.
+ * Plants a patient without a BMI, runs each kind of analysis with and without that column, in one study and in separate
+ * ones, and searches what each role can fetch. `PROPERTY_SEED` changes the other patients.
  */
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
 import { asProposed, traitsOf } from "#src/catalog/techniques.ts";
@@ -9,10 +10,12 @@ import { cholesky, identity, invertLower, multiplyVector, sandwich } from "#src/
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AnalysisAnswer, AnalysisResult, GlmFit } from "#src/techniques/study/contract/answer.ts";
 import { KINDS } from "#src/techniques/study/job/kinds.ts";
+import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
 import { jobOf, schemaOf, siteOf, type Table, tryOn } from "../trial/trying.ts";
 import { certify, fetchAsEachRole } from "./fetching.ts";
 import { generateCohort, PLANTED, type Planting, SITES } from "./patients.ts";
+import { runInTurn } from "./showingNode.ts";
 import { listNumbers, subtractCovariances, subtractEstimates, subtractResults } from "./subtraction.ts";
 
 const SEED = Number(process.env.PROPERTY_SEED ?? 1);
@@ -132,11 +135,66 @@ describe.each(Object.entries(PAIRS))("%s with and without a column that one pati
 	});
 });
 
-it("two studies do not give the patient's values through the means of their fits", () => {
-	for (const name of ["logistic regression", "Cox model", "ordinal model"]) {
-		const [whole, lacking] = PAIRS[name]!.map((analysis) => runStudy([analysis]).shown[0]!);
-		expect(subtractResults(whole!, lacking!, RECORDS), name).toEqual([]);
-	}
+describe.each(Object.entries(PAIRS))("%s in separate studies", (_, [whole, lacking]) => {
+	describe.each([
+		["all records first", [whole, lacking]],
+		["the complete records first", [lacking, whole]],
+	])("with %s", (_, order) => {
+		const studies = order.map((analysis) => [analysis]);
+
+		it("gives no role the patient's values, and repeats its answers", async () => {
+			const [first, second, ...repeated] = await runInTurn(ONE, [...studies, ...studies]);
+			expect(repeated.map(({ answer }) => answer)).toEqual([first!.answer, second!.answer]);
+
+			for (const { answer, texts } of await fetchAsEachRole(second!.job, second!.answer)) {
+				const results = [first!.shown[0]!, answer.analyses[0]!];
+				const [all, complete] = order[0] === whole ? results : results.toReversed();
+				expect(subtractResults(all!, complete!, RECORDS)).toEqual([]);
+				for (const text of texts) expect(text).not.toMatch(/\bNaN\b|\bundefined\b/);
+			}
+		});
+
+		it("does not tell how many patients lack the column, or whether they died", async () => {
+			const subtract = async (planting: Planting) => {
+				const shown = (await runInTurn(generateCohort(SEED, planting), studies)).map(
+					({ shown }) => shown[0]!,
+				);
+				const [one, other] = shown.map(countEvents);
+				return { records: shown[0]!.records - shown[1]!.records, events: one && other && one - other };
+			};
+			const one = await subtract({ count: 1, died: 1 });
+			expect(await subtract({ count: 3, died: 1 })).toEqual(one);
+			expect(await subtract({ count: 1, died: 0 })).toEqual(one);
+		});
+	});
+});
+
+it("no two results of a random sequence of studies give the patient's values", async () => {
+	const analysis = fc.constantFrom(
+		...LINEAR,
+		...PAIRS["Table 1"]!,
+		...PAIRS["Cox model"]!,
+		...PAIRS.performance!,
+	);
+	const study = fc.uniqueArray(analysis, { minLength: 1, maxLength: 2 });
+	const property = fc.asyncProperty(fc.array(study, { minLength: 3, maxLength: 4 }), async (studies) => {
+		const all = await runInTurn(ONE, [...studies, ...studies]);
+		const answers = all.map(({ answer }) => answer);
+		expect(answers.slice(studies.length)).toEqual(answers.slice(0, studies.length));
+
+		const results = all
+			.slice(0, studies.length)
+			.flatMap(({ exact, shown }) =>
+				shown.map((result, at) => ({ result, records: (exact[at] as AnalysisResult).records })),
+			);
+		const [wholes, lackings] = [RECORDS, RECORDS - 1].map((size) =>
+			results.filter(({ records }) => records === size),
+		);
+		for (const whole of wholes!)
+			for (const lacking of lackings!)
+				expect(subtractResults(whole.result, lacking.result, RECORDS)).toEqual([]);
+	});
+	await fc.assert(property, { seed: SEED, numRuns: 15 });
 });
 
 describe("a fit whose covariance gives its columns' totals", () => {
@@ -153,12 +211,12 @@ describe("two fits whose records differ by the patient", () => {
 	const logistic = withChange({ kind: "glm", formula: "died ~ age + cd4" }, COMPLETE);
 	const COHORTS = Array.from({ length: 12 }, (_, at) => generateCohort(SEED + at, PLANTING));
 
-	function fitIn(table: Table, analyses: readonly object[], earlier: number[] = []) {
+	function fitIn(table: Table, analyses: readonly object[]) {
 		const job = jobOf(schemaOf(table), { analyses });
 		const certified = certify(job, table);
 		return {
 			exact: certified.analyses as GlmFit[],
-			shown: showStudyAnswer(job, certified, earlier).analyses as GlmFit[],
+			shown: showStudyAnswer(job, certified).analyses as GlmFit[],
 		};
 	}
 	const isRounded = ({ warnings }: GlmFit) => warnings.some(({ code }) => code === "study.rounded_fit");
@@ -259,13 +317,73 @@ describe("two fits whose records differ by the patient", () => {
 		expect([9, 10].map((count) => listRounded(plant(count), LINEAR)[0])).toEqual([true, false]);
 	});
 
-	it("leave exact what a part of the study has shown", () => {
-		expect(listRounded(ONE, LINEAR, [0])).toEqual([false, true]);
+	async function listRoundedInTurn(table: Table, ...studies: object[][]): Promise<boolean[]> {
+		return (await runInTurn(table, studies)).flatMap(({ shown }) =>
+			shown.map(({ warnings }) => warnings.some(({ code }) => code.startsWith("study.rounded_"))),
+		);
+	}
+
+	it.each([
+		["linear", LINEAR],
+		["logistic", PAIRS["logistic regression"]!],
+	])("do not give its values in separate studies: %s", async (_, pair) => {
+		for (const order of [pair, pair.toReversed()]) {
+			const recovered = [];
+			for (const table of COHORTS) {
+				const fits = (await runInTurn(table, [[order[0]!], [order[1]!]])).map(
+					({ shown }) => shown[0] as GlmFit,
+				);
+				expect(fits.map(isRounded)).toEqual([false, true]);
+				const [whole, lacking] = order === pair ? fits : fits.toReversed();
+				recovered.push(subtractEstimates(whole!, lacking!));
+			}
+			expect(measureError(recovered)).toBeGreaterThan(0.3);
+		}
 	});
 
-	it("are also rounded if each lacks another patient", () => {
+	it("leave exact what an earlier study or a part has shown, and nothing else", async () => {
+		expect(await listRoundedInTurn(ONE, [crude], [crude, adjusted])).toEqual([false, false, true]);
+		expect(await listRoundedInTurn(ONE, [crude, adjusted], [crude])).toEqual([true, false, true]);
+		expect(await listRoundedInTurn(ONE, [PAIRS.performance![0]], [adjusted])).toEqual([false, true]);
+		expect(await listRoundedInTurn(ONE, [TABLE], [adjusted])).toEqual([false, true]);
+		expect(await listRoundedInTurn(ONE, [TABLE, adjusted], [TABLE], [adjusted])).toEqual([
+			true,
+			false,
+			true,
+			false,
+		]);
+	});
+
+	it("are exact after studies of the same records", async () => {
+		const weighted = { ...crude, weights: "visits" };
+		const curved = { ...crude, formula: "pressure ~ ns(age, 3) + I(cd4 / 100)" };
+		const studies = [[TABLE], [crude], [weighted], [curved], [{ ...TABLE, by: "arm" }]];
+		expect(await listRoundedInTurn(ONE, ...studies)).toEqual(studies.map(() => false));
+	});
+
+	it("are exact with the remedy that the later study gives", async () => {
+		const fewer = { ...adjusted, where: "age > 33" };
+		const [, larger, restricted] = await runInTurn(ONE, [[adjusted], [crude], [{ ...crude, ...COMPLETE }]]);
+		const [, smaller, reduced] = await runInTurn(ONE, [[crude], [adjusted], [fewer]]);
+		expect(larger!.shown[0]!.warnings.at(-1)!.message).toMatch(
+			/analysis 1 of job 0{11}1 .*`bmi is not null`/,
+		);
+		expect(smaller!.shown[0]!.warnings.at(-1)!.message).toContain("leave out at least 10 more");
+		for (const { exact, shown } of [restricted!, reduced!])
+			expect(shown[0]).toMatchObject({ coefficients: (exact[0] as GlmFit).coefficients });
+	});
+
+	it("are also rounded if each lacks another patient", async () => {
 		const table = { ...ONE, risk: ONE.risk!.with(0, null) };
 		expect(listRounded(table, [adjusted, { ...crude, formula: "pressure ~ age + risk" }])).toEqual([
+			false,
+			true,
+		]);
+		const grouped = { ...ONE, arm: ONE.arm!.with(0, null) };
+		expect(
+			await listRoundedInTurn(table, [adjusted], [{ ...crude, formula: "pressure ~ age + risk" }]),
+		).toEqual([false, true]);
+		expect(await listRoundedInTurn(grouped, [{ ...TABLE, ...BY_BMI }], [{ ...TABLE, by: "arm" }])).toEqual([
 			false,
 			true,
 		]);
@@ -297,13 +415,13 @@ describe("two fits whose records differ by the patient", () => {
 		}
 
 		it.each<[string, Job, Job]>([
-			["linear models", study(crude), study(adjusted)],
-			["one logistic model", study(logistic[0]), study(logistic[1])],
-			["tables", study(TABLE), study({ ...TABLE, ...BY_BMI })],
-			["a table and a linear model", study(TABLE), study(adjusted)],
+			[
+				"unrelated conditions",
+				study({ ...crude, where: "days > 0" }),
+				study({ ...adjusted, where: "age > 0" }),
+			],
 			["rates", study(PAIRS.rates![0]), study(PAIRS.rates![1])],
 			["a table and rates", study({ ...TABLE, columns: ["days"] }), study(PAIRS.rates![1])],
-			["performance", study(PAIRS.performance![0]), study({ ...PAIRS.performance![0], ...COMPLETE })],
 			["a mean and a linear model", program("mean"), study(adjusted)],
 			[
 				"a mean and groups that lack a value",
@@ -323,12 +441,25 @@ describe("two fits whose records differ by the patient", () => {
 			expect(await findAfter([one, other], one)).toEqual([]);
 		});
 
-		it("pass in one study, when it is repeated, and with the remedy, but not if the rounded fit runs alone", async () => {
-			const paper = study(TABLE, ...LINEAR, ...PAIRS["logistic regression"]!);
-			expect(await findAfter([], paper)).toEqual([]);
-			for (const later of [paper, study({ ...crude, ...COMPLETE }, logistic[1])])
-				expect(await findAfter([paper], later)).toEqual([]);
-			expect(await findAfter([paper], study(crude))).toEqual([
+		it.each<[string, Job, Job]>([
+			["linear models", study(crude), study(adjusted)],
+			["one logistic model", study(logistic[0]), study(logistic[1])],
+			["tables", study(TABLE), study({ ...TABLE, ...BY_BMI })],
+			["a table and a linear model", study(TABLE), study(adjusted)],
+			["performance", study(PAIRS.performance![0]), study({ ...PAIRS.performance![0], ...COMPLETE })],
+		])("pass, because the gate rounds the later one: %s", async (_, one, other) => {
+			expect([await findAfter([one], other), await findAfter([other], one)]).toEqual([[], []]);
+			const later = await runInTurn(
+				ONE,
+				[one, other].map((job) => [...(job as ResolvedStudyJob).analyses]),
+			);
+			expect(later[1]!.shown[0]!.warnings.map(({ code }) => code).join()).toContain("study.rounded_");
+		});
+
+		it("pass in one study and when it is repeated, which does not let a mean pass", async () => {
+			const paper = study(TABLE, ...LINEAR, ...PAIRS["logistic regression"]!, ...PAIRS.rates!);
+			expect([await findAfter([], paper), await findAfter([paper], paper)]).toEqual([[], []]);
+			expect(await findAfter([paper], program("mean"))).toEqual([
 				expect.stringContaining("because of missing values"),
 			]);
 		});

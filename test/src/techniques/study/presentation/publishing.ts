@@ -2,6 +2,7 @@
 import type { AnalysisResult } from "#src/techniques/study/contract/answer.ts";
 import { kindOf, settingOf } from "#src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
+import { compareAnalyses } from "#src/techniques/study/results/comparisons.ts";
 import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
 import { runExact, splitStudy } from "../harness.ts";
@@ -19,6 +20,7 @@ export function publish<Result extends AnalysisResult>(
 		earlier,
 		...keys
 	}: {
+		/** The analyses that a part of the study has shown. */
 		earlier?: number[];
 		partOf?: object;
 		labels?: object;
@@ -50,8 +52,11 @@ export function publish<Result extends AnalysisResult>(
 	});
 
 	const answer = { analyses, organizations: tables.length, rounds: totals.length };
-	const shown = showStudyAnswer(job, answer, earlier);
-	const outcome = { answer: shown, contributors: tables.length, nameOf: String, earlier };
+	const pick = <One>(all: readonly One[]) => all.filter((_, at) => earlier?.includes(at));
+	const part = { ...job, analyses: pick(job.analyses), partOf: { job: "0f", analyses: earlier ?? [] } };
+	const before = earlier && [{ job: "0e", isPart: true, comparisons: compareAnalyses(part, pick(analyses)) }];
+	const shown = showStudyAnswer(job, answer, compareAnalyses(job, analyses, before));
+	const outcome = { answer: shown, contributors: tables.length, nameOf: String };
 	const { sections = [], methods } = presentStudy(job, outcome).result!;
 	const text = sections
 		.flatMap((section) => [
