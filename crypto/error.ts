@@ -31,3 +31,27 @@ export function hasCode<Code extends string>(error: unknown, code: Code): error 
 export function codeOf(error: unknown): string {
 	return error instanceof AlthingError ? error.code : "internal";
 }
+
+/** Returns the message of a thrown value. */
+export function messageOf(error: unknown): string {
+	return error instanceof Error ? error.message : String(error);
+}
+
+/** Returns undefined if `compute` throws an {@link AlthingError}. Any other error is a bug, and is thrown again. */
+export function unlessRefused<Value>(compute: () => Value): Value | undefined {
+	try {
+		return compute();
+	} catch (error) {
+		if (error instanceof AlthingError) return undefined;
+		throw error;
+	}
+}
+
+/** Returns undefined if `compute` throws anything, as the parsers of libraries do for malformed input. */
+export function unlessThrown<Value>(compute: () => Value): Value | undefined {
+	try {
+		return compute();
+	} catch {
+		return undefined;
+	}
+}

@@ -1,7 +1,7 @@
-/** Helpers for hashing files, and for files that may not exist. */
+/** Helpers for hashing files, for temporary folders, and for files that may not exist. */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { readFile, stat } from "node:fs/promises";
+import { readFile, rm, stat } from "node:fs/promises";
 
 export function isAbsent(error: unknown): boolean {
 	return (error as NodeJS.ErrnoException | undefined)?.code === "ENOENT";
@@ -28,4 +28,9 @@ export async function hashFile(path: string, sizeBytes = Infinity): Promise<stri
 	const hash = createHash("sha256");
 	for await (const bytes of createReadStream(path, { end: sizeBytes - 1 })) hash.update(bytes);
 	return hash.digest("hex");
+}
+
+/** For `await using`: removes a temporary folder with its contents when the block ends. */
+export function removing(folder: string): AsyncDisposable {
+	return { [Symbol.asyncDispose]: () => rm(folder, { recursive: true, force: true }) };
 }

@@ -106,8 +106,12 @@ function bundleEntries(directory: string, onnxRuntime: string) {
 		preserveEntrySignatures: "allow-extension",
 		// One entry may load on demand a module that another imports statically.
 		checks: { ineffectiveDynamicImport: false },
-		// Some libraries find their files through this CommonJS variable.
-		transform: { define: { __dirname: "import.meta.dirname" } },
+		transform: {
+			// Some libraries find their files through this CommonJS variable.
+			define: { __dirname: "import.meta.dirname" },
+			// An old Node.js could not parse `using`, and would fail before the package can say which version it needs.
+			target: "es2025",
+		},
 		treeshake: {
 			moduleSideEffects: WITHOUT_SIDE_EFFECTS.map((test) => ({ test, sideEffects: false })),
 		},

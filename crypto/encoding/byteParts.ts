@@ -29,3 +29,8 @@ export function writtenInto<Item, Target extends { set(items: ArrayLike<Item>, a
 	}
 	return target;
 }
+
+/** Returns the memory of a typed array, without copying it. */
+export function viewBytes({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array {
+	return new Uint8Array(buffer, byteOffset, byteLength);
+}

@@ -3,7 +3,7 @@
  * one encoding, so hashes and signatures over encodings are unambiguous.
  */
 import { timingSafeEqual } from "node:crypto";
-import { AlthingError } from "../error.ts";
+import { AlthingError, messageOf } from "../error.ts";
 import { type ByteStrings, readCanonical, SHORT_BYTES } from "./cborReader.ts";
 import { type Encodable, writeCanonical, writeCanonicalParts } from "./cborWriter.ts";
 
@@ -37,7 +37,7 @@ function encoded<T>(write: () => T): T {
 	} catch (cause) {
 		throw new AlthingError(
 			"encoding.unsupported",
-			`This value has no canonical encoding: ${reason(cause)}.`,
+			`This value has no canonical encoding: ${messageOf(cause)}.`,
 			{},
 			{ cause },
 		);
@@ -70,7 +70,7 @@ export function decodeCanonical(
 	} catch (cause) {
 		throw new AlthingError(
 			"encoding.not_canonical",
-			`This is not canonical CBOR: ${reason(cause)}.`,
+			`This is not canonical CBOR: ${messageOf(cause)}.`,
 			{},
 			{ cause },
 		);
@@ -114,8 +114,4 @@ export function equalWords<Words extends Int32Array | Uint32Array>(a: Words, b: 
 
 function plain(bytes: Uint8Array): Uint8Array {
 	return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
-}
-
-function reason(cause: unknown): string {
-	return cause instanceof Error ? cause.message : String(cause);
 }

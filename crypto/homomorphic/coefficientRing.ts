@@ -5,6 +5,7 @@
  * version is pinned, and a test checks the format.
  */
 import type { Ciphertext, Plaintext } from "node-seal";
+import { viewBytes } from "../encoding/byteParts.ts";
 import { AlthingError } from "../error.ts";
 import { randomBytes } from "../primitives/random.ts";
 import { degreeFor, type SecurityBits } from "./parameters.ts";
@@ -94,7 +95,7 @@ export class CoefficientRing {
 		view.setFloat64(56, 1, true);
 		header(64);
 		view.setBigUint64(80, BigInt(coefficients.length), true);
-		bytes.set(bytesOf(coefficients), PLAINTEXT_HEADER);
+		bytes.set(viewBytes(coefficients), PLAINTEXT_HEADER);
 		const plain = new this.opened.seal.Plaintext();
 		plain.loadFromArray(this.opened.context, bytes);
 		bytes.fill(0);
@@ -104,7 +105,7 @@ export class CoefficientRing {
 	coefficientsOf(plain: Plaintext): BigUint64Array {
 		const bytes = plain.saveToArray(this.opened.seal.ComprModeType.none) as Uint8Array;
 		const values = new BigUint64Array(this.degree);
-		bytesOf(values).set(bytes.subarray(PLAINTEXT_HEADER));
+		viewBytes(values).set(bytes.subarray(PLAINTEXT_HEADER));
 		return values;
 	}
 
@@ -137,8 +138,8 @@ export class CoefficientRing {
 	written(first: Polynomial, second: Polynomial): Uint8Array {
 		const bytes = new Uint8Array(CIPHERTEXT_HEADER + first.byteLength + second.byteLength);
 		bytes.set(this.#header);
-		bytes.set(bytesOf(first), CIPHERTEXT_HEADER);
-		bytes.set(bytesOf(second), CIPHERTEXT_HEADER + first.byteLength);
+		bytes.set(viewBytes(first), CIPHERTEXT_HEADER);
+		bytes.set(viewBytes(second), CIPHERTEXT_HEADER + first.byteLength);
 		return bytes;
 	}
 
@@ -225,10 +226,6 @@ export class CoefficientRing {
 	#bytesOf(primes: number): number {
 		return 8 * 2 * this.degree * primes + 200;
 	}
-}
-
-export function bytesOf({ buffer, byteOffset, byteLength }: BigUint64Array): Uint8Array {
-	return new Uint8Array(buffer, byteOffset, byteLength);
 }
 
 function requireSize(bytes: Uint8Array, most: number, what: string): void {

@@ -13,11 +13,12 @@
  */
 import { createCipheriv } from "node:crypto";
 import type { Ciphertext, Evaluator, ParmsIdType } from "node-seal";
+import { viewBytes } from "../encoding/byteParts.ts";
 import { equalBytes } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
 import { hashFields, sha256 } from "../primitives/hash.ts";
 import { randomBytes } from "../primitives/random.ts";
-import { bytesOf, type CoefficientRing, type Polynomial } from "./coefficientRing.ts";
+import type { CoefficientRing, Polynomial } from "./coefficientRing.ts";
 
 /** The largest absolute coefficient of an honest secret. */
 export const MAX_ERROR = 21;
@@ -130,7 +131,7 @@ export class CommonFactor {
 	}
 
 	#challenge(sample: Polynomial, commitments: readonly Polynomial[], context: Uint8Array): Uint8Array {
-		const hashes = [this.polynomial, sample, ...commitments].map((one) => sha256(bytesOf(one)));
+		const hashes = [this.polynomial, sample, ...commitments].map((one) => sha256(viewBytes(one)));
 		return hashFields("althing/sample-proof/1", context, ...hashes);
 	}
 

@@ -24,16 +24,11 @@
  * decrypt a sum twice.
  */
 import type { Ciphertext, Evaluator, Plaintext } from "node-seal";
+import { viewBytes } from "../encoding/byteParts.ts";
 import { AlthingError } from "../error.ts";
 import { createPartyError } from "../partyFault.ts";
 import { randomBytes } from "../primitives/random.ts";
-import {
-	bytesOf,
-	CoefficientRing,
-	ciphertextBytes,
-	coefficientCount,
-	type Polynomial,
-} from "./coefficientRing.ts";
+import { CoefficientRing, ciphertextBytes, coefficientCount, type Polynomial } from "./coefficientRing.ts";
 import { CommonFactor, MAX_ERROR, proofBytes, type SampleSecrets } from "./commonFactor.ts";
 import type { SecurityBits } from "./parameters.ts";
 import { decodeResidues, encodeResidues, modulusAt } from "./residues.ts";
@@ -85,7 +80,7 @@ export class KeyPart {
 		const sample = a.sampleOf(secrets);
 		const proof = a.prove(sample, secrets, contextOf("key", place));
 		this.#secret = ring.plaintextOf(secrets.factor.map((value) => -value));
-		this.publicPart = { content: bytesOf(sample), proof };
+		this.publicPart = { content: viewBytes(sample), proof };
 		erase(secrets);
 		a.free();
 	}
@@ -101,7 +96,7 @@ export class KeyPart {
 		const [, part] = this.#ring.polynomialsOf(product);
 		product.delete();
 		this.#ring.flood(part, FLOOD_BITS);
-		return bytesOf(part);
+		return viewBytes(part);
 	}
 
 	/** Erases the key share. */

@@ -8,6 +8,7 @@
  */
 // Importing `argon2` by name would fail on an old Node.js before the package can say which version it needs.
 import crypto from "node:crypto";
+import { promisify } from "node:util";
 import { equalBytes } from "../encoding/cbor.ts";
 import { AlthingError } from "../error.ts";
 import { open, seal } from "./aead.ts";
@@ -146,12 +147,7 @@ async function deriveKeyFromPassphrase(
 		memory: cost.memoryKiB,
 		passes: cost.passes,
 	};
-	return new Promise((resolve, reject) => {
-		crypto.argon2("argon2id", parameters, (error, key) => {
-			if (error) reject(error);
-			else resolve(Uint8Array.from(key));
-		});
-	});
+	return Uint8Array.from(await promisify(crypto.argon2)("argon2id", parameters));
 }
 
 function acceptable(cost: PassphraseCost): boolean {

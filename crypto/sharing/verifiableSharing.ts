@@ -25,6 +25,7 @@
  * Secret bytes never index memory or decide a branch (see gf256.ts).
  */
 import { createCipheriv } from "node:crypto";
+import { viewBytes } from "../encoding/byteParts.ts";
 import { equalBytes, equalWords, toHex } from "../encoding/cbor.ts";
 import { type Column, column, columnOf, copyRows, partOfRows, rowOf } from "../encoding/columns.ts";
 import { AlthingError } from "../error.ts";
@@ -118,7 +119,7 @@ export function dealShares(request: {
 	coefficientBytes.set(secret);
 	const coefficients = toWords(coefficientBytes);
 	const salts = column(random(holders * SHARE_SALT_BYTES), SHARE_SALT_BYTES);
-	const shares = column(toBytes(evaluate(coefficients, SHARE_WORDS, 1, holders)), SHARE_BYTES);
+	const shares = column(viewBytes(evaluate(coefficients, SHARE_WORDS, 1, holders)), SHARE_BYTES);
 	const saltedShareOf = (index: number) => ({
 		share: rowOf(shares, index - 1),
 		salt: rowOf(salts, index - 1),
@@ -145,7 +146,7 @@ export function dealShares(request: {
 	coefficients.fill(0);
 	return {
 		root: tree.root,
-		response: toBytes(response),
+		response: viewBytes(response),
 		leaves,
 		sealed,
 		shareOf: (index) => ({ index, ...saltedShareOf(index), proof: tree.proof(2 * index - 2) }),
@@ -334,7 +335,7 @@ export function reconstruct(
 			secret[w] = (secret[w] as number) ^ multiplyByPublic(words[w] as number, weights[position] as number);
 		}
 	});
-	return toBytes(secret);
+	return viewBytes(secret);
 }
 
 const PARTS = ["seed", "maskKey", "blinding"] as const;
@@ -399,10 +400,6 @@ function combine(challenge: Uint8Array, values: Uint8Array): Uint32Array {
 function toWords(bytes: Uint8Array): Uint32Array {
 	const aligned = bytes.byteOffset % 4 === 0 ? bytes : new Uint8Array(bytes);
 	return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.length / 4);
-}
-
-function toBytes(words: Uint32Array): Uint8Array {
-	return new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
 }
 
 function isHolder(index: number, holders: number): boolean {

@@ -47,7 +47,7 @@ export async function abandonFederation(options: {
 }): Promise<Abandoned> {
 	await refuseUnfinishedRestore(options.dataDirectory);
 	const directory = await claimDataDirectory(options.dataDirectory);
-	const lock = await acquireInstanceLock(directory);
+	await using _lock = await acquireInstanceLock(directory);
 	try {
 		const secrets = await openKeystore({ directory, passphrase: options.passphrase });
 		const location = { directory: join(directory, STORE_FOLDER), key: secrets.storeKey, mustExist: true };
@@ -58,8 +58,6 @@ export async function abandonFederation(options: {
 		}
 	} catch (error) {
 		throw explainDiskFailure(error, directory);
-	} finally {
-		await lock.release();
 	}
 }
 

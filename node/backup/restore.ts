@@ -124,26 +124,22 @@ async function inPlace<Result>(
 	fill: (directory: string) => Promise<Result>,
 ): Promise<Result> {
 	const marker = join(directory, RESTORING_FILE);
-	const lock = await acquireInstanceLock(directory);
-	try {
-		// Another process may have used the directory since the first look.
-		await requireEmpty(directory);
-		await createFolder(marker);
+	await using _lock = await acquireInstanceLock(directory);
+	// Another process may have used the directory since the first look.
+	await requireEmpty(directory);
+	await createFolder(marker);
+	await clear(directory);
+
+	const result = await fill(directory).catch(async (error: unknown) => {
 		await clear(directory);
-
-		const result = await fill(directory).catch(async (error: unknown) => {
-			await clear(directory);
-			await removeDurably(marker);
-			throw error;
-		});
-
-		for (const name of await writtenIn(directory)) await settleTree(join(directory, name));
-		await syncDirectory(directory);
 		await removeDurably(marker);
-		return result;
-	} finally {
-		await lock.release();
-	}
+		throw error;
+	});
+
+	for (const name of await writtenIn(directory)) await settleTree(join(directory, name));
+	await syncDirectory(directory);
+	await removeDurably(marker);
+	return result;
 }
 
 /** Accepts what an interrupted restore has left, but nothing that somebody has added since. */

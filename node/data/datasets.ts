@@ -6,7 +6,6 @@ import type { CodedRecords } from "../../src/data/dataset.ts";
 import type { SchemaSources } from "../../src/data/fieldSources.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
-import { isLegacySplit } from "../../src/data/split/split.ts";
 import type { DataSummary } from "../../src/data/survey/recordSurvey.ts";
 import { deliveriesOf } from "../../src/privacy/budget/deliveries.ts";
 import { actorOf, type CallContext } from "../api/call.ts";
@@ -538,8 +537,6 @@ export class Datasets implements DataService {
 		const split = splitForPasses(dataset);
 		if (dataset.deliveries !== undefined) this.#grownAt.set(locationOf(dataset)!, dataset);
 		return {
-			// Legacy participation cycles hash the model inputs, which must not change for a resumed job.
-			float32Codes: isLegacySplit(split),
 			location: locationOf(dataset) ?? { kind: "file", path },
 			settings: this.#streaming,
 			description,
@@ -563,7 +560,7 @@ export class Datasets implements DataService {
 	): Promise<SplitDataset> {
 		const dataset = this.#chosen(chosen);
 		await this.requireUnchanged(dataset);
-		const set = { ...this.#set(dataset, description), ...(float32Codes ? { float32Codes } : {}) };
+		const set = { ...this.#set(dataset, description), float32Codes };
 		const key = `${dataset.name}/${editionOf(dataset)}/${set.float32Codes}/${JSON.stringify(set.description)}`;
 		return this.#shared.get(key, () => this.streams.collect(set));
 	}

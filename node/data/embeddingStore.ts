@@ -2,6 +2,7 @@
 import { readdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { embeddedColumnsOf } from "../../src/data/features/featureColumns.ts";
+import { orIfAbsent } from "../files.ts";
 import { removeDurably } from "../store/durableFiles.ts";
 import { locationOf, type RegisteredDataset } from "./registered.ts";
 import { MAX_CELLS } from "./sources/embeddingFile.ts";
@@ -88,8 +89,5 @@ export class EmbeddingStore {
 }
 
 function entriesOf(folder: string): Promise<string[]> {
-	return readdir(folder).catch((error: NodeJS.ErrnoException) => {
-		if (error.code === "ENOENT") return [];
-		throw error;
-	});
+	return readdir(folder).catch(orIfAbsent([]));
 }

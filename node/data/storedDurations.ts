@@ -34,8 +34,7 @@ export class StoredDurations {
 	}
 
 	#read(location: StreamedLocation, { description }: RegisteredDataset): Promise<readonly DurationReading[]> {
-		const found =
-			this.#found.get(location) ??
+		return this.#found.getOrInsertComputed(location, () =>
 			this.#streams.durations({ location, description, settings: this.#settings }).then(
 				({ readings }) => readings,
 				(error: unknown) => {
@@ -43,8 +42,7 @@ export class StoredDurations {
 					if (error instanceof AlthingError) return [];
 					throw error;
 				},
-			);
-		this.#found.set(location, found);
-		return found;
+			),
+		);
 	}
 }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { AlthingError } from "../../crypto/error.ts";
 import { MAX_PIXELS, MIN_PIXELS, NEWEST_RULES } from "../../src/data/features/embeddedColumns.ts";
+import { closing } from "../../src/resources.ts";
 import { orIfAbsent } from "../files.ts";
 import { weightFilesOf, withWeightsInside } from "./externalWeights.ts";
 import { type Graph, openGraph } from "./graph.ts";
@@ -109,16 +110,10 @@ async function derived(read: ModelFiles, pixels: number | undefined): Promise<Ma
 		files.set(TOKENIZER_FILE, tokenizer);
 		files.set(TOKENIZER_CONFIG_FILE, (await read(TOKENIZER_CONFIG_FILE)) ?? Buffer.from("{}"));
 	}
-	const graph = await openGraph(model);
-	try {
-		const rules = preprocessor
-			? await imageRules(graph, preprocessor, pixels)
-			: await textRules(graph, files);
-		const digests = Object.fromEntries([...files].map(([file, bytes]) => [file, sha256Hex(bytes)]));
-		return { recipe: recipeSchema.parse({ ...rules, files: digests }), files };
-	} finally {
-		await graph.close();
-	}
+	await using graph = closing(await openGraph(model));
+	const rules = preprocessor ? await imageRules(graph, preprocessor, pixels) : await textRules(graph, files);
+	const digests = Object.fromEntries([...files].map(([file, bytes]) => [file, sha256Hex(bytes)]));
+	return { recipe: recipeSchema.parse({ ...rules, files: digests }), files };
 }
 
 /** Returns the model as one file, so that its hash covers all of its weights. */

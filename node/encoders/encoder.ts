@@ -1,6 +1,7 @@
 /** Opens the encoder of a schema's text or image column. */
 import { AlthingError } from "../../crypto/error.ts";
 import { type EmbeddedColumn, rulesOf } from "../../src/data/features/embeddedColumns.ts";
+import { closing } from "../../src/resources.ts";
 import { hashedWords } from "./hashedWords.ts";
 import { ImageError } from "./imageFaults.ts";
 import { decodeImage } from "./images.ts";
@@ -67,14 +68,10 @@ export async function embedAll(
 	column: EmbeddedColumn,
 	contents: readonly Uint8Array[],
 ): Promise<Float32Array[]> {
-	const encoder = await openEncoder(folder, column);
-	try {
-		const embeddings: Float32Array[] = [];
-		for (const content of contents) embeddings.push(await encoder.embed(Buffer.from(content)));
-		return embeddings;
-	} finally {
-		await encoder.close();
-	}
+	await using encoder = closing(await openEncoder(folder, column));
+	const embeddings: Float32Array[] = [];
+	for (const content of contents) embeddings.push(await encoder.embed(Buffer.from(content)));
+	return embeddings;
 }
 
 /** @throws AlthingError `encoder.mismatch` */

@@ -47,7 +47,7 @@ export async function withFilesOnHub<Result>(
 	const folder = join(download.folder, key);
 
 	await createFolder(download.folder);
-	const lock = await acquireInstanceLock(download.folder, `${key}.lock`).catch((error: unknown) => {
+	await using _lock = await acquireInstanceLock(download.folder, `${key}.lock`).catch((error: unknown) => {
 		throw hasCode(error, "lifecycle.already_running")
 			? failed(name, "another command is downloading it")
 			: error;
@@ -61,8 +61,6 @@ export async function withFilesOnHub<Result>(
 	} catch (error) {
 		if (hasCode(error, "encoder.unusable")) await discard();
 		throw error;
-	} finally {
-		await lock.release();
 	}
 }
 

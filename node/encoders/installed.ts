@@ -1,10 +1,10 @@
 /** The encoders that the operator has added: one folder each, named by the hash that schemas pin. */
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { EmbeddedColumn, PinnedEncoder } from "../../src/data/features/embeddedColumns.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
-import { orIfAbsent } from "../files.ts";
+import { orIfAbsent, removing } from "../files.ts";
 import { createFolder, putInPlace, removeDurably, settleTree } from "../store/durableFiles.ts";
 import {
 	type EncoderFiles,
@@ -98,17 +98,14 @@ export async function storeEncoder(
 	const sha256 = sha256Hex(bytes);
 	await createFolder(folder);
 	const unfinished = await mkdtemp(join(folder, "unfinished-"));
-	try {
-		for (const file of Object.keys(recipe.files)) await writeFile(join(unfinished, file), files.get(file)!);
-		await writeFile(join(unfinished, RECIPE_FILE), bytes);
-		await writeFile(join(unfinished, NAME_FILE), name);
+	await using _removal = removing(unfinished);
+	for (const file of Object.keys(recipe.files)) await writeFile(join(unfinished, file), files.get(file)!);
+	await writeFile(join(unfinished, RECIPE_FILE), bytes);
+	await writeFile(join(unfinished, NAME_FILE), name);
 
-		await settleTree(unfinished);
-		await removeEncoder(folder, { sha256 });
-		await putInPlace(unfinished, join(folder, sha256));
-	} finally {
-		await rm(unfinished, { recursive: true, force: true });
-	}
+	await settleTree(unfinished);
+	await removeEncoder(folder, { sha256 });
+	await putInPlace(unfinished, join(folder, sha256));
 	return { name, sha256, recipe };
 }
 

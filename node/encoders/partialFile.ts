@@ -55,14 +55,10 @@ export class PartialFile {
 
 	/** Keeps what has arrived, also if the chunks end with an error. */
 	async append(chunks: AsyncIterable<Buffer>): Promise<void> {
-		const file = await open(this.path, "a", 0o600);
-		try {
-			for await (const chunk of chunks) {
-				await file.appendFile(chunk);
-				this.sizeBytes += chunk.length;
-			}
-		} finally {
-			await file.close();
+		await using file = await open(this.path, "a", 0o600);
+		for await (const chunk of chunks) {
+			await file.appendFile(chunk);
+			this.sizeBytes += chunk.length;
 		}
 	}
 

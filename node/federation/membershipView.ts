@@ -1,5 +1,6 @@
 /** Classifies peers for the network layer as charter members, invited candidates or strangers. */
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
+import { unlessThrown } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { peersOf, ticketKey } from "../../protocols/federation/charter/ticket.ts";
 import {
@@ -119,9 +120,5 @@ function holdsSeat({ head }: CharterChain, { predecessor, joinedVersion }: Grant
 }
 
 function readGrant(bytes: Uint8Array): Grant | undefined {
-	try {
-		return grantSchema.safeParse(decodeCanonical(bytes)).data;
-	} catch {
-		return undefined;
-	}
+	return unlessThrown(() => grantSchema.safeParse(decodeCanonical(bytes)).data);
 }

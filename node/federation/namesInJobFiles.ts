@@ -1,5 +1,6 @@
 /** Replaces the members' names in a job file's text with peer ids, so that its errors still have the right lines. */
 import { isMap, isScalar, parseDocument } from "yaml";
+import { unlessThrown } from "../../crypto/error.ts";
 import { isPeerId } from "../../crypto/primitives/identity.ts";
 import type { NamedMember } from "../../src/audit/memberNames.ts";
 import { memberReferences } from "../../src/jobs/keys/memberKeys.ts";
@@ -32,9 +33,5 @@ export async function textWithPeerIds(
 
 /** Undefined for malformed YAML, which the job's parser reports. */
 function contentOf(document: ReturnType<typeof parseDocument>): unknown {
-	try {
-		return document.errors.length > 0 ? undefined : document.toJS();
-	} catch {
-		return undefined;
-	}
+	return unlessThrown(() => (document.errors.length > 0 ? undefined : document.toJS()));
 }

@@ -1,13 +1,11 @@
 /** Formats values for the facts of an inbox request. */
+
+import { inWords } from "../../src/jobs/results/presentation.ts";
 import type { InboxDetail } from "../api/operations/inbox.ts";
 
 /** Returns the facts in the given order, omitting empty ones. */
 export function factsOf(texts: Readonly<Record<string, string | undefined>>): InboxDetail["facts"] {
 	return Object.entries(texts).flatMap(([name, text]) => (text ? [{ name, text }] : []));
-}
-
-export function words(name: string): string {
-	return name.replaceAll("_", " ");
 }
 
 /**
@@ -38,7 +36,7 @@ export function settingsText(settings: object): string {
 		.filter(([, value]) => value !== undefined && !(Array.isArray(value) && value.length === 0))
 		.map(([key, value]) =>
 			key === "kind" || key === "name"
-				? words(String(value))
+				? inWords(String(value))
 				: `${key.replace(/[A-Z]/g, " $&").toLowerCase()} ${valueText(value)}`,
 		)
 		.join(", ");

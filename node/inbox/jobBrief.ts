@@ -16,7 +16,7 @@ import type { DatasetSchema } from "../../src/data/schema.ts";
 import { isSameValue } from "../../src/data/schemaDifferences.ts";
 import { exactItems } from "../../src/jobs/disclosure.ts";
 import { listText } from "../../src/jobs/results/methods.ts";
-import { capitalized } from "../../src/jobs/results/presentation.ts";
+import { capitalized, inWords } from "../../src/jobs/results/presentation.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
 import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
 import { type Proposal, readProposal } from "../../src/techniques/queries/proposal.ts";
@@ -24,7 +24,7 @@ import { plainAnalyses } from "../../src/techniques/study/job/plainAnalyses.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
 import type { InboxDetail } from "../api/operations/inbox.ts";
-import { factsOf, words } from "./facts.ts";
+import { factsOf } from "./facts.ts";
 
 type Brief = NonNullable<InboxDetail["brief"]>;
 
@@ -160,11 +160,11 @@ function taskText(spec: ResolvedSpecification, ownColumns: readonly string[]): s
 		Record<"model" | "query" | "program", { kind?: string; name?: string }>
 	>;
 	const keyword = query?.kind ?? program?.name;
-	const task = TASKS[spec.technique] ?? words(spec.technique);
-	if (model?.kind !== undefined) return `${task}. The type of model is ${words(model.kind)}.`;
+	const task = TASKS[spec.technique] ?? inWords(spec.technique);
+	if (model?.kind !== undefined) return `${task}. The type of model is ${inWords(model.kind)}.`;
 	return keyword === undefined
 		? `${task}.`
-		: `${task}: ${words(keyword.replace(/[A-Z]/g, " $&").toLowerCase())}.`;
+		: `${task}: ${inWords(keyword.replace(/[A-Z]/g, " $&").toLowerCase())}.`;
 }
 
 /** Only counts the names that this organization's file lacks, because the submitter can choose those freely. */

@@ -17,7 +17,7 @@ import { caseless } from "../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { expiryMsOf } from "../../src/jobs/keys/waitingKeys.ts";
 import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
-import { capitalized } from "../../src/jobs/results/presentation.ts";
+import { capitalized, inWords } from "../../src/jobs/results/presentation.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
 import { unitText } from "../../src/privacy/budget/unitText.ts";
 import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
@@ -27,7 +27,7 @@ import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
 import type { RegisteredDataset } from "../data/registered.ts";
 import { columnMeanings } from "./columnMeanings.ts";
-import { factsOf, namesText, settingsText, words } from "./facts.ts";
+import { factsOf, namesText, settingsText } from "./facts.ts";
 import { type BriefSetting, jobBrief, singleSpaced } from "./jobBrief.ts";
 
 const MAX_BRIEF_COLUMNS = 12;
@@ -89,7 +89,7 @@ export function jobItem(
 
 function nameTask(spec: ResolvedSpecification): string {
 	const proposal = readProposal(spec);
-	if (proposal === undefined) return `${words(spec.technique)} on ${spec.data.set}`;
+	if (proposal === undefined) return `${inWords(spec.technique)} on ${spec.data.set}`;
 	return proposal.trainedOn === undefined
 		? "training on a file that you name"
 		: "validation on a file that you name";
@@ -133,8 +133,8 @@ export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDeta
 		],
 		stated: factsOf({
 			Purpose: statement.purpose,
-			"Legal basis": statement.legalBasis && words(statement.legalBasis),
-			"HIPAA permission": statement.hipaaPermission && words(statement.hipaaPermission),
+			"Legal basis": statement.legalBasis && inWords(statement.legalBasis),
+			"HIPAA permission": statement.hipaaPermission && inWords(statement.hipaaPermission),
 			"Special categories": statement.specialCategories?.join(", "),
 			"Kept until": statement.retainUntil,
 		}),
@@ -190,7 +190,7 @@ function jobFacts(
 		Dataset: isLent ? spec.data.set : "none: this organization only computes",
 		Columns: isLent ? columnsText(job, around) : undefined,
 		...Object.fromEntries(derivationFacts(schema).map(({ label, value }) => [capitalized(label), value])),
-		Technique: `${words(spec.technique)}, ${finishesEarly ? "at most " : ""}${rounds} ${rounds === 1 ? "round" : "rounds"}`,
+		Technique: `${inWords(spec.technique)}, ${finishesEarly ? "at most " : ""}${rounds} ${rounds === 1 ? "round" : "rounds"}`,
 		Computes: settingsText({
 			...recorded.model,
 			privacy: undefined,
@@ -224,7 +224,7 @@ function privacyText(
 	const { epsilon, delta } = total ?? promise;
 	const partly = exactStated(disclosure).length > 0 ? `partly ${EXACT_TEXT}; for the rest ` : "";
 	const extent = total ? "for the measurement and one training together" : "over all rounds";
-	return `${partly}epsilon ${epsilon}, delta ${delta.toExponential()} ${unitText(unitOf(promise))} ${extent} (${words(promise.mechanism)})`;
+	return `${partly}epsilon ${epsilon}, delta ${delta.toExponential()} ${unitText(unitOf(promise))} ${extent} (${inWords(promise.mechanism)})`;
 }
 
 /**

@@ -3,7 +3,7 @@
  * records, so nothing can resume them. Only their views remain, and they still count toward the limits on exact results.
  */
 import { z } from "zod";
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, unlessThrown } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import type { CallContext } from "../api/call.ts";
@@ -230,9 +230,5 @@ function knownOf(stored: Stored): Known {
 
 /** A later release may have retired one of the job's options, which must not keep the node from starting. */
 function readableSpec({ spec }: Stored): ResolvedSpecification | undefined {
-	try {
-		return spec && specOf({ spec });
-	} catch {
-		return undefined;
-	}
+	return unlessThrown(() => spec && specOf({ spec }));
 }

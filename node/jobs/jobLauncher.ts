@@ -174,8 +174,7 @@ export class JobLauncher {
 	}
 
 	async recordsOf(kind: string): Promise<readonly Uint8Array[]> {
-		const records: Uint8Array[] = [];
-		for await (const record of this.#options.store.journal.replay(kind)) records.push(record.body);
+		const records = await Array.fromAsync(this.#options.store.journal.replay(kind), ({ body }) => body);
 		return records;
 	}
 }

@@ -176,20 +176,16 @@ async function sealAgain(options: PassphraseChange): Promise<void> {
 	const sealed = await sealWithPassphrase(options.newPassphrase, content, options.cost ?? PASSPHRASE_COST);
 	for (const secret of [content, identitySeed, storeKey]) secret.fill(0);
 
-	const lock = await acquireInstanceLock(directory, CHANGE_LOCK).catch((error: unknown) => {
+	await using _lock = await acquireInstanceLock(directory, CHANGE_LOCK).catch((error: unknown) => {
 		if (!hasCode(error, "lifecycle.already_running")) throw explainDiskFailure(error, directory);
 		throw new AlthingError(
 			"keystore.busy",
 			"Another command is changing the passphrase. Your command changed nothing.",
 		);
 	});
-	try {
-		// Another change may have finished meanwhile, and its passphrase must not be replaced unnoticed.
-		await openKeystore(options);
-		await writeWhole(directory, sealed);
-	} finally {
-		await lock.release();
-	}
+	// Another change may have finished meanwhile, and its passphrase must not be replaced unnoticed.
+	await openKeystore(options);
+	await writeWhole(directory, sealed);
 }
 
 async function writeWhole(directory: string, sealed: Uint8Array): Promise<void> {

@@ -5,7 +5,7 @@
 import { closeSync, constants, lstatSync, openSync, type Stats, statSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, unlessThrown } from "../../crypto/error.ts";
 
 interface Owner {
 	readonly uid: number;
@@ -184,9 +184,5 @@ export function refusePlantedLink(path: string): void {
 
 /** The step that uses the path reports any error. */
 function statOf(read: (path: string) => Stats, path: string): Stats | undefined {
-	try {
-		return read(path);
-	} catch {
-		return undefined;
-	}
+	return unlessThrown(() => read(path));
 }

@@ -9,12 +9,12 @@ import { link, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { toHex } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, unlessThrown } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { orIfAbsent, readIfPresent } from "../files.ts";
 
-export interface InstanceLock {
+export interface InstanceLock extends AsyncDisposable {
 	readonly path: string;
 	/** Whether a stale lock was taken over, which means that the last run crashed. */
 	readonly tookOver: boolean;
@@ -76,6 +76,8 @@ class FileLock implements InstanceLock {
 		const text = await readIfPresent(this.path);
 		if (text !== undefined && parseOwner(text)?.token === this.#own.token) await unlink(this.path);
 	}
+
+	[Symbol.asyncDispose] = this.release;
 }
 
 /**
@@ -114,11 +116,7 @@ async function linked(from: string, to: string): Promise<boolean> {
 
 /** Returns undefined for an unreadable lock. A power failure can leave an empty file. */
 function parseOwner(text: string): Owner | undefined {
-	try {
-		return ownerSchema.parse(JSON.parse(text));
-	} catch {
-		return undefined;
-	}
+	return unlessThrown(() => ownerSchema.parse(JSON.parse(text)));
 }
 
 function isRunning(owner: Owner): boolean {

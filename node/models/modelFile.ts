@@ -2,7 +2,7 @@
 
 import { readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, messageOf } from "../../crypto/error.ts";
 import type { DerivationKeys } from "../../src/data/features/derivationKeys.ts";
 import { jobKeysIn } from "../../src/learning/formats/derivationJson.ts";
 import { hasRehearsalMark } from "../../src/learning/formats/describedRecords.ts";
@@ -66,7 +66,7 @@ async function bytesOf(path: string, largestBytes: number): Promise<Uint8Array> 
 			);
 		return await readFile(path);
 	} catch (cause) {
-		throw unreadable(path, cause instanceof Error ? cause.message : String(cause));
+		throw unreadable(path, messageOf(cause));
 	}
 }
 

@@ -3,8 +3,8 @@
  * an operator's shell has neither.
  */
 
-import { rm } from "node:fs/promises";
 import type { DoctorReport } from "../api/operations/node.ts";
+import { removing } from "../files.ts";
 import { locateShipped } from "../installation.ts";
 import { Obstacle } from "../trainers/isolation/obstacle.ts";
 import type { NodeFiles } from "../trainers/isolation/sharedFiles.ts";
@@ -62,11 +62,8 @@ async function tryGpu(files: NodeFiles, trainer: string, gpu: string): Promise<O
 
 async function tryIsolation(files: NodeFiles, trainer: string, gpu: string | undefined, triesCuda: boolean) {
 	const folder = await unpack(files.directory, { files: [] });
-	try {
-		return await runTrial(files, await preparePython(files, trainer, folder, gpu), triesCuda);
-	} finally {
-		await rm(folder, { recursive: true, force: true });
-	}
+	await using _removal = removing(folder);
+	return await runTrial(files, await preparePython(files, trainer, folder, gpu), triesCuda);
 }
 
 function failure(name: string, error: unknown, isForOperator: boolean): Check {

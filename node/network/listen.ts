@@ -1,4 +1,5 @@
 /** Starts a listener of the organization's own clients, and explains why that fails. */
+import { once } from "node:events";
 import type { Server } from "node:net";
 import { AlthingError } from "../../crypto/error.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
@@ -8,32 +9,19 @@ import { whyNotListening } from "./listenFailure.ts";
  * @param subject names the listener in errors, such as "the admin RPC"
  * @throws AlthingError `rpc.port_taken`, `rpc.cannot_listen`
  */
-export function listen(
+export async function listen(
 	server: Server,
 	where: { path: string } | { host: string; port: number },
 	subject: string,
 ): Promise<void> {
-	return new Promise((resolve, reject) => {
-		server.once("error", (cause: NodeJS.ErrnoException) => {
-			const name = "path" in where ? where.path : `${where.host}:${where.port}`;
-			if (cause.code !== "EADDRINUSE") {
-				const reason = whyNotListening(cause.code) ?? cause.message;
-				const message = `${capitalized(subject)} cannot listen on ${name}: ${reason}.`;
-				reject(new AlthingError("rpc.cannot_listen", message, { ...where }, { cause }));
-				return;
-			}
-			reject(
-				new AlthingError(
-					"rpc.port_taken",
-					`Another program is listening on ${name}. Configure a different address.`,
-					{ ...where },
-					{ cause },
-				),
-			);
-		});
-		server.listen(where, () => {
-			server.removeAllListeners("error");
-			resolve();
-		});
+	await once(server.listen(where), "listening").catch((cause: NodeJS.ErrnoException) => {
+		const name = "path" in where ? where.path : `${where.host}:${where.port}`;
+		if (cause.code === "EADDRINUSE") {
+			const message = `Another program is listening on ${name}. Configure a different address.`;
+			throw new AlthingError("rpc.port_taken", message, { ...where }, { cause });
+		}
+		const reason = whyNotListening(cause.code) ?? cause.message;
+		const message = `${capitalized(subject)} cannot listen on ${name}: ${reason}.`;
+		throw new AlthingError("rpc.cannot_listen", message, { ...where }, { cause });
 	});
 }

@@ -2,18 +2,14 @@
 import { readFile } from "node:fs/promises";
 import type { SecureContextOptions } from "node:tls";
 import { AlthingError } from "../../crypto/error.ts";
+import type { CertificateFiles } from "../outbound/serverCertificate.ts";
 
 const RECHECK_MS = 10_000;
-
-export interface TlsFiles {
-	readonly certificate: string;
-	readonly key: string;
-}
 
 interface Renewal {
 	/** Names the listener in the log, such as "the admin RPC". */
 	readonly subject: string;
-	readonly files: TlsFiles;
+	readonly files: CertificateFiles;
 	readonly served: Tls;
 	readonly log: Readonly<Record<"info" | "warn", (facts: object, message: string) => void>>;
 	readonly signal: AbortSignal;
@@ -22,7 +18,7 @@ interface Renewal {
 type Tls = { readonly cert: Buffer; readonly key: Buffer; readonly minVersion: "TLSv1.3" };
 
 /** @throws AlthingError `rpc.tls_files` */
-export async function readTls(files: TlsFiles): Promise<Tls> {
+export async function readTls(files: CertificateFiles): Promise<Tls> {
 	try {
 		return { cert: await readFile(files.certificate), key: await readFile(files.key), minVersion: "TLSv1.3" };
 	} catch (cause) {

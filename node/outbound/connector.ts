@@ -4,7 +4,7 @@
  */
 import type { LookupAddress } from "node:dns";
 import { lookup } from "node:dns/promises";
-import { once } from "node:events";
+import { addAbortListener, once } from "node:events";
 import { connect, isIP, type Socket, type TcpNetConnectOpts } from "node:net";
 import nodeTls, {
 	type ConnectionOptions,
@@ -240,10 +240,6 @@ export async function unlessAborted<Value>(work: Promise<Value>, signal: AbortSi
 	const aborted = Promise.withResolvers<never>();
 	const abort = () => aborted.reject(signal.reason);
 	if (signal.aborted) abort();
-	signal.addEventListener("abort", abort);
-	try {
-		return await Promise.race([aborted.promise, work]);
-	} finally {
-		signal.removeEventListener("abort", abort);
-	}
+	using _listening = addAbortListener(signal, abort);
+	return await Promise.race([aborted.promise, work]);
 }

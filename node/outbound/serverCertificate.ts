@@ -12,7 +12,7 @@ const RECHECK_MS = 10_000;
 /** An address of this node, as opposed to one through a relay. */
 const SECURE_WEB_SOCKET = /\/(?:wss|tls\/(?:sni\/[^/]+\/)?ws)(?:\/|$)(?!.*p2p-circuit)/;
 
-interface CertificateFiles {
+export interface CertificateFiles {
 	readonly certificate: string;
 	readonly key: string;
 }

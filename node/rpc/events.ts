@@ -6,6 +6,7 @@
  * start from the node's start time, so they keep increasing across restarts and an ID from an earlier run is
  * recognized as too old.
  */
+import { addAbortListener } from "node:events";
 import type { NewEvent, NodeEvent } from "../api/call.ts";
 import type { Clock } from "../api/clock.ts";
 import { GAP_EVENT } from "../api/eventTypes.ts";
@@ -60,28 +61,24 @@ export class EventHub {
 			this.#readers.delete(wake);
 			waiting?.resolve();
 		};
-		signal.addEventListener("abort", wake, { once: true });
-		try {
-			while (!signal.aborted) {
-				const oldest = this.#newest - this.#ring.length + 1;
-				// The position is too old, or comes from an earlier run whose clock was ahead.
-				if (position < oldest - 1 || position > this.#newest) {
-					yield this.#gap(position, oldest);
-					position = oldest - 1;
-					continue;
-				}
-				const next = this.#ring[position + 1 - oldest];
-				if (next === undefined) {
-					waiting = Promise.withResolvers();
-					this.#readers.add(wake);
-					await waiting.promise;
-					continue;
-				}
-				position = next.id;
-				if (filter.job === undefined || next.job === filter.job) yield next;
+		using _listening = addAbortListener(signal, wake);
+		while (!signal.aborted) {
+			const oldest = this.#newest - this.#ring.length + 1;
+			// The position is too old, or comes from an earlier run whose clock was ahead.
+			if (position < oldest - 1 || position > this.#newest) {
+				yield this.#gap(position, oldest);
+				position = oldest - 1;
+				continue;
 			}
-		} finally {
-			signal.removeEventListener("abort", wake);
+			const next = this.#ring[position + 1 - oldest];
+			if (next === undefined) {
+				waiting = Promise.withResolvers();
+				this.#readers.add(wake);
+				await waiting.promise;
+				continue;
+			}
+			position = next.id;
+			if (filter.job === undefined || next.job === filter.job) yield next;
 		}
 	}
 

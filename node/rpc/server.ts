@@ -19,8 +19,9 @@ import { checkSocketPath } from "../api/paths.ts";
 import type { Services } from "../api/services.ts";
 import { type DashboardSettings, dashboardSettings } from "../config/dashboard.ts";
 import { listen } from "../network/listen.ts";
-import { followRenewals, readTls, type TlsFiles } from "../network/tlsFiles.ts";
+import { followRenewals, readTls } from "../network/tlsFiles.ts";
 import { Connector } from "../outbound/connector.ts";
+import type { CertificateFiles } from "../outbound/serverCertificate.ts";
 import { type Log, RpcApp } from "./app.ts";
 import type { CallEntries } from "./auditEntries.ts";
 import type { Outbound } from "./dashboard/oidc/provider.ts";
@@ -37,7 +38,7 @@ export interface HttpListener {
 	/** 0 picks a free port. */
 	readonly port: number;
 	/** Paths of the PEM certificate chain and private key. Required unless `host` is a loopback address. */
-	readonly tls?: TlsFiles | undefined;
+	readonly tls?: CertificateFiles | undefined;
 }
 
 export interface RpcServerOptions {
@@ -120,7 +121,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 		await chmod(socketPath, 0o600);
 	}
 
-	async function secureServer(files: TlsFiles, handler: RequestListener): Promise<Server> {
+	async function secureServer(files: CertificateFiles, handler: RequestListener): Promise<Server> {
 		const served = await readTls(files);
 		const server = (await import("node:https")).createServer({ ...serverOptions, ...served }, handler);
 		followRenewals(server, { subject: SUBJECT, files, served, log, signal: stopping.signal });

@@ -216,12 +216,8 @@ class FileBlobs implements Blobs {
 		into: (sizeBytes: number) => Target,
 	): Promise<Target | "absent" | "damaged"> {
 		try {
-			const file = await openFile(this.#pathOf(hash), "r");
-			try {
-				return await this.#opened(hash, file, into);
-			} finally {
-				await file.close();
-			}
+			await using file = await openFile(this.#pathOf(hash), "r");
+			return await this.#opened(hash, file, into);
 		} catch (cause) {
 			if (isAbsent(cause)) return "absent";
 			// An unreadable sector also counts as damage. Other system errors do not.

@@ -58,13 +58,9 @@ export async function settleTree(path: string, owner?: Owner): Promise<void> {
 
 /** Sets the mode, whatever the umask was, and syncs. It follows no link, which the folder's owner could have planted. */
 async function settle(path: string, mode: number, owner: Owner | undefined): Promise<void> {
-	const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW);
-	try {
-		if (owner !== undefined && owner.uid !== 0 && process.geteuid?.() === 0)
-			await file.chown(owner.uid, owner.gid);
-		await file.chmod(mode);
-		await file.sync();
-	} finally {
-		await file.close();
-	}
+	await using file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW);
+	if (owner !== undefined && owner.uid !== 0 && process.geteuid?.() === 0)
+		await file.chown(owner.uid, owner.gid);
+	await file.chmod(mode);
+	await file.sync();
 }

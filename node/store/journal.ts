@@ -25,7 +25,8 @@
  */
 
 import { toHex } from "../../crypto/encoding/cbor.ts";
-import { AlthingError, hasCode } from "../../crypto/error.ts";
+import { AlthingError, hasCode, messageOf } from "../../crypto/error.ts";
+import { closing } from "../../src/resources.ts";
 import { corruptStore } from "./corruption.ts";
 import type { DiskSpace } from "./diskSpace.ts";
 import {
@@ -183,7 +184,7 @@ export async function openJournal(options: JournalOptions): Promise<Journal> {
 		if (cause instanceof AlthingError) throw cause;
 		throw new AlthingError(
 			"store.unreadable",
-			`Cannot open the journal ${options.path}: ${reason(cause)}.`,
+			`Cannot open the journal ${options.path}: ${messageOf(cause)}.`,
 			{ file: options.path },
 			{ cause },
 		);
@@ -505,29 +506,26 @@ export async function summariseJournal(
 ): Promise<void> {
 	const archive = await JournalArchive.open(archivePath(path), key);
 	if (archive === undefined) return;
-	try {
-		const known = await readSummary(summaryPath(path), key, archive.id);
-		const before = known === "damaged" ? undefined : known;
-		const places: Places = before?.places ?? new Map();
-		const { condensed, records, ...shelf } = await stateAfter(
-			before,
-			recordsOf(placed(archive.read(before?.position ?? archive.start, to), places)),
-			(kind) => indexed.includes(kind),
-		);
-		const states = new Map(condensed);
-		const counting = new Map(records);
-		for (const [kind, condense] of condensers) {
-			const since = records.get(kind);
-			if (since !== undefined) states.set(kind, condense(condensed.get(kind), since));
-			counting.delete(kind);
-		}
-		for (const [kind, known] of counting)
-			if (known.length !== before?.records.get(kind)?.length) counting.set(kind, choose(kind, known));
-		const summary = { position: to, condensed: states, records: counting, ...shelf, places };
-		await writeSummary(summaryPath(path), key, archive.id, summary);
-	} finally {
-		await archive.close();
+	await using _archive = closing(archive);
+	const known = await readSummary(summaryPath(path), key, archive.id);
+	const before = known === "damaged" ? undefined : known;
+	const places: Places = before?.places ?? new Map();
+	const { condensed, records, ...shelf } = await stateAfter(
+		before,
+		recordsOf(placed(archive.read(before?.position ?? archive.start, to), places)),
+		(kind) => indexed.includes(kind),
+	);
+	const states = new Map(condensed);
+	const counting = new Map(records);
+	for (const [kind, condense] of condensers) {
+		const since = records.get(kind);
+		if (since !== undefined) states.set(kind, condense(condensed.get(kind), since));
+		counting.delete(kind);
 	}
+	for (const [kind, known] of counting)
+		if (known.length !== before?.records.get(kind)?.length) counting.set(kind, choose(kind, known));
+	const summary = { position: to, condensed: states, records: counting, ...shelf, places };
+	await writeSummary(summaryPath(path), key, archive.id, summary);
 }
 
 /** Passes the blocks through, and notes in `places` which of them hold each subject's records. */
@@ -589,13 +587,9 @@ export function olderCopy(path: string, { lastSequence }: JournalFile, expected:
 function writeFailure(path: string, cause: unknown): AlthingError {
 	return new StoreFailure(
 		"store.journal_failed",
-		`Writing the journal ${path} failed: ${reason(cause)}. The node must stop, because it cannot persist its write-ahead records. ` +
+		`Writing the journal ${path} failed: ${messageOf(cause)}. The node must stop, because it cannot persist its write-ahead records. ` +
 			"Free disk space or repair the disk, then start it again.",
 		{ file: path },
 		{ cause },
 	);
-}
-
-function reason(cause: unknown): string {
-	return cause instanceof Error ? cause.message : String(cause);
 }

@@ -1,7 +1,7 @@
 /** Reconciles the index with the journal, which also rebuilds an empty index. */
 import { z } from "zod";
 import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../crypto/error.ts";
+import { hasCode, unlessThrown } from "../../crypto/error.ts";
 import { defineRecordKind } from "../api/restoreRules.ts";
 import { corruptStore } from "./corruption.ts";
 import type { IndexEntry, NewValue, SealedIndex } from "./encryptedIndex.ts";
@@ -142,9 +142,5 @@ function changeName(collection: string, key: string): string {
 
 /** Returns an entry's journal sequence, 0 for an index-only entry, or undefined if it is damaged. */
 function sequenceOf(entry: IndexEntry): number | undefined {
-	try {
-		return entry.open().sequence;
-	} catch {
-		return undefined;
-	}
+	return unlessThrown(() => entry.open().sequence);
 }

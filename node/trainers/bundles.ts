@@ -12,6 +12,7 @@ import type { CodeReview } from "../api/jobs/trainers.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { RESTART_THE_NODE } from "../api/restartText.ts";
 import type { BundlesConfig } from "../config/bundles.ts";
+import { removing } from "../files.ts";
 import { type Approvals, TRAINERS_FOLDER } from "./approvals.ts";
 import type { Attached } from "./attachment.ts";
 import type { Bundle } from "./bundle.ts";
@@ -134,11 +135,8 @@ export class Bundles {
 			// Code that is not there cannot run, whatever the operator's environment puts on Python's path.
 			const files = bundle.files.filter(({ path }) => DECLARATIONS.includes(path));
 			const folder = await unpack(isolation.directory, { files });
-			try {
-				await testedPython(isolation, name, folder);
-			} finally {
-				await rm(folder, { recursive: true, force: true });
-			}
+			await using _removal = removing(folder);
+			await testedPython(isolation, name, folder);
 		});
 	}
 

@@ -7,6 +7,7 @@ import { text as textOf } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDiskFull } from "../api/diskFull.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
+import { orIfAbsent } from "../files.ts";
 import { removeDurably } from "../store/durableFiles.ts";
 import { visibleText } from "./bundle.ts";
 import { TRACEBACK_CHARACTERS } from "./traceback.ts";
@@ -57,17 +58,13 @@ export class TrainerLog {
 	/** Returns the end of the output. */
 	async read(): Promise<string> {
 		await this.#inTurn(() => {});
-		return (await Promise.all([`${this.#path}.1`, this.#path].map(endOf))).join("");
+		const ends = [`${this.#path}.1`, this.#path].map((path) => endOf(path).catch(orIfAbsent("")));
+		return (await Promise.all(ends)).join("");
 	}
 }
 
 /** A process that the operator added writes its log itself, and can exceed the limit for a moment. */
 async function endOf(path: string): Promise<string> {
-	try {
-		const { size } = await stat(path);
-		return await textOf(createReadStream(path, { start: Math.max(0, size - MAX_LOG_BYTES) }));
-	} catch (error) {
-		if ((error as NodeJS.ErrnoException).code === "ENOENT") return "";
-		throw error;
-	}
+	const { size } = await stat(path);
+	return textOf(createReadStream(path, { start: Math.max(0, size - MAX_LOG_BYTES) }));
 }

@@ -3,6 +3,7 @@
  * requests run for a long time.
  */
 
+import { once } from "node:events";
 import { chmod, rm } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import { checkSocketPath } from "../api/paths.ts";
@@ -51,9 +52,7 @@ export class TrainerServer {
 			this.#routes.serve(request, response),
 		);
 		server.maxConnections = this.#isolated?.connections ?? Number.POSITIVE_INFINITY;
-		await new Promise<void>((listening, failed) =>
-			server.once("error", failed).listen(this.#path, listening),
-		);
+		await once(server.listen(this.#path), "listening");
 		await chmod(this.#path, 0o600);
 		return server;
 	}

@@ -2,11 +2,12 @@
  * Finds the mistakes in a bundle that need no records to show, by starting it with an empty folder in their place.
  * Whatever that process prints depends on no record, so every role may read it.
  */
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { mkdir, mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { CodeFailure } from "../api/jobs/codeFailure.ts";
 import type { BundlesConfig } from "../config/bundles.ts";
+import { removing } from "../files.ts";
 import { CODE_INSIDE } from "./sandbox.ts";
 import { lastTraceback } from "./traceback.ts";
 
@@ -32,6 +33,7 @@ export async function findMistake(
 	// A sandbox refuses records that lie in the data directory.
 	const parent = await mkdtemp(join(tmpdir(), "althing-no-records-"));
 	const empty = join(parent, basename(config.records[name]!));
+	await using _removal = removing(parent);
 	try {
 		await mkdir(empty);
 		const startMinutes = Math.min(TRIAL_MINUTES, config.startMinutes);
@@ -49,7 +51,5 @@ export async function findMistake(
 		const [frame] = found.frames;
 		const place = frame === undefined ? "" : ` at ${frame.path}:${frame.line}`;
 		return `When started without any records, the code fails${place} with ${found.summary.slice(0, MAX_SUMMARY_LENGTH)}`;
-	} finally {
-		await rm(parent, { recursive: true, force: true });
 	}
 }

@@ -1,7 +1,8 @@
 /** Refuses a training request whose options contradict each other, or would have no effect. */
-import { AlthingError } from "../../crypto/error.ts";
+import type { AlthingError } from "../../crypto/error.ts";
 import { quoteForShell } from "../../src/shell.ts";
 import { fittingFormat, networkFormats, survivalFormats, treeFormats } from "../api/jobs/modelFormats.ts";
+import { misuse } from "../api/misuse.ts";
 import { isTreeKind, requireOneModel, statedModel } from "./models.ts";
 import type { CommonOptions } from "./options.ts";
 import type { FileRequest } from "./run.ts";
@@ -117,8 +118,4 @@ export function refuseWithoutLabel(
 	return misuse(
 		`${problem} To predict the same as its last training, add \`${flags.map(quoteForShell).join(" ")}\`.`,
 	);
-}
-
-export function misuse(message: string): AlthingError {
-	return new AlthingError("usage.invalid", message);
 }

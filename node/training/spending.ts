@@ -1,5 +1,5 @@
 /** What a training has spent so far, which each of its errors states. */
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, messageOf } from "../../crypto/error.ts";
 import type { Spent } from "../api/jobs/trainings.ts";
 
 export function nothingSpent(): Spent {
@@ -44,9 +44,7 @@ export function withCost(
 ): AlthingError {
 	if (error instanceof AlthingError && "epsilonSpent" in error.facts) return error;
 	const { code, message, facts } =
-		error instanceof AlthingError
-			? error
-			: { code: "cli.failed", message: error instanceof Error ? error.message : String(error), facts: {} };
+		error instanceof AlthingError ? error : { code: "cli.failed", message: messageOf(error), facts: {} };
 	const totalWith = (training: number) => Math.min(limit, spent.description + spent.size + training);
 	const epsilonSpent = totalWith(spent.training);
 	const figure = (epsilon: number): number => Number(epsilon.toPrecision(3));

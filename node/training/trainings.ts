@@ -20,6 +20,7 @@ import type {
 	TrainPlanRequest,
 	TrainStartRequest,
 } from "../api/jobs/trainings.ts";
+import { misuse } from "../api/misuse.ts";
 import { schemaFrom } from "../data/declarations.ts";
 import { describeSchemaSource, type FoundSchema } from "../data/offers/datasetSchema.ts";
 import type { FileTrainings, TrainingLimit } from "../models/cost/fileTrainings.ts";
@@ -36,7 +37,7 @@ import { FILE_READINGS } from "./fileReadings.ts";
 import { type CallOnBehalf, FileRuns } from "./fileRuns.ts";
 import type { JointTrainings } from "./jointTrainings.ts";
 import { MIN_NAMED_UNITS } from "./options.ts";
-import { misuse, refuseWithoutLabel, requireConsistent, requireConsistentFile } from "./requests.ts";
+import { refuseWithoutLabel, requireConsistent, requireConsistentFile } from "./requests.ts";
 import type { FileRequest, NodeSteps, Publication } from "./run.ts";
 import { charging, nothingSpent, withCost } from "./spending.ts";
 import {

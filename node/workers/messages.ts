@@ -1,5 +1,5 @@
 /** The messages between the pool and its workers. */
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, messageOf } from "../../crypto/error.ts";
 
 /** The ID of notifications. No task has it. */
 export const NOTICE = 0;
@@ -24,7 +24,7 @@ export function describeError(error: unknown): TransferredError {
 	if (error instanceof AlthingError) return { code: error.code, message: error.message, facts: error.facts };
 	return {
 		code: "workers.task_failed",
-		message: `A worker task failed: ${error instanceof Error ? error.message : String(error)}`,
+		message: `A worker task failed: ${messageOf(error)}`,
 		facts: error instanceof Error && error.stack ? { stack: error.stack } : {},
 	};
 }

@@ -7,10 +7,6 @@ export async function runInThread<Task, Result>(
 	task: Task,
 	signal: AbortSignal,
 ): Promise<Result> {
-	const thread = createWorkerPool<Task, Result>({ ...options, threads: 1 });
-	try {
-		return await thread.run(task, { signal });
-	} finally {
-		await thread.stop();
-	}
+	await using thread = createWorkerPool<Task, Result>({ ...options, threads: 1 });
+	return await thread.run(task, { signal });
 }

@@ -35,7 +35,7 @@ export interface TaskTimes {
 	readonly ranMs: number;
 }
 
-export interface WorkerPool<Task, Result> {
+export interface WorkerPool<Task, Result> extends AsyncDisposable {
 	/**
 	 * Runs a task on a free worker. Rejects with the task's own error, or with
 	 * `workers.crashed` (the thread died), `workers.timeout`, `workers.memory`, `workers.queue_full`,
@@ -207,6 +207,8 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		for (const thread of this.#threads) this.#end(thread, stopped());
 		await Promise.all(this.#ending);
 	}
+
+	[Symbol.asyncDispose] = this.stop;
 
 	/** Gives waiting jobs to idle threads, starting threads up to the limit. */
 	#assign(): void {

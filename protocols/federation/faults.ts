@@ -27,8 +27,3 @@ function iterationOf({ certificate }: ChainLink): number | undefined {
 	if (certificate === null) return undefined;
 	return "votes" in certificate ? certificate.slot.attempt : certificate.statement.iteration;
 }
-
-/** Returns the message of a thrown value. */
-export function messageOf(error: unknown): string {
-	return error instanceof Error ? error.message : String(error);
-}

@@ -6,7 +6,7 @@
  * them to linked members that lack them. A quorum therefore never has to be online at the same time.
  */
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, messageOf } from "../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
 import type { Effects, Machine, RandomBytes } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
@@ -24,7 +24,7 @@ import { needsHandover, predecessorIn } from "./charter/succession.ts";
 import { formatTicket, issueTicket, requireUsable, type Ticket } from "./charter/ticket.ts";
 import { CharterDecision } from "./charterDecision.ts";
 import { DECISION_TICK_MS, GOSSIP_MS } from "./constants.ts";
-import { blame, messageOf } from "./faults.ts";
+import { blame } from "./faults.ts";
 import { Handover } from "./handover.ts";
 import { Links } from "./links.ts";
 import type { FederationMessage, StatusMessage } from "./messages.ts";

@@ -1,12 +1,13 @@
 /** Anti-entropy between two members: status summaries and the messages that fill the gaps. */
 import { encodeCanonical, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
+import { messageOf } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { decodeMembers, encodeMembers } from "../memberSet.ts";
 import type { PendingRequests } from "./approval/pendingRequests.ts";
 import { type ChainLink, type CharterChain, isVoted } from "./charter/chain.ts";
 import { charterHash, memberOf } from "./charter/charter.ts";
 import { CHAIN_PIECE_BYTES, MAX_CHAIN_LINKS } from "./constants.ts";
-import { blame, forkFaults, messageOf } from "./faults.ts";
+import { blame, forkFaults } from "./faults.ts";
 import type { FederationMessage, StatusMessage } from "./messages.ts";
 import type { Out } from "./outputs.ts";
 

@@ -54,7 +54,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		duty: "Bound the privacy loss of events.",
 		paths: [
 			...under("src/privacy/", "accounting/ planning/severalSites"),
-			...under("src/statistics/", "clamp distributions elementary gamma normal"),
+			...under("src/statistics/", "clamp countWhile distributions elementary gamma normal"),
 		],
 	},
 	{
@@ -176,7 +176,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		duty: "Persists before it sends, sends only released values, and settles charges, also after a restart.",
 		paths: [
 			...under("node/", "jobs/ machineDriver postponedWork workers/ daemon/ api/oneAtATime api/clock"),
-			...under("src/", "uninterrupted"),
+			...under("src/", "resources uninterrupted"),
 		],
 	},
 	{
@@ -275,7 +275,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		name: "Exact studies",
 		isDefault: false,
 		duty: "Have no noise. Their guards and trials refuse sums that single out few records.",
-		paths: ["src/techniques/study/", ...under("src/statistics/", "countWhile eigen fisher semidefinite")],
+		paths: ["src/techniques/study/", ...under("src/statistics/", "eigen fisher semidefinite")],
 	},
 	{
 		name: "Boosted splines",

@@ -11,6 +11,7 @@ import type { Participation } from "../jobs/participation.ts";
 import { unitOf } from "../learning/formats/describedRecords.ts";
 import type { Task } from "../learning/model.ts";
 import { createTrainer } from "../learning/trainer.ts";
+import { disposing } from "../resources.ts";
 import { chooseBackend } from "../techniques/training/job/backendChoice.ts";
 import { planTraining } from "../techniques/training/plan/plan.ts";
 import { widestFastSet } from "../techniques/training/plan/trainingPlan.ts";
@@ -78,13 +79,9 @@ export async function runTrial(trial: Trial, records: Dataset): Promise<TrialOut
 		return { ...judged, task: model.task, predictions: predict(model, gather(records, dealt.test).features) };
 	}
 	const plan = planTraining(spec, who);
-	const trainer = await createTrainer({ model: plan.model, backend: chooseBackend(spec) });
-	try {
-		const fastSet = who.participants <= MAX_FAST_MEMBERS ? widestFastSet(plan) : undefined;
-		const { parameters } = (await trainNetwork({ spec, plan, trainer }, sites, beacon, fastSet)).state;
-		const predictions = inUnit(measuredOutputs(plan.model, await trainer.predict(parameters, test.features)));
-		return { ...judged, task: plan.model.task, predictions, parameters };
-	} finally {
-		await trainer.dispose();
-	}
+	await using trainer = disposing(await createTrainer({ model: plan.model, backend: chooseBackend(spec) }));
+	const fastSet = who.participants <= MAX_FAST_MEMBERS ? widestFastSet(plan) : undefined;
+	const { parameters } = (await trainNetwork({ spec, plan, trainer }, sites, beacon, fastSet)).state;
+	const predictions = inUnit(measuredOutputs(plan.model, await trainer.predict(parameters, test.features)));
+	return { ...judged, task: plan.model.task, predictions, parameters };
 }

@@ -1,6 +1,6 @@
 /** How one participant reads its dataset in a job, and whether the dataset fits. */
 
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, unlessRefused } from "../../crypto/error.ts";
 import { effectiveSchema } from "../data/derivation/effectiveSchema.ts";
 import type { DerivationKeys } from "../data/features/derivationKeys.ts";
 import { requirePlainColumns } from "../data/features/featureColumns.ts";
@@ -35,12 +35,7 @@ export function ownSchema(
 
 /** As {@link ownSchema}, for pages and logs: it returns the registered schema if the choices do not fit. */
 export function shownSchema(...[spec, own]: Parameters<typeof ownSchema>): DatasetSchema {
-	try {
-		return ownSchema(spec, own);
-	} catch (error) {
-		if (error instanceof AlthingError) return own.description;
-		throw error;
-	}
+	return unlessRefused(() => ownSchema(spec, own)) ?? own.description;
 }
 
 /** Returns why a dataset does not fit a job, judging by its schema and public size alone. */

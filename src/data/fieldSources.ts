@@ -89,9 +89,8 @@ export function stampSchema(
 			// The store takes no undefined values.
 			const source = { kind, ...(release && { release }), ...(member && { member }) };
 			const key = JSON.stringify([source, one.field]);
-			const group = groups.get(key) ?? { source, field: one.field, columns: [] };
+			const group = groups.getOrInsert(key, { source, field: one.field, columns: [] });
 			if (group.columns.at(-1) !== one.column) group.columns.push(one.column);
-			groups.set(key, group);
 		}
 	return [...groups.values()];
 }

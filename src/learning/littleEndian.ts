@@ -2,16 +2,18 @@
  * Encodes floating-point vectors as little-endian bytes, the only form in which they are hashed, stored and
  * exported. That is also the byte order of every supported processor.
  */
+
+import { viewBytes } from "../../crypto/encoding/byteParts.ts";
 import { AlthingError } from "../../crypto/error.ts";
 
 /** Encodes each value as 4 little-endian bytes. */
 export function float32ToBytes(values: Float32Array): Uint8Array {
-	return memoryOf(values).slice();
+	return viewBytes(values).slice();
 }
 
 /** Like {@link float32ToBytes}, but read-only: the result shares memory with `values`. */
 export function float32AsBytes(values: Float32Array): Uint8Array {
-	return memoryOf(values);
+	return viewBytes(values);
 }
 
 /** @throws AlthingError `learning.invalid_bytes` when the length is not a multiple of 4. */
@@ -31,16 +33,12 @@ export function float32InBytes(bytes: Uint8Array): Float32Array {
 
 /** Encodes each value as 8 little-endian bytes. */
 export function float64ToBytes(values: Float64Array): Uint8Array {
-	return memoryOf(values).slice();
+	return viewBytes(values).slice();
 }
 
 /** @throws AlthingError `learning.invalid_bytes` when the length is not a multiple of 8. */
 export function float64FromBytes(bytes: Uint8Array): Float64Array {
 	return new Float64Array(copyValues(bytes, 8));
-}
-
-function memoryOf({ buffer, byteOffset, byteLength }: Float32Array | Float64Array): Uint8Array {
-	return new Uint8Array(buffer, byteOffset, byteLength);
 }
 
 function copyValues(bytes: Uint8Array, elementBytes: number): ArrayBuffer {

@@ -141,3 +141,8 @@ export function invertPositiveDefinite(symmetric: Float64Array, tolerance = 0): 
 	const inverse = invertLower(lower);
 	return multiply(transpose(inverse), inverse);
 }
+
+/** Adds a multiple of a vector to `sum`, in place. */
+export function addScaled(sum: Float64Array, vector: ArrayLike<number>, factor: number): void {
+	for (let i = 0; i < sum.length; i++) sum[i]! += factor * vector[i]!;
+}

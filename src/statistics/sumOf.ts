@@ -14,3 +14,7 @@ export function sumOfSquares(values: ArrayLike<number>): number {
 	for (let i = 0; i < values.length; i++) sum += values[i]! * values[i]!;
 	return sum;
 }
+
+export function meanOf(values: ArrayLike<number>): number {
+	return sumOf(values) / values.length;
+}

@@ -101,7 +101,7 @@ function descend(position: Position, step: PropertyKey): Position {
 	};
 }
 
-function childOf(value: unknown, step: PropertyKey): unknown {
+export function childOf(value: unknown, step: PropertyKey): unknown {
 	const hasChild = typeof value === "object" && value !== null && Object.hasOwn(value, step);
 	return hasChild ? (value as Record<PropertyKey, unknown>)[step] : undefined;
 }

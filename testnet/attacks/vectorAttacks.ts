@@ -7,10 +7,9 @@
  */
 
 import { medianOf } from "../../crypto/aggregation/orderStatistics.ts";
-import { dot } from "../../src/statistics/matrices.ts";
+import { addScaled, dot } from "../../src/statistics/matrices.ts";
 import { gramMatrix } from "../../src/techniques/training/robustness/gram.ts";
 import {
-	addScaled,
 	mean,
 	norm,
 	squaredDistance,

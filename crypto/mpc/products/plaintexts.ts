@@ -4,7 +4,8 @@
  * version is pinned, and a test detects format changes.
  */
 import type { Plaintext } from "node-seal";
-import { bytesOf, PLAINTEXT_HEADER } from "../../homomorphic/coefficientRing.ts";
+import { viewBytes } from "../../encoding/byteParts.ts";
+import { PLAINTEXT_HEADER } from "../../homomorphic/coefficientRing.ts";
 import { CIPHERTEXT_HEADER, type Opened, primesOf } from "../../homomorphic/seal.ts";
 import { randomBytes } from "../../primitives/random.ts";
 import { MAX_ELEMENTS, residueKernel } from "./residueKernel.ts";
@@ -45,7 +46,7 @@ export class PlaintextScaling {
 	add(ciphertext: Uint8Array, plain: Plaintext): void {
 		const { kernel, residues } = residueKernel();
 		const saved = plain.saveToArray(this.#opened.seal.ComprModeType.none) as Uint8Array;
-		bytesOf(residues).set(saved.subarray(PLAINTEXT_HEADER));
+		viewBytes(residues).set(saved.subarray(PLAINTEXT_HEADER));
 		this.#each(ciphertext, ({ prime, inverse, scale }) =>
 			kernel.accumulate(MAX_ELEMENTS, scale, Number(scale) * inverse, this.#rest, prime, inverse),
 		);
@@ -56,7 +57,7 @@ export class PlaintextScaling {
 		const { kernel, elements } = residueKernel();
 		const noise = randomBytes(2 * POLYNOMIAL_BYTES);
 		for (let i = 15; i < noise.length; i += 16) (noise[i] as number) &= 0x1f;
-		bytesOf(elements).set(noise);
+		viewBytes(elements).set(noise);
 		this.#each(ciphertext, ({ prime, inverse }) => {
 			kernel.reduce(MAX_ELEMENTS, 16, prime, inverse, 2 ** 32 * inverse);
 			kernel.accumulate(MAX_ELEMENTS, 1n, inverse, 0, prime, inverse);
@@ -65,7 +66,7 @@ export class PlaintextScaling {
 
 	/** Applies `accumulate` to the ciphertext's first polynomial, once for each prime. */
 	#each(ciphertext: Uint8Array, accumulate: (level: Level) => void): void {
-		const polynomial = bytesOf(residueKernel().polynomial);
+		const polynomial = viewBytes(residueKernel().polynomial);
 		for (const [i, level] of this.#levels.entries()) {
 			const at = CIPHERTEXT_HEADER + i * POLYNOMIAL_BYTES;
 			polynomial.set(ciphertext.subarray(at, at + POLYNOMIAL_BYTES));

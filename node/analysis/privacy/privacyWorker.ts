@@ -13,6 +13,7 @@ import {
 } from "#src/privacy/planning/forecast.ts";
 import { timeLeftInGroup } from "#src/privacy/planning/groupForecast.ts";
 import { optimizeNoise, paretoFrontier } from "#src/privacy/planning/optimizeNoise.ts";
+import { disposing } from "#src/resources.ts";
 import { planTraining } from "#src/techniques/training/plan/plan.ts";
 import { serveTasks } from "../../workers/serveTasks.ts";
 import type { PrivacyResult, PrivacyResults, PrivacyTask } from "./privacyTasks.ts";
@@ -58,15 +59,10 @@ function earliest(states: readonly BudgetState[], nowMs: number, windowMs: numbe
 async function audit(task: Extract<PrivacyTask, { kind: "audit" }>): Promise<PrivacyResults["audit"]> {
 	const { spec, who, rounds, significance, records: data } = task;
 	const plan = planTraining(spec, who);
-	const trainer = await createTrainer({ model: plan.model });
-	try {
-		const canaries =
-			task.attacker === "sums" ? task.canaries : mislabelledCanaries(data.train, task.canaries);
-		const run = { spec, who, plan, rounds, data, trainer, canaries, attacker: task.attacker };
-		return await auditTraining(run, claimOf(spec, plan, rounds), significance);
-	} finally {
-		await trainer.dispose();
-	}
+	await using trainer = disposing(await createTrainer({ model: plan.model }));
+	const canaries = task.attacker === "sums" ? task.canaries : mislabelledCanaries(data.train, task.canaries);
+	const run = { spec, who, plan, rounds, data, trainer, canaries, attacker: task.attacker };
+	return await auditTraining(run, claimOf(spec, plan, rounds), significance);
 }
 
 serveTasks<PrivacyTask, PrivacyResult>(async (task) => ({ result: await run(task) }));

@@ -4,6 +4,7 @@
  */
 import { appendFileSync, readFileSync } from "node:fs";
 import { z } from "zod";
+import { unlessThrown } from "#crypto/error.ts";
 import type { TrialResult } from "#src/analysis/sweeps/sweep.ts";
 import type { TrialTask } from "#src/analysis/sweeps/trialMeter.ts";
 
@@ -31,7 +32,7 @@ export class TrialLog {
 		// Ends a torn line, which would otherwise corrupt the next one.
 		if (lines.at(-1) !== "") appendFileSync(path, "\n");
 		for (const line of lines) {
-			const entry = parsed(line);
+			const entry = unlessThrown(() => lineSchema.parse(JSON.parse(line)));
 			if (entry !== undefined) this.#results.set(entry.key, entry.result);
 		}
 	}
@@ -44,13 +45,5 @@ export class TrialLog {
 	add(key: string, { job, setting, seed }: TrialTask, result: TrialResult): void {
 		appendFileSync(this.#path, `${JSON.stringify({ job: job.name, setting, seed, result, key })}\n`);
 		this.#results.set(key, result);
-	}
-}
-
-function parsed(line: string): z.infer<typeof lineSchema> | undefined {
-	try {
-		return lineSchema.parse(JSON.parse(line));
-	} catch {
-		return undefined;
 	}
 }

@@ -26,8 +26,7 @@ function readRows({ file, schema, options }: RowsTask, signal: AbortSignal): Pro
 	const reading = { ...options, signal, warn: (warning: string) => void warnings.push(warning) };
 	return withCheckedRows(file, schema, reading, async (checked) => {
 		const { blocks: _, names, ...counted } = checked;
-		const calls: Uint8Array[] = [];
-		for await (const rows of splitIntoCalls(checked, schema)) calls.push(serialize(rows));
+		const calls = await Array.fromAsync(splitIntoCalls(checked, schema), (rows) => serialize(rows));
 		return {
 			...counted,
 			names: { columns: names.columns, rows: await Array.fromAsync(names.read()) },

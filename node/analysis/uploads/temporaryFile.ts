@@ -1,5 +1,5 @@
 /** Gives the readers, which need a path, an uploaded file for the length of one call. */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AlthingError } from "#crypto/error.ts";
@@ -7,6 +7,7 @@ import { describeLargeUpload, MAX_UPLOAD_BYTES } from "../../api/jobs/uploadLimi
 import type { UploadedFile } from "../../api/jobs/uploads.ts";
 import { type FileKind, fileKind } from "../../data/files/fileKind.ts";
 import type { StreamSettings } from "../../data/sources/location.ts";
+import { removing } from "../../files.ts";
 import { runInThread } from "../../workers/runInThread.ts";
 import { gzipExceeds, type PackedTable } from "./unpackedSize.ts";
 
@@ -38,6 +39,7 @@ export async function withTemporaryFile<T>(
 	const folder = await mkdtemp(join(settings.copiesFolder ?? tmpdir(), "upload-"));
 	const path = join(folder, "file");
 	const rename = (message: string) => message.replaceAll(path, () => file.name);
+	await using _removal = removing(folder);
 	try {
 		await writeFile(path, bytes, { mode: 0o600 });
 		if (await unpacksPastLimit(path, bytes, settings, signal)) throw refuseUnpackedSize(file.name);
@@ -49,8 +51,6 @@ export async function withTemporaryFile<T>(
 			Object.entries(error.facts).map(([key, fact]) => [key, renameFact(fact)]),
 		);
 		throw new AlthingError(error.code, rename(error.message), facts, { cause: error });
-	} finally {
-		await rm(folder, { recursive: true, force: true });
 	}
 }
 

@@ -1,6 +1,7 @@
 /** Measures how large a compressed file becomes, without holding its contents in memory. */
 import { createGunzip } from "node:zlib";
 import { AlthingError } from "#crypto/error.ts";
+import { closing } from "#src/resources.ts";
 import type { EngineLimits } from "../../data/sources/engine/engineMemory.ts";
 import { sqlName } from "../../data/sources/engine/sql.ts";
 
@@ -40,31 +41,27 @@ export function tableExceeds(table: PackedTable, signal?: AbortSignal): Promise<
 async function parquetExceeds({ path, limitBytes, engine: limits }: PackedTable): Promise<boolean> {
 	const { openLockedEngine } = await import("../../data/sources/engine/lockedEngine.ts");
 	const { parquetTable } = await import("../../data/sources/tables/parquetTable.ts");
-	const engine = await openLockedEngine([path], limits);
-	try {
-		const { name, from, columns, explain } = await parquetTable(engine, path, `Data file ${path}`);
-		const nested = columns.find(({ type }) => NESTED_TYPE.test(type));
-		if (nested !== undefined)
-			throw new AlthingError(
-				"data.wrong_format",
-				`${name} has lists or structures in column "${nested.name}", which an uploaded file may not have. Remove that column.`,
-				{ path },
-			);
+	await using engine = closing(await openLockedEngine([path], limits));
+	const { name, from, columns, explain } = await parquetTable(engine, path, `Data file ${path}`);
+	const nested = columns.find(({ type }) => NESTED_TYPE.test(type));
+	if (nested !== undefined)
+		throw new AlthingError(
+			"data.wrong_format",
+			`${name} has lists or structures in column "${nested.name}", which an uploaded file may not have. Remove that column.`,
+			{ path },
+		);
 
-		const rowBytes = MIN_CELL_BYTES * columns.length;
-		const sums = columns.flatMap(({ type, sqlName: column }) => {
-			if (type === "BLOB") return `sum(octet_length(${sqlName(column)}))`;
-			return /^(VARCHAR|JSON)/.test(type) ? `sum(strlen(${sqlName(column)}))` : [];
-		});
-		// The footer's count of rows may be false.
-		const rows = `(FROM ${from} LIMIT ${Math.floor(limitBytes / rowBytes) + 1})`;
-		const result = await engine.connection
-			.runAndReadAll(`SELECT ${[`count(*) * ${rowBytes}`, ...sums].join(", ")} FROM ${rows}`)
-			.catch((error: unknown) => Promise.reject(explain(error)));
-		return result.getRows()[0]!.reduce((sum: number, bytes) => sum + Number(bytes), 0) > limitBytes;
-	} finally {
-		engine.close();
-	}
+	const rowBytes = MIN_CELL_BYTES * columns.length;
+	const sums = columns.flatMap(({ type, sqlName: column }) => {
+		if (type === "BLOB") return `sum(octet_length(${sqlName(column)}))`;
+		return /^(VARCHAR|JSON)/.test(type) ? `sum(strlen(${sqlName(column)}))` : [];
+	});
+	// The footer's count of rows may be false.
+	const rows = `(FROM ${from} LIMIT ${Math.floor(limitBytes / rowBytes) + 1})`;
+	const result = await engine.connection
+		.runAndReadAll(`SELECT ${[`count(*) * ${rowBytes}`, ...sums].join(", ")} FROM ${rows}`)
+		.catch((error: unknown) => Promise.reject(explain(error)));
+	return result.getRows()[0]!.reduce((sum: number, bytes) => sum + Number(bytes), 0) > limitBytes;
 }
 
 /** Counts all sheets, because the reader looks at each to choose one. */
@@ -73,21 +70,18 @@ async function workbookExceeds({ path, limitBytes }: PackedTable, signal?: Abort
 	const { sheetRows } = await import("../../data/files/workbook/sheetRows.ts");
 	const workbook = await openWorkbook(path);
 	let sizeBytes = 0;
-	try {
-		for (const sheet of workbook.sheets.keys())
-			try {
-				for await (const batch of sheetRows(workbook, sheet)) {
-					signal?.throwIfAborted();
-					for (const { cells } of batch)
-						for (const { text } of cells) sizeBytes += MIN_CELL_BYTES + text.length;
-					if (sizeBytes > limitBytes) return true;
-				}
-			} catch (error) {
-				// The reader stops at the same row, and explains the fault if it needs the sheet.
-				if (!(error instanceof AlthingError)) throw error;
+	await using _archive = closing(workbook.archive);
+	for (const sheet of workbook.sheets.keys())
+		try {
+			for await (const batch of sheetRows(workbook, sheet)) {
+				signal?.throwIfAborted();
+				for (const { cells } of batch)
+					for (const { text } of cells) sizeBytes += MIN_CELL_BYTES + text.length;
+				if (sizeBytes > limitBytes) return true;
 			}
-		return false;
-	} finally {
-		workbook.archive.close();
-	}
+		} catch (error) {
+			// The reader stops at the same row, and explains the fault if it needs the sheet.
+			if (!(error instanceof AlthingError)) throw error;
+		}
+	return false;
 }

@@ -11,6 +11,7 @@ import { parseCheckpoint } from "#src/audit/notes/checkpoint.ts";
 import { parseNote, type VerifierKey } from "#src/audit/notes/signedNote.ts";
 import { Frontier, rootOfSubtrees, type TreeHead } from "#src/audit/tree/frontier.ts";
 import { frontierAt } from "#src/audit/tree/proofs.ts";
+import { closing } from "#src/resources.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { VerificationView } from "../../api/compliance/auditProofs.ts";
 import type { OnProgress } from "../checkWatch.ts";
@@ -37,16 +38,12 @@ export async function verifyStoredLog(verification: Verification): Promise<Verif
 	const { size } = head;
 	let checkpoints = 0;
 	const verifyRange = async (from: number, end: TreeHead, latest?: TreeHead) => {
-		const range = await Rehashing.from(from, size, verification);
-		try {
-			for await (const checkpoint of signedHeads(log, { from, to: end.size }, key, latest)) {
-				await range.require(checkpoint);
-				checkpoints += 1;
-			}
-			await range.require(end);
-		} finally {
-			await range.close();
+		await using range = closing(await Rehashing.from(from, size, verification));
+		for await (const checkpoint of signedHeads(log, { from, to: end.size }, key, latest)) {
+			await range.require(checkpoint);
+			checkpoints += 1;
 		}
+		await range.require(end);
 	};
 
 	try {

@@ -83,21 +83,17 @@ export class LedgerAudits {
 		const { store, watch } = this.#options;
 		const audit = async (onProgress: OnProgress): Promise<Found> => {
 			const logSize = store.audit.size;
-			const thread = createWorkerPool<ReplayTask, ReplayStep>({
+			await using thread = createWorkerPool<ReplayTask, ReplayStep>({
 				script: new URL("./replayWorker.ts", import.meta.url),
 				threads: 1,
 				youngGenerationMiB: YOUNG_GENERATION_MIB,
 			});
-			try {
-				const found = await find({ thread, signal, onProgress });
-				const differences = await this.#lasting(found.differences, { thread, signal, onProgress() {} });
+			const found = await find({ thread, signal, onProgress });
+			const differences = await this.#lasting(found.differences, { thread, signal, onProgress() {} });
 
-				const facts = { differences: differences.length, overdrawn: found.overdrawn.length, logSize };
-				await store.audit.append({ type: "observed.ledger", facts });
-				return { ...found, differences };
-			} finally {
-				await thread.stop();
-			}
+			const facts = { differences: differences.length, overdrawn: found.overdrawn.length, logSize };
+			await store.audit.append({ type: "observed.ledger", facts });
+			return { ...found, differences };
 		};
 		return this.#inTurn(() => watch?.run("ledger", audit, signal) ?? audit(() => {}));
 	}

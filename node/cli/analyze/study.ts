@@ -7,7 +7,6 @@ import { stat } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { minSafeSurvivors } from "#crypto/aggregation/limits.ts";
-import { AlthingError } from "#crypto/error.ts";
 import { rulesSchema } from "#protocols/federation/index.ts";
 import type { Conditions } from "#src/analysis/presentation/report.ts";
 import { maxTrainingRecords, requirePartitionable } from "#src/analysis/simulation/partition.ts";
@@ -34,6 +33,7 @@ import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import type { Participation } from "#src/jobs/participation.ts";
 import { readSpecification } from "#src/jobs/specification.ts";
 import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
+import { misuse } from "../../api/misuse.ts";
 import { loadRecords, SHIPPED_FOLDER } from "../../data/catalogRecords.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
 import type { StudyOptions } from "./options.ts";
@@ -206,8 +206,4 @@ function hyperparametersOf(
 		learningRate,
 	};
 	return Object.fromEntries(Object.entries(all).filter(([, domain]) => domain !== undefined));
-}
-
-function misuse(message: string): AlthingError {
-	return new AlthingError("usage.invalid", message);
 }

@@ -1,8 +1,9 @@
 /** `althing train`: checks the combination of its options, and trains on a file or a registered dataset. */
 
 import type { Command } from "commander";
+import { misuse } from "../../api/misuse.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { misuse, requireConsistent, requireShareable } from "../../training/requests.ts";
+import { requireConsistent, requireShareable } from "../../training/requests.ts";
 import type { Bind, Session } from "../common/session.ts";
 import type { EmbeddingFlags } from "../data/embeddingFlags.ts";
 import { type FormatFlags, statedByFlags } from "../data/formatOptions.ts";

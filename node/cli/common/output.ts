@@ -1,6 +1,6 @@
 /** Command output: tables by default, JSON with `--json`. */
 
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, messageOf } from "#crypto/error.ts";
 import { type Colors, createColors } from "../../logging/colors.ts";
 import { printable } from "./text.ts";
 
@@ -94,5 +94,5 @@ function describe(error: unknown): {
 	facts: Readonly<Record<string, unknown>>;
 } {
 	if (error instanceof AlthingError) return error;
-	return { code: "cli.failed", message: error instanceof Error ? error.message : String(error), facts: {} };
+	return { code: "cli.failed", message: messageOf(error), facts: {} };
 }

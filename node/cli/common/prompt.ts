@@ -31,7 +31,7 @@ export async function askingOnTerminal<Result>(
 	use: (ask: Ask) => Promise<Result>,
 	atEnd: "skip" | "cancel",
 ): Promise<Result> {
-	const terminal = createInterface({ input: process.stdin, output: process.stderr });
+	using terminal = createInterface({ input: process.stdin, output: process.stderr });
 	// Readline would treat Ctrl-C as the end of the input, and the command would continue.
 	terminal.once("SIGINT", () => {
 		terminal.close();
@@ -42,22 +42,18 @@ export async function askingOnTerminal<Result>(
 	terminal.once("close", () => {
 		isClosed = true;
 	});
-	try {
-		return await use(async (question) => {
-			const isAsked = !isClosed;
-			if (isAsked) {
-				terminal.setPrompt(question);
-				terminal.prompt();
-			}
-			const { value, done } = await lines.next();
-			if (done && isAsked) process.stderr.write("\n");
-			if (done && atEnd === "cancel")
-				throw new AlthingError("usage.invalid", "The questions were not answered.");
-			return value ?? "";
-		});
-	} finally {
-		terminal.close();
-	}
+	return await use(async (question) => {
+		const isAsked = !isClosed;
+		if (isAsked) {
+			terminal.setPrompt(question);
+			terminal.prompt();
+		}
+		const { value, done } = await lines.next();
+		if (done && isAsked) process.stderr.write("\n");
+		if (done && atEnd === "cancel")
+			throw new AlthingError("usage.invalid", "The questions were not answered.");
+		return value ?? "";
+	});
 }
 
 /** Repeats a prompt until the answer is valid. */

@@ -26,27 +26,20 @@ const SET_GROUP_ID = 0o2000;
 export async function giveToSudoUser(created: FileHandle, path: string): Promise<void> {
 	// A command that runs the node itself has given up root's rights.
 	if (sudoUser === undefined || !isRoot()) return;
-	let folder: FileHandle | undefined;
 	try {
-		folder = await open(dirname(path), constants.O_RDONLY | constants.O_DIRECTORY);
+		await using folder = await open(dirname(path), constants.O_RDONLY | constants.O_DIRECTORY);
 		const { uid, mode } = await folder.stat();
 		const [own, listed] = [await created.stat(), await lstat(`/proc/self/fd/${folder.fd}/${basename(path)}`)];
 		if (uid !== sudoUser.uid || own.dev !== listed.dev || own.ino !== listed.ino) return;
 		await created.chown(uid, mode & SET_GROUP_ID ? own.gid : sudoUser.gid);
 	} catch {
 		// Some file systems have no owners, or do not let root change them. The output is still needed.
-	} finally {
-		await folder?.close();
 	}
 }
 
 /** As {@link giveToSudoUser}, for a new folder. One with entries is not the folder that was just created. */
 export async function giveFolderToSudoUser(path: string): Promise<void> {
 	if (sudoUser === undefined) return;
-	const folder = await open(path, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
-	try {
-		if ((await readdir(`/proc/self/fd/${folder.fd}`)).length === 0) await giveToSudoUser(folder, path);
-	} finally {
-		await folder.close();
-	}
+	await using folder = await open(path, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
+	if ((await readdir(`/proc/self/fd/${folder.fd}`)).length === 0) await giveToSudoUser(folder, path);
 }

@@ -38,13 +38,9 @@ export interface Listing {
 /** Whether a file is an image by its name or, if that says nothing, by its first bytes. */
 export async function isImageFile(path: string): Promise<boolean> {
 	if (IMAGE_NAME.test(path)) return true;
-	const file = BARE_NAME.test(path) && (await statOf(path))?.isFile() && (await open(path).catch(() => {}));
-	if (!file) return false;
-	try {
-		return isDicom((await file.read(Buffer.alloc(DICOM_START_BYTES))).buffer);
-	} finally {
-		await file.close();
-	}
+	if (!BARE_NAME.test(path) || !(await statOf(path))?.isFile()) return false;
+	await using file = await open(path).catch(() => undefined);
+	return file !== undefined && isDicom((await file.read(Buffer.alloc(DICOM_START_BYTES))).buffer);
 }
 
 /**

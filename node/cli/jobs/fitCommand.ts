@@ -1,6 +1,6 @@
 /** Writes the next step after a refusal of `althing fit` as another such command. */
 import { isDeepStrictEqual } from "node:util";
-import { AlthingError } from "#crypto/error.ts";
+import { unlessRefused } from "#crypto/error.ts";
 import type { JobKeys, NextStep } from "#src/techniques/study/contract/finding.ts";
 import { formatCommand } from "../common/commandLine.ts";
 import { printable } from "../common/text.ts";
@@ -53,12 +53,7 @@ function listArguments(job: JobKeys, given: FitOptions, isSigned: boolean): stri
 }
 
 function buildJob(formula: string, options: Options): JobKeys | undefined {
-	try {
-		return fitSpecOf(formula, options as unknown as FitOptions, false);
-	} catch (error) {
-		if (error instanceof AlthingError) return undefined;
-		throw error;
-	}
+	return unlessRefused(() => fitSpecOf(formula, options as unknown as FitOptions, false));
 }
 
 function writeOption([name, value]: [string, unknown]): string[] {

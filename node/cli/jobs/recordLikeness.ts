@@ -2,6 +2,7 @@
  * Recognizes files that look like records. It prevents accidents, and errs toward asking. The Python and R packages have
  * the same rules; test/node/cli/codeReaders.test.ts compares them.
  */
+import { unlessThrown } from "#crypto/error.ts";
 
 const RECORD_NAME = /\.(csv|tsv|tab|psv|jsonl|ndjson|arff|libsvm|svmlight|hl7|vcf|fasta|fastq)$/i;
 /** Lines that are no rows: Python, requirements, settings, and Markdown tables without a number. */
@@ -97,11 +98,7 @@ function hasTable(value: unknown, objects: number): boolean {
 }
 
 function parseDocument(text: string): unknown {
-	try {
-		return /^[[{]/.test(text) ? JSON.parse(text.replace(NOT_FINITE, "0")) : undefined;
-	} catch {
-		return undefined;
-	}
+	return unlessThrown(() => (/^[[{]/.test(text) ? JSON.parse(text.replace(NOT_FINITE, "0")) : undefined));
 }
 
 function isCollection(value: unknown): value is object {

@@ -180,12 +180,8 @@ async function* all(content: readonly Content[]): AsyncGenerator<Uint8Array, voi
 }
 
 async function beginningOf(path: string): Promise<Uint8Array> {
-	const file = await open(path, "r");
-	try {
-		const buffer = new Uint8Array(HEADING_BYTES);
-		const { bytesRead } = await file.read(buffer, 0, HEADING_BYTES, 0);
-		return buffer.subarray(0, bytesRead);
-	} finally {
-		await file.close();
-	}
+	await using file = await open(path, "r");
+	const buffer = new Uint8Array(HEADING_BYTES);
+	const { bytesRead } = await file.read(buffer, 0, HEADING_BYTES, 0);
+	return buffer.subarray(0, bytesRead);
 }

@@ -27,10 +27,6 @@ export interface SetupFlags extends NetworkFlags {
 	readonly waitForAdmission?: number;
 }
 
-export function createInvalidError(message: string): AlthingError {
-	return new AlthingError("usage.invalid", message);
-}
-
 /** @param setting what the answer would have changed */
 export function createConflictError(setting: string, message: string): AlthingError {
 	return new AlthingError("usage.contradicts_node", message, { setting });

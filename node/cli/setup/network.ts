@@ -3,10 +3,11 @@
 import { isIP } from "node:net";
 import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { misuse } from "../../api/misuse.ts";
 import type { NodeConfig } from "../../config/schema.ts";
 import { freePort } from "../../network/freePort.ts";
 import { locateService } from "../common/service.ts";
-import { createConflictError, createInvalidError, type NetworkFlags } from "./flags.ts";
+import { createConflictError, type NetworkFlags } from "./flags.ts";
 
 export const DEFAULT_PORT = 4001;
 export const HTTPS_PORT = 443;
@@ -31,7 +32,7 @@ export interface NetworkSection {
 export function parseListenAddress(text: string, defaultPort: number): Endpoint {
 	const endpoint = splitEndpoint(/^\d+$/.test(text) ? `0.0.0.0:${text}` : text, defaultPort);
 	if (endpoint !== undefined && isIP(endpoint.host) !== 0) return endpoint;
-	throw createInvalidError(
+	throw misuse(
 		`"${text}" is not an address to listen on. Give a port from 1 to 65535, or an IP address of this machine with a port, such as 10.0.0.5:4001.`,
 	);
 }
@@ -42,7 +43,7 @@ export function parsePublicAddress(text: string, defaultPort: number): Endpoint 
 	const { host = "" } = endpoint ?? {};
 	const isDialable = isIP(host) === 0 ? HOST_NAME.test(host) : !["0.0.0.0", "::"].includes(host);
 	if (endpoint !== undefined && isDialable) return endpoint;
-	throw createInvalidError(
+	throw misuse(
 		`"${text}" is not a public address. Give a host name or an IP address, with an optional port, such as althing.example.org:4001.`,
 	);
 }
@@ -78,10 +79,10 @@ export function buildNetworkSection(
 ): NetworkSection {
 	const { listen, publicAddress, certificate, key } = flags;
 	if ((certificate === undefined) !== (key === undefined))
-		throw createInvalidError("--certificate and --key must be given together.");
+		throw misuse("--certificate and --key must be given together.");
 	if (listen === false) {
 		if ((publicAddress ?? certificate) === undefined) return { listen: [] };
-		throw createInvalidError("--no-listen cannot be combined with --public-address or --certificate.");
+		throw misuse("--no-listen cannot be combined with --public-address or --certificate.");
 	}
 
 	const [defaultPort, suffix] =

@@ -1,6 +1,7 @@
 /** Decides which passphrase `althing setup` uses, and whether it stores it. It never replaces a stored one. */
 import { existsSync } from "node:fs";
 import { AlthingError, hasCode } from "#crypto/error.ts";
+import { misuse } from "../../api/misuse.ts";
 import { openKeystore } from "../../keystore/keystore.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
@@ -15,7 +16,7 @@ import {
 	type NodePassphrase,
 	readNodePassphrase,
 } from "../operations/storedPassphrase.ts";
-import { createConflictError, createInvalidError, type SetupFlags } from "./flags.ts";
+import { createConflictError, type SetupFlags } from "./flags.ts";
 
 export interface PassphrasePlan extends NodePassphrase {
 	readonly mustStore: boolean;
@@ -33,7 +34,7 @@ export async function planPassphrase(
 ): Promise<PassphrasePlan | undefined> {
 	const isGiven = isPassphraseGiven(passphraseFile);
 	if (isGiven && generates)
-		throw createInvalidError("--generate-passphrase cannot be used while ALTHING_PASSPHRASE is set.");
+		throw misuse("--generate-passphrase cannot be used while ALTHING_PASSPHRASE is set.");
 	if (isRunning && !isService && !isGiven) return undefined;
 
 	const stored = findPassphraseFile(dataDirectory);

@@ -7,6 +7,7 @@ import { declarationSchema, organizationName } from "#protocols/federation/chart
 import { parseTicket, requireUsable } from "#protocols/federation/charter/ticket.ts";
 import { quotePath } from "#src/shell.ts";
 import type { JsonObject } from "../../api/common.ts";
+import { misuse } from "../../api/misuse.ts";
 import { CONFIG_FILE, checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
 import { parseConfig } from "../../config/loadConfig.ts";
 import type { NodeConfig } from "../../config/schema.ts";
@@ -33,7 +34,7 @@ import {
 } from "../operations/initialize.ts";
 import { readUnitState } from "../operations/systemd.ts";
 import { isBesideService, isSecondNode } from "../operations/usualPorts.ts";
-import { createInvalidError, type NetworkFlags, type SetupFlags } from "./flags.ts";
+import type { NetworkFlags, SetupFlags } from "./flags.ts";
 import { findMembership, requireSameFederation } from "./membership.ts";
 import {
 	ADDRESS_FLAGS,
@@ -71,7 +72,7 @@ export async function planSetup(session: Session, flags: SetupFlags): Promise<Pl
 	const { dataDirectory, out } = session;
 	const isService = controlsService(dataDirectory);
 	if (flags.wait < 1 || flags.wait > MAX_WAIT_SECONDS)
-		throw createInvalidError(`--wait must be from 1 to ${MAX_WAIT_SECONDS} seconds.`);
+		throw misuse(`--wait must be from 1 to ${MAX_WAIT_SECONDS} seconds.`);
 	const environment = await readProxyFlags(flags, isService);
 	const declaration = flags.declaration === undefined ? {} : await readDeclaration(flags.declaration);
 	let invitation = flags.ticketFile === undefined ? undefined : await readInvitation(flags.ticketFile);
@@ -178,7 +179,7 @@ async function planConfiguration(
 			"Pass --organization NAME or --ticket-file FILE, or run the command in a terminal.",
 		);
 	const [issue] = organizationName.safeParse(organization).error?.issues ?? [];
-	if (issue !== undefined) throw createInvalidError(`The organization's name ${issue.message}.`);
+	if (issue !== undefined) throw misuse(`The organization's name ${issue.message}.`);
 	checkSocketPath(join(dataDirectory, SOCKET_NAME), { isNewNode: true });
 	const compose = async (usesFreeHealthPort: boolean) => {
 		const { text } = await composeConfiguration({
@@ -219,9 +220,7 @@ async function readDeclaration(file: string): Promise<JsonObject> {
 	const declaration = await readObjectFile(file);
 	const [issue] = declarationSchema.partial().safeParse(declaration).error?.issues ?? [];
 	if (issue === undefined) return declaration as JsonObject;
-	throw createInvalidError(
-		`${file} is not valid at ${issue.path.join(".") || "the top level"}: ${issue.message}.`,
-	);
+	throw misuse(`${file} is not valid at ${issue.path.join(".") || "the top level"}: ${issue.message}.`);
 }
 
 async function readProxyFlags(
@@ -229,11 +228,11 @@ async function readProxyFlags(
 	isService: boolean,
 ): Promise<Plan["environment"]> {
 	if (!isService && (proxy ?? proxyFile ?? proxyExceptions) !== undefined)
-		throw createInvalidError(
+		throw misuse(
 			"The proxy flags configure the system service. A node that you run yourself uses HTTPS_PROXY and NO_PROXY from the shell that starts it.",
 		);
 	if (proxy?.includes("@"))
-		throw createInvalidError(
+		throw misuse(
 			"Other users can read a command's arguments, so a proxy URL with a login must be given in a file. Pass --proxy-file FILE.",
 		);
 	const url = proxyFile === undefined ? proxy : (await readInput(proxyFile)).trim();

@@ -3,12 +3,13 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { AlthingError } from "#crypto/error.ts";
 import { parseTicket, requireUsable } from "#protocols/federation/charter/ticket.ts";
+import { misuse } from "../../api/misuse.ts";
 import { requireListenable } from "../../network/libp2p/discovery/addresses.ts";
 import { askingOnTerminal } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";
 import { type Invitation, readInvitation } from "../federation/invitation.ts";
 import { checkOrganizationName } from "../operations/initialize.ts";
-import { createInvalidError, type NetworkFlags } from "./flags.ts";
+import type { NetworkFlags } from "./flags.ts";
 import {
 	ADDRESS_FLAGS,
 	buildNetworkSection,
@@ -100,7 +101,7 @@ function askListenAddress(usualPort: number): Promise<string | false> {
 function requireFile(answer: string): string {
 	const path = expandHome(answer);
 	if (existsSync(path)) return path;
-	throw createInvalidError(`There is no file "${path}".`);
+	throw misuse(`There is no file "${path}".`);
 }
 
 /** Returns the proxy's URL, or undefined for none. */

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { chmod, chown, mkdir, readdir, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { AlthingError } from "#crypto/error.ts";
+import { misuse } from "../../api/misuse.ts";
 import { locateShipped } from "../../installation.ts";
 import { LOST_AND_FOUND } from "../../lifecycle/dataDirectory.ts";
 import { parseNoProxy } from "../../outbound/noProxy.ts";
@@ -12,7 +13,6 @@ import { writePrivate } from "../common/outputFiles.ts";
 import { locateService, SERVICE_USER } from "../common/service.ts";
 import { createCopiesFolder } from "../common/serviceCopies.ts";
 import { runSystemCommand } from "../operations/systemd.ts";
-import { createInvalidError } from "./flags.ts";
 
 /** These characters would need quoting in an environment file. */
 const SPECIAL_CHARACTERS = /[\s\p{Cc}"'`\\]/u;
@@ -20,7 +20,7 @@ const SPECIAL_CHARACTERS = /[\s\p{Cc}"'`\\]/u;
 /** Returns the URL. @throws AlthingError `config.bad_proxy` or `usage.invalid`, which never quote it */
 export function checkProxyUrl(url: string): string {
 	if (url === "" || SPECIAL_CHARACTERS.test(url))
-		throw createInvalidError(
+		throw misuse(
 			"The proxy must be one URL, such as http://USER:PASSWORD@HOST:PORT. Percent-encode spaces, quotes and backslashes in the login.",
 		);
 	WebProxy.of({ HTTPS_PROXY: url });
@@ -32,7 +32,7 @@ export function checkProxyExceptions(list: string): string {
 	const entries = list.split(/[\s,;]+/).filter(Boolean);
 	if (parseNoProxy(list).unknownEntries.length === 0 && !SPECIAL_CHARACTERS.test(entries.join()))
 		return entries.join();
-	throw createInvalidError(
+	throw misuse(
 		"--proxy-exceptions takes host names, IP addresses and ranges, such as .example.org,10.0.0.0/8.",
 	);
 }

@@ -2,13 +2,14 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { AlthingError, hasCode } from "#crypto/error.ts";
 import { quotePath } from "#src/shell.ts";
+import { misuse } from "../../api/misuse.ts";
 import { exitCodeOf, exitCodes } from "../common/exitCodes.ts";
 import { controlsService, hasServiceUnit, isRoot, locateService } from "../common/service.ts";
 import { createSession, type GlobalOptions, type Session } from "../common/session.ts";
 import { testReach } from "../operations/reach.ts";
 import { findPassphraseFile } from "../operations/storedPassphrase.ts";
 import { applyPlan } from "./apply.ts";
-import { createInvalidError, type SetupFlags } from "./flags.ts";
+import type { SetupFlags } from "./flags.ts";
 import { joinIfInvited, settleMembership } from "./membership.ts";
 import { planSetup } from "./plan.ts";
 import { formatSetup, listNextSteps, type SetupResult } from "./result.ts";
@@ -61,8 +62,7 @@ async function hasWeakerEarlierKey(session: Session): Promise<boolean> {
 /** Root sets up the service, unless it names another data directory. */
 function chooseNode(session: Session, options: GlobalOptions): Session {
 	const { out, dataDirectory } = session;
-	if (!session.isLocal)
-		throw createInvalidError("althing setup selects the node by --data-dir, not by a socket or URL.");
+	if (!session.isLocal) throw misuse("althing setup selects the node by --data-dir, not by a socket or URL.");
 	if ((options.dataDir ?? process.env.ALTHING_DATA_DIR) !== undefined) {
 		requireAccess(dataDirectory);
 		return session;

@@ -27,38 +27,34 @@ const QUESTIONS = {
  * @throws AlthingError `train.cancelled`
  */
 export async function askDeclarations({ label, open }: Undeclared): Promise<Declared> {
-	const terminal = createInterface({ input: process.stdin, output: process.stderr });
+	using terminal = createInterface({ input: process.stdin, output: process.stderr });
 	const lines = terminal[Symbol.asyncIterator]();
 	const declared: Declared = { bounds: [], categories: [], ignore: [] };
 	process.stderr.write(
 		"Too few records share the values of these columns to measure them privately. Base your answers on public knowledge, not\non the records: the answers become part of the model. An empty answer leaves a feature out.\n",
 	);
-	try {
-		for (const { name, kind } of open) {
-			const isLabel = name === label;
-			const question =
-				isLabel && kind === "category" ? "all classes of the label, separated by commas" : QUESTIONS[kind];
-			terminal.setPrompt(`${printable(name)}: ${question}: `);
-			for (;;) {
-				terminal.prompt();
-				const { value: answer, done } = await lines.next();
-				if (done === true) throw new AlthingError("train.cancelled", "The questions were not answered.");
-				const hasBounds = kind === "number" || kind === "date";
-				try {
-					if (answer.trim() === "" && !isLabel) declared.ignore.push(name);
-					else {
-						(hasBounds ? parseBounds : parseCategories)(name, answer, isLabel);
-						declared[hasBounds ? "bounds" : "categories"].push(`${name}=${answer}`);
-					}
-					break;
-				} catch (error) {
-					if (!hasCode(error, "train.bad_declaration")) throw error;
-					process.stderr.write(`${printable((error as Error).message)}\n`);
+	for (const { name, kind } of open) {
+		const isLabel = name === label;
+		const question =
+			isLabel && kind === "category" ? "all classes of the label, separated by commas" : QUESTIONS[kind];
+		terminal.setPrompt(`${printable(name)}: ${question}: `);
+		for (;;) {
+			terminal.prompt();
+			const { value: answer, done } = await lines.next();
+			if (done === true) throw new AlthingError("train.cancelled", "The questions were not answered.");
+			const hasBounds = kind === "number" || kind === "date";
+			try {
+				if (answer.trim() === "" && !isLabel) declared.ignore.push(name);
+				else {
+					(hasBounds ? parseBounds : parseCategories)(name, answer, isLabel);
+					declared[hasBounds ? "bounds" : "categories"].push(`${name}=${answer}`);
 				}
+				break;
+			} catch (error) {
+				if (!hasCode(error, "train.bad_declaration")) throw error;
+				process.stderr.write(`${printable((error as Error).message)}\n`);
 			}
 		}
-	} finally {
-		terminal.close();
 	}
 	return declared;
 }

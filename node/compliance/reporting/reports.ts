@@ -79,7 +79,7 @@ export class Reports implements ReportService {
 	): Promise<RenderedReport> {
 		const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
 		const maximumMemoryMiB = Math.max(LEAST_THREAD_MEMORY_MIB, Math.floor(machineBytes / 2 / MiB));
-		const pool = createWorkerPool<ReportTask, RenderedReport>({
+		await using pool = createWorkerPool<ReportTask, RenderedReport>({
 			script: new URL("./reportWorker.ts", import.meta.url),
 			threads: 1,
 			maximumMemoryMiB,
@@ -92,8 +92,6 @@ export class Reports implements ReportService {
 			throw hasCode(error, "workers.memory")
 				? tooLarge(`needs more than ${maximumMemoryMiB} MiB of memory`)
 				: error;
-		} finally {
-			await pool.stop();
 		}
 	}
 }

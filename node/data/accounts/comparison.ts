@@ -98,14 +98,12 @@ async function compareBatch(
 
 	const notationsOf = (dataset: string | undefined) => {
 		const sources = [voted, dataset === undefined ? undefined : locationOf(dataset)];
-		const found =
-			known.notations.get(dataset) ??
+		return known.notations.getOrInsertComputed(dataset, () =>
 			otherNotations(
 				location,
 				sources.filter((source) => source !== undefined),
-			);
-		known.notations.set(dataset, found);
-		return found;
+			),
+		);
 	};
 	const retries = all
 		.filter(({ relation }) => relation !== "overlaps")

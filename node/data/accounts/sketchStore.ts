@@ -4,6 +4,7 @@
  * longer registered. Both are stored only in the index, so backups exclude them and they can be deleted.
  */
 import { z } from "zod";
+import { viewBytes } from "#crypto/encoding/byteParts.ts";
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
@@ -113,7 +114,7 @@ export class SketchStore {
 	async put(records: SketchedRecords, sketch: Sketch): Promise<void> {
 		const id = await this.#idOf(records);
 		const { columns, threshold, digests, counts, detail, persons, ids, images, files } = sketch;
-		const sample = { threshold, digests: bytesOf(digests), counts: bytesOf(counts) };
+		const sample = { threshold, digests: viewBytes(digests), counts: viewBytes(counts) };
 		const samples = {
 			...(persons && { persons: storedSample(persons) }),
 			...(ids && { ids: storedSample(ids) }),
@@ -123,7 +124,7 @@ export class SketchStore {
 		if (records.union !== undefined) await this.#deleteDetail(id);
 		await this.#sketches.put(id, { ...records, columns: [...columns], ...sample, ...samples, files });
 		if (detail !== undefined)
-			await this.#details.put(id, { tokens: bytesOf(detail.tokens), profiles: [...detail.profiles] });
+			await this.#details.put(id, { tokens: viewBytes(detail.tokens), profiles: [...detail.profiles] });
 	}
 
 	/**
@@ -157,7 +158,7 @@ export class SketchStore {
 			const sketch = stored && (await this.#decoded(id, stored));
 			if (sketch?.detail !== undefined) {
 				const remnant = reduceToDigests(await this.key(), sketch);
-				const subsets = remnant.subsets.map((one) => ({ ...one, digests: bytesOf(one.digests) }));
+				const subsets = remnant.subsets.map((one) => ({ ...one, digests: viewBytes(one.digests) }));
 				await this.#remnants.put(id, { ...remnant, subsets });
 			}
 			await this.#details.delete(id);
@@ -257,7 +258,7 @@ export class SketchStore {
 }
 
 function storedSample({ threshold, digests }: PersonSketch): z.infer<typeof sampleSchema> {
-	return { threshold, digests: bytesOf(digests) };
+	return { threshold, digests: viewBytes(digests) };
 }
 
 function sampleOf({ threshold, digests }: z.infer<typeof sampleSchema>): PersonSketch {
@@ -267,10 +268,6 @@ function sampleOf({ threshold, digests }: z.infer<typeof sampleSchema>): PersonS
 function decodeRemnant(stored: z.infer<typeof remnantSchema>): Remnant {
 	const subsets = stored.subsets.map((one) => ({ ...one, digests: new Float64Array(bufferOf(one.digests)) }));
 	return { ...stored, subsets };
-}
-
-function bytesOf({ buffer, byteOffset, byteLength }: Float64Array | Uint32Array): Uint8Array {
-	return new Uint8Array(buffer, byteOffset, byteLength);
 }
 
 /** Copies the bytes, because stored bytes may be unaligned. */

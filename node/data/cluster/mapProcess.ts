@@ -3,6 +3,7 @@
  * same kind of thread as the node. It holds no identity, budget or noise.
  */
 import type { Writable } from "node:stream";
+import { closing } from "#src/resources.ts";
 import { buildId } from "../../build.ts";
 import { describeError } from "../../workers/messages.ts";
 import { probeFolder } from "../sources/folders/probe.ts";
@@ -19,7 +20,7 @@ export async function serveMapTasks(
 	keyFile: string,
 	build = buildId(),
 ): Promise<void> {
-	const thread = new StreamThread();
+	await using thread = closing(new StreamThread());
 	/** Asks to be replaced, so that the next task finds the build that the operator installs. */
 	let isStale = false;
 
@@ -51,12 +52,8 @@ export async function serveMapTasks(
 		typeof reply === "string" ? writeFrame(output, { fault: reply }) : writeFrame(output, { isStale }, reply);
 	// The greeting tells this program from one that cannot serve.
 	writeFrame(output, {});
-	try {
-		// Not awaited, so that the end of the input is noticed during a task.
-		for await (const { body } of framesOf(input)) answer(body).then(send, () => send("lost"));
-	} finally {
-		await thread.close();
-	}
+	// Not awaited, so that the end of the input is noticed during a task.
+	for await (const { body } of framesOf(input)) answer(body).then(send, () => send("lost"));
 }
 
 /** A worker does not have the node's data directory, so temporary copies go to the system's folder. */

@@ -9,7 +9,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { DefaultDeserializer, serialize } from "node:v8";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, unlessThrown } from "#crypto/error.ts";
 import { AEAD_TAG_BYTES, SealingKey } from "#crypto/primitives/aead.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
@@ -65,7 +65,7 @@ export class Sealer {
 
 	/** @returns undefined if the task was changed, or sealed under another key */
 	openTask(box: Uint8Array): (Opened & { readonly answerKey: AnswerKey }) | undefined {
-		const plain = unboxed(this.#clusterKey, hashFields(TASK_DOMAIN), box);
+		const plain = unlessThrown(() => this.#clusterKey.open(box, hashFields(TASK_DOMAIN)));
 		if (plain === undefined) return undefined;
 		const answerKey = { passKey: plain.slice(0, KEY_BYTES), taskHash: hashFields(ANSWER_DOMAIN, box) };
 		return { ...this.#decoded(plain.subarray(KEY_BYTES)), answerKey };
@@ -78,7 +78,7 @@ export class Sealer {
 
 	/** @returns undefined if the answer was changed, or belongs to another task */
 	openAnswer({ passKey, taskHash }: AnswerKey, box: Uint8Array): Opened | undefined {
-		const plain = unboxed(new SealingKey(passKey), taskHash, box);
+		const plain = unlessThrown(() => new SealingKey(passKey).open(box, taskHash));
 		return plain && this.#decoded(plain);
 	}
 
@@ -112,12 +112,4 @@ function boxed(key: SealingKey, context: Uint8Array, parts: readonly Uint8Array[
 			"A cluster task or its result exceeds 1 GiB. Export smaller files, or lower `data.streaming.batchMemoryMiB`.",
 		);
 	return key.seal(Buffer.concat(parts), context);
-}
-
-function unboxed(key: SealingKey, context: Uint8Array, box: Uint8Array): Uint8Array | undefined {
-	try {
-		return key.open(box, context);
-	} catch {
-		return undefined;
-	}
 }

@@ -35,14 +35,10 @@ export async function* chunksOf(path: string, isTransient: boolean): AsyncGenera
 	const whole = bytesIfSmall(path);
 	if (whole !== undefined) return yield whole;
 	const reused = isTransient ? Buffer.allocUnsafe(CHUNK_BYTES) : undefined;
-	const file = await files.open(path);
-	try {
-		for (;;) {
-			const { buffer, bytesRead } = await file.read(reused ?? Buffer.allocUnsafe(CHUNK_BYTES));
-			if (bytesRead === 0) return;
-			yield buffer.subarray(0, bytesRead);
-		}
-	} finally {
-		await file.close();
+	await using file = await files.open(path);
+	for (;;) {
+		const { buffer, bytesRead } = await file.read(reused ?? Buffer.allocUnsafe(CHUNK_BYTES));
+		if (bytesRead === 0) return;
+		yield buffer.subarray(0, bytesRead);
 	}
 }

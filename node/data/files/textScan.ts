@@ -280,8 +280,7 @@ export class TextScan {
 
 	#fault(kind: Fault["kind"]): void {
 		if (this.#row < this.#headerRow && kind !== "long") return;
-		const fault = this.#faults.get(kind) ?? { count: 0, lines: [] };
-		this.#faults.set(kind, fault);
+		const fault = this.#faults.getOrInsert(kind, { count: 0, lines: [] });
 		fault.count++;
 		if (fault.lines.length < NAMED_LINES) fault.lines.push(this.#firstLine);
 	}

@@ -16,6 +16,7 @@ import {
 import type { ColumnFormat } from "#src/data/features/columnFormat.ts";
 import { normalText } from "#src/data/features/text.ts";
 import type { SparseHistogram } from "#src/privacy/mechanisms/partitionSelection.ts";
+import { countWhile } from "#src/statistics/countWhile.ts";
 import { DATE_EDGES, NUMBER_EDGES } from "#src/techniques/queries/measuredBounds.ts";
 import { PUBLIC_WORDS } from "../describing/publicWords.ts";
 import { isSerial } from "../describing/repeatedIds.ts";
@@ -314,12 +315,5 @@ function textMeaning(text: string): Meaning {
  * Returns the last cell whose lower edge the value has passed, or the first cell if it is below all edges.
  */
 function cellOf(edges: readonly number[], hasPassed: (edge: number) => boolean): number {
-	let low = 0;
-	let high = edges.length - 2;
-	while (low < high) {
-		const middle = (low + high + 1) >> 1;
-		if (hasPassed(edges[middle]!)) low = middle;
-		else high = middle - 1;
-	}
-	return low;
+	return countWhile(edges.length - 2, (cell) => hasPassed(edges[cell + 1]!));
 }

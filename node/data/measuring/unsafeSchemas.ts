@@ -14,6 +14,7 @@ import { normalText } from "#src/data/features/text.ts";
 import { isIdentifierName } from "#src/data/identifierNames.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { labelNamesOf } from "#src/data/schema.ts";
+import { closing } from "#src/resources.ts";
 import { NUMBER_EDGES } from "#src/techniques/queries/measuredBounds.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
@@ -108,9 +109,7 @@ async function histogramTimesOf({ mechanismExecutions }: Stores): Promise<Map<st
 		"query-",
 	)) {
 		if (mechanism !== "discrete Gaussian" || parameters.query !== "histogram") continue;
-		const ofDataset = times.get(budgetId) ?? [];
-		ofDataset.push(Date.parse(executedAt));
-		times.set(budgetId, ofDataset);
+		times.getOrInsert(budgetId, []).push(Date.parse(executedAt));
 	}
 	return times;
 }
@@ -168,23 +167,20 @@ async function valuesInFile(
 	const { textSql } = await import("../sources/engine/tableTexts.ts");
 	const location = await recognized({ path, given: { columns: columns.map(({ name }) => name) } });
 	const { table, engine } = await openTable(location, { limits: { threads: 1, memoryMiB: 256 } });
-	try {
-		const lists = [];
-		for (const { name } of columns) {
-			const column = table.columns.find((one) => one.name === name);
-			const cells = `SELECT ${column ? textSql(column) : "''"} AS cell FROM ${table.from} LIMIT ${LISTED_ROWS}`;
-			const counted = await engine.connection
-				.runAndReadAll(`SELECT cell, count(*) FROM (${cells}) GROUP BY cell`)
-				.catch((error: unknown) => Promise.reject(table.explain(error)));
-			const values = counted
-				.getRows()
-				.map(([cell, count]) => [normalText(String(cell)), Number(count)] as const);
-			lists.push(values.filter(([value]) => !isMissingWord(value)).slice(0, LISTED_VALUES));
-		}
-		return lists;
-	} finally {
-		engine.close();
+	await using _engine = closing(engine);
+	const lists = [];
+	for (const { name } of columns) {
+		const column = table.columns.find((one) => one.name === name);
+		const cells = `SELECT ${column ? textSql(column) : "''"} AS cell FROM ${table.from} LIMIT ${LISTED_ROWS}`;
+		const counted = await engine.connection
+			.runAndReadAll(`SELECT cell, count(*) FROM (${cells}) GROUP BY cell`)
+			.catch((error: unknown) => Promise.reject(table.explain(error)));
+		const values = counted
+			.getRows()
+			.map(([cell, count]) => [normalText(String(cell)), Number(count)] as const);
+		lists.push(values.filter(([value]) => !isMissingWord(value)).slice(0, LISTED_VALUES));
 	}
+	return lists;
 }
 
 /** Whether the earlier command measured `dataset` and registered it to replace the provisional `before`. */

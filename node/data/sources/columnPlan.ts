@@ -117,9 +117,9 @@ export class ColumnPlan {
 	#shareReader(codes: readonly CellCode[], frozen: readonly FrozenCode[]): TextColumn {
 		const key = frozen.join();
 		const ofWholeTexts = codes.map((code) => (text: string) => code(shortenText(text)));
-		const reader = this.#sharedReaders.get(key) ?? this.#createFrozenReader(ofWholeTexts, 1, frozen);
-		this.#sharedReaders.set(key, reader);
-		return reader;
+		return this.#sharedReaders.getOrInsertComputed(key, () =>
+			this.#createFrozenReader(ofWholeTexts, 1, frozen),
+		);
 	}
 
 	#createFrozenReader(
@@ -135,16 +135,14 @@ export class ColumnPlan {
 	}
 
 	#number(place: number, code: NumberCode, sql = sqlName(this.#table.columns[place]!.sqlName)): number {
-		const wanted = this.#numbers.get(sql) ?? { codes: [], rooms: [] };
-		this.#numbers.set(sql, wanted);
+		const wanted = this.#numbers.getOrInsert(sql, { codes: [], rooms: [] });
 		wanted.codes.push(code);
 		wanted.rooms.push(this.rooms);
 		return this.rooms++;
 	}
 
 	#text(sql: string, code: CellCode, frozen?: FrozenCode): number {
-		const wanted = this.#texts.get(sql) ?? { codes: [], rooms: [], frozen: [] };
-		this.#texts.set(sql, wanted);
+		const wanted = this.#texts.getOrInsert(sql, { codes: [], rooms: [], frozen: [] });
 		wanted.codes.push(frozen === undefined ? code : withTimestamps(code, frozen));
 		wanted.rooms.push(this.rooms);
 		if (frozen !== undefined) wanted.frozen.push(frozen);

@@ -12,6 +12,7 @@ import { toHex } from "#crypto/encoding/cbor.ts";
 import { hasCode } from "#crypto/error.ts";
 import { AEAD_TAG_BYTES, open, seal } from "#crypto/primitives/aead.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
+import { closing } from "#src/resources.ts";
 import { defineDataFile } from "../../api/restoreRules.ts";
 import { syncDirectory } from "../../store/directorySync.ts";
 import { createFolder } from "../../store/durableFiles.ts";
@@ -157,14 +158,13 @@ export class EmbeddingReader {
 /** Whether a file exists and all of it authenticates. The width of its embeddings follows from its size. */
 export async function hasIntactEmbeddings(folder: string, stored: StoredEmbeddings): Promise<boolean> {
 	const { file, cells } = stored;
-	let reader: EmbeddingReader | undefined;
 	try {
 		const { size } = await stat(join(folder, file));
 		const embeddingsBytes = size - cells * (DIGEST_BYTES + AEAD_TAG_BYTES) - AEAD_TAG_BYTES;
 		const width = embeddingsBytes / Math.max(1, cells) / Float32Array.BYTES_PER_ELEMENT;
 		if (!Number.isInteger(width) || width < 0) return false;
 
-		reader = new EmbeddingReader(folder, stored, width);
+		await using reader = closing(new EmbeddingReader(folder, stored, width));
 		for (let cell = 0; cell < cells; cell++) {
 			reader.embedding(cell);
 			if (cell % EMBEDDINGS_PER_TURN === 0) await yieldTurn();
@@ -174,7 +174,5 @@ export async function hasIntactEmbeddings(folder: string, stored: StoredEmbeddin
 		if (hasCode(error, "crypto.not_authentic") || (error as NodeJS.ErrnoException).code === "ENOENT")
 			return false;
 		throw error;
-	} finally {
-		reader?.close();
 	}
 }

@@ -1,6 +1,7 @@
 /** Opens a local file as a record source. */
 import type { RecordSource } from "#src/data/columns.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
+import { closing } from "#src/resources.ts";
 import { fileKind } from "../files/fileKind.ts";
 import { needsCopy, writeUtf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
@@ -89,21 +90,18 @@ export async function inspected(file: OpenedFile, options: Omit<FileOptions, "ra
 	}
 
 	const { table, engine } = await openTable(file, options);
-	try {
-		const count = async () => {
-			await engine.allowColumns(table.columns.length);
-			const result = await engine.connection
-				.runAndReadAll(`SELECT count(*) FROM ${table.from}`)
-				// The engine's own errors may quote a record.
-				.catch((error: unknown) => Promise.reject(table.explain(error)));
-			return Number(result.getRows()[0]![0]);
-		};
-		const { name, records = await count(), warnings = [] } = table;
-		const { columns } = tableTexts(engine, withPartition(table, partition));
-		return { name, columns, records, warnings };
-	} finally {
-		engine.close();
-	}
+	await using _engine = closing(engine);
+	const count = async () => {
+		await engine.allowColumns(table.columns.length);
+		const result = await engine.connection
+			.runAndReadAll(`SELECT count(*) FROM ${table.from}`)
+			// The engine's own errors may quote a record.
+			.catch((error: unknown) => Promise.reject(table.explain(error)));
+		return Number(result.getRows()[0]![0]);
+	};
+	const { name, records = await count(), warnings = [] } = table;
+	const { columns } = tableTexts(engine, withPartition(table, partition));
+	return { name, columns, records, warnings };
 }
 
 /**

@@ -9,6 +9,7 @@ import type { EvidenceGatherer } from "#src/data/formats/decideFormats.ts";
 import { fileSchema, renamer } from "#src/data/mapping/fileSchema.ts";
 import { mappedSource } from "#src/data/mapping/mappedSource.ts";
 import { type DatasetSchema, isEffective } from "#src/data/schema.ts";
+import { closing } from "#src/resources.ts";
 import { type Durations, durationsOf } from "./durationReadings.ts";
 import type { DurationReading, DurationRequest } from "./durationUnits.ts";
 import type { EarlierReading } from "./earlierReading.ts";
@@ -80,12 +81,8 @@ export async function closingAfter<T>(
 	opening: Promise<RecordSource>,
 	read: (source: RecordSource) => Promise<T>,
 ): Promise<T> {
-	const source = await opening;
-	try {
-		return await read(source);
-	} finally {
-		await source.close();
-	}
+	await using source = closing(await opening);
+	return await read(source);
 }
 
 async function openReader(

@@ -4,6 +4,7 @@ import type { ColumnChunk } from "#src/data/columns.ts";
 import type { EmbeddedCells } from "#src/data/features/embeddedCells.ts";
 import type { EmbeddedColumn, Embeddings } from "#src/data/features/embeddedColumns.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
+import { closing } from "#src/resources.ts";
 import { IMAGE_FAULTS, ImageError } from "../../encoders/imageFaults.ts";
 
 interface Embedding {
@@ -29,16 +30,12 @@ export async function* embedChunks(
 		for (const column of embedded) {
 			const codes = chunk.columns[columns.findIndex(({ name }) => name === column.name)]!;
 			const own = new Map<number, Float32Array>();
-			const encoder = await openEncoder(folders.encoders, column);
-			try {
-				for (const [row, code] of codes.subarray(0, chunk.rows).entries()) {
-					if (Number.isNaN(code) || own.has(code)) continue;
-					const content = readContent(column, cells.of(column.name)[code]!, folders.images);
-					const embedding = content.then((bytes) => encoder.embed(bytes));
-					own.set(code, await embedding.catch((error) => refuseImage(error, rowsBefore + row + 1, column)));
-				}
-			} finally {
-				await encoder.close();
+			await using encoder = closing(await openEncoder(folders.encoders, column));
+			for (const [row, code] of codes.subarray(0, chunk.rows).entries()) {
+				if (Number.isNaN(code) || own.has(code)) continue;
+				const content = readContent(column, cells.of(column.name)[code]!, folders.images);
+				const embedding = content.then((bytes) => encoder.embed(bytes));
+				own.set(code, await embedding.catch((error) => refuseImage(error, rowsBefore + row + 1, column)));
 			}
 			vectors.set(column.name, own);
 		}

@@ -7,6 +7,7 @@ import type { EmbeddedColumn } from "#src/data/features/embeddedColumns.ts";
 import { columnsOf, embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
 import { placeNamer, RecordTally } from "#src/data/recordTally.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
+import { closing } from "#src/resources.ts";
 import { openEncoder } from "../../encoders/encoder.ts";
 import { IMAGE_FAULTS, ImageError, type ImageFault } from "../../encoders/imageFaults.ts";
 import { decodeImage, readImage } from "../../encoders/images.ts";
@@ -41,29 +42,21 @@ export async function embedTable(
 ): Promise<StoredEmbeddings[]> {
 	const { encodersFolder, embeddingsFolder } = foldersIn(request.settings);
 	const columns = embeddedColumnsOf(request.description.features);
-	const opened: { close(): Promise<void> }[] = [];
-	try {
-		const parts = [];
-		for (const column of columns) {
-			const encoder = await openEncoder(encodersFolder, column);
-			opened.push(encoder);
-			const writer = await EmbeddingWriter.create(embeddingsFolder, request.dataset);
-			opened.push(writer);
-			const take: Take = async (content) => writer.append(await encoder.embed(content));
-			parts.push({ writer, cells: new ColumnCells(column, request, take) });
-		}
-
-		await readCells(
-			request,
-			parts.map(({ cells }) => cells),
-			signal,
-		);
-		return await Promise.all(
-			parts.map(({ writer, cells }) => writer.finish(cells.column.name, cells.numbers)),
-		);
-	} finally {
-		for (const one of opened) await one.close();
+	await using opened = new AsyncDisposableStack();
+	const parts = [];
+	for (const column of columns) {
+		const encoder = opened.use(closing(await openEncoder(encodersFolder, column)));
+		const writer = opened.use(closing(await EmbeddingWriter.create(embeddingsFolder, request.dataset)));
+		const take: Take = async (content) => writer.append(await encoder.embed(content));
+		parts.push({ writer, cells: new ColumnCells(column, request, take) });
 	}
+
+	await readCells(
+		request,
+		parts.map(({ cells }) => cells),
+		signal,
+	);
+	return await Promise.all(parts.map(({ writer, cells }) => writer.finish(cells.column.name, cells.numbers)));
 }
 
 /**
@@ -157,8 +150,7 @@ class ColumnCells {
 
 		const fault = this.#faultOf.get(code);
 		if (fault === undefined) return;
-		if (!this.faults.has(fault)) this.faults.set(fault, new RecordTally());
-		this.faults.get(fault)!.add(record);
+		this.faults.getOrInsertComputed(fault, () => new RecordTally()).add(record);
 	}
 
 	async #read(cell: string): Promise<void> {

@@ -5,6 +5,7 @@ import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
 import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
 import { embeddedColumnsOf } from "#src/data/features/featureColumns.ts";
 import { neededFor } from "#src/data/split/split.ts";
+import { disposing } from "#src/resources.ts";
 import type { AppliedModel } from "#src/techniques/study/passes/question.ts";
 import { openLocation } from "../sources/openLocation.ts";
 import { splitIn } from "./jobRecords.ts";
@@ -22,17 +23,13 @@ export async function readWithModel<Result>(
 	read: (open: Open) => Promise<Result>,
 ): Promise<Result> {
 	const registered = registeredSchemaOf(set.description);
-	const scorer = await openStudyScorer(packed, predictions, registered);
+	await using scorer = disposing(await openStudyScorer(packed, predictions, registered));
 	const codes = readsTestSet ? neededFor(set.split) : { raw: false };
 	const embedded = embeddedColumnsOf(scorer.schema.features);
 	const split = readsTestSet ? splitIn(set) : undefined;
-	try {
-		return await read(async (location, signal) => {
-			const options = { ...codes, embedded, signal };
-			const source = await openLocation(location, withClusterColumns(registered), set.settings, options);
-			return addModelColumns(source, { scorer, predictions, registered, split });
-		});
-	} finally {
-		await scorer.dispose();
-	}
+	return await read(async (location, signal) => {
+		const options = { ...codes, embedded, signal };
+		const source = await openLocation(location, withClusterColumns(registered), set.settings, options);
+		return addModelColumns(source, { scorer, predictions, registered, split });
+	});
 }

@@ -6,6 +6,7 @@ import { EvaluationTotal } from "#src/learning/engine/evaluationTotal.ts";
 import { createTrainer, type EngineTrainer } from "#src/learning/trainer.ts";
 import { warmUp } from "#src/learning/warmUp.ts";
 import { unlessFailed } from "#src/privacy/kernel/failures.ts";
+import { disposing } from "#src/resources.ts";
 import { BLOCK_ROWS, type JobRecords, passOfJob } from "./jobRecords.ts";
 import type { MapTask } from "./streamTasks.ts";
 
@@ -37,29 +38,25 @@ export async function modelSumsOf(
 	shard: JobRecords,
 ): Promise<Float64Array> {
 	const { model, backend, parameters } = task.at;
-	const trainer = await createTrainer({ model, backend, threads: 1 });
-	try {
-		const { total, every } =
-			task.kind === "losses"
-				? lossSums(trainer, parameters, task.lossBound)
-				: gradientSums(trainer, parameters);
-		if (isEffective(shard.records.description)) {
-			// Otherwise only a shard with a record of the cohort would spend time compiling.
-			const zeros = new Float32Array(parameters.length);
-			await warmUp(model, (batch) =>
-				task.kind === "losses" ? trainer.evaluate(zeros, batch, 1) : trainer.gradientSum(zeros, batch),
-			);
-		}
-		await passOfJob(shard, { every: [every] });
-		if (total instanceof EvaluationTotal) {
-			const { lossSum, correct, examples, squares } = total.rounded();
-			return Float64Array.of(lossSum, correct, examples, ...(squares ? [squares.loss, squares.score] : []));
-		}
-		const sums = new Float64Array(1 + total.sum.length);
-		sums[0] = total.examples;
-		sums.set(total.sum, 1);
-		return sums;
-	} finally {
-		await trainer.dispose();
+	await using trainer = disposing(await createTrainer({ model, backend, threads: 1 }));
+	const { total, every } =
+		task.kind === "losses"
+			? lossSums(trainer, parameters, task.lossBound)
+			: gradientSums(trainer, parameters);
+	if (isEffective(shard.records.description)) {
+		// Otherwise only a shard with a record of the cohort would spend time compiling.
+		const zeros = new Float32Array(parameters.length);
+		await warmUp(model, (batch) =>
+			task.kind === "losses" ? trainer.evaluate(zeros, batch, 1) : trainer.gradientSum(zeros, batch),
+		);
 	}
+	await passOfJob(shard, { every: [every] });
+	if (total instanceof EvaluationTotal) {
+		const { lossSum, correct, examples, squares } = total.rounded();
+		return Float64Array.of(lossSum, correct, examples, ...(squares ? [squares.loss, squares.score] : []));
+	}
+	const sums = new Float64Array(1 + total.sum.length);
+	sums[0] = total.examples;
+	sums.set(total.sum, 1);
+	return sums;
 }

@@ -8,6 +8,7 @@ import { boundedBlocks } from "#src/data/persons/boundedRows.ts";
 import { personGroups } from "#src/data/persons/personGroups.ts";
 import { labelNamesOf, prepare } from "#src/data/schema.ts";
 import { changed, rowsOfPart, splitterOf } from "#src/data/split/split.ts";
+import { closing } from "#src/resources.ts";
 import { type JobRecords, splitIn } from "./jobRecords.ts";
 
 /**
@@ -25,28 +26,24 @@ export async function* personsOfJob(
 ): AsyncIterable<Dataset> {
 	const { description, trainingRows, heldOutRows } = records;
 	const labelNames = labelNamesOf(description.label);
-	const source = await open();
-	try {
-		const isInPart = rowsOfPart(splitterOf(splitIn(records), source, description), part);
-		const encoder = new FeatureEncoder(description.features);
-		let rows = 0;
-		const keep = (chunk: ColumnChunk, row: number) => {
-			rows++;
-			return isInPart(chunk, row);
+	await using source = closing(await open());
+	const isInPart = rowsOfPart(splitterOf(splitIn(records), source, description), part);
+	const encoder = new FeatureEncoder(description.features);
+	let rows = 0;
+	const keep = (chunk: ColumnChunk, row: number) => {
+		rows++;
+		return isInPart(chunk, row);
+	};
+	const grouping = { memoryMiB: batchMemoryMiB, folder: scratchFolder, signal, keep, labelNames };
+	for await (const group of personGroups(source, grouping)) {
+		const codes = {
+			...group,
+			features: group.features.map((code, at) => encoder.rounded(at % encoder.columns.length, code)),
+			labels: group.labels.map(Math.fround),
 		};
-		const grouping = { memoryMiB: batchMemoryMiB, folder: scratchFolder, signal, keep, labelNames };
-		for await (const group of personGroups(source, grouping)) {
-			const codes = {
-				...group,
-				features: group.features.map((code, at) => encoder.rounded(at % encoder.columns.length, code)),
-				labels: group.labels.map(Math.fround),
-			};
-			// Encoding can make a row a thousand times wider, so a group is encoded in pieces.
-			for (const block of boundedBlocks(codes, rowsPerPerson, blockRows))
-				yield prepare(block, description, source.embeddings);
-		}
-		if (rows !== trainingRows + heldOutRows) throw changed(source.name);
-	} finally {
-		await source.close();
+		// Encoding can make a row a thousand times wider, so a group is encoded in pieces.
+		for (const block of boundedBlocks(codes, rowsPerPerson, blockRows))
+			yield prepare(block, description, source.embeddings);
 	}
+	if (rows !== trainingRows + heldOutRows) throw changed(source.name);
 }

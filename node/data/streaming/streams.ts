@@ -116,11 +116,7 @@ export class DataStreams {
 	}
 
 	async #runOnJobThread(jobId: string, task: StreamTask): Promise<StreamResult> {
-		let thread = this.#jobs.get(jobId);
-		if (thread === undefined) {
-			thread = new StreamThread();
-			this.#jobs.set(jobId, thread);
-		}
+		const thread = this.#jobs.getOrInsertComputed(jobId, () => new StreamThread());
 		try {
 			return await this.#run(thread, task, jobId);
 		} catch (error) {
@@ -289,8 +285,7 @@ export class DataStreams {
 	#mapper(set: StreamedSet, jobId?: string): Mapper {
 		const executor = isSeparable(set) ? this.folders.executor(set.settings, jobId) : this.#pool.executor(1);
 		if (jobId === undefined) return { executor, signal: this.#stopping.signal };
-		const ending = this.#endings.get(jobId) ?? new AbortController();
-		this.#endings.set(jobId, ending);
+		const ending = this.#endings.getOrInsertComputed(jobId, () => new AbortController());
 		return { executor, signal: AbortSignal.any([this.#stopping.signal, ending.signal]) };
 	}
 

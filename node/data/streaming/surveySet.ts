@@ -19,6 +19,7 @@ import { describeNonRecords } from "#src/data/survey/nonRecords.ts";
 import { type DataSummary, type RowWarning, withWarnings } from "#src/data/survey/recordSurvey.ts";
 import type { RepeatedKeys } from "#src/data/survey/repeatedKeys.ts";
 import { unusable } from "#src/data/survey/unusableRecords.ts";
+import { closing } from "#src/resources.ts";
 import { HELD_OUT_FRACTION } from "#src/techniques/training/local/localData.ts";
 import {
 	type IdSampler,
@@ -68,7 +69,7 @@ export async function surveySet(
 	const { location: given, description, settings, stated, known } = set;
 	const mapper = executor && { executor, signal };
 	// Starting an engine takes longer than reading a small file, so a file's passes share one.
-	const shared = new SharedEngine(given.kind === "file" ? [given] : [], limitsOf(settings));
+	await using shared = closing(new SharedEngine(given.kind === "file" ? [given] : [], limitsOf(settings)));
 	const surveyOf = (location: StreamedLocation, counts?: CellCounts) => {
 		// A person's rows are counted together, and may be in any file.
 		const isSharded = location.kind === "folder" && description.person === undefined;
@@ -84,32 +85,28 @@ export async function surveySet(
 		});
 	};
 
-	try {
-		if (known !== undefined) {
-			const found = given.kind === "file" ? await recognized(given, description) : given;
-			return await surveyOf({ ...(notation ? inNotation(found, notation) : found), ...known });
-		}
-
-		let early: Surveyed | undefined;
-		const earlyPass = async (guessed: StreamedLocation, counts: CellCounts) => {
-			early = await surveyOf(guessed, counts);
-		};
-		const how = { stated, signal, shared, except, earlier, passes: mapper && examiningPasses(set, mapper) };
-		// The split of release 0.1 takes a second pass, which would count every cell again.
-		const { location, warnings } = await examined(given, description, settings, {
-			...how,
-			...(set.split !== "scaled" && { earlyPass }),
-		});
-		const surveyed =
-			early !== undefined && isDeepStrictEqual(early.location.formats, location.formats)
-				? { ...early, location: { ...early.location, ...location } }
-				: await surveyOf(location);
-		const toSketch = set.sketchKey && inColumnsNotation(location);
-		const { sketch } = toSketch ? await surveyOf(toSketch) : surveyed;
-		return { ...surveyed, sketch, summary: withWarnings(surveyed.summary, warnings) };
-	} finally {
-		await shared.close();
+	if (known !== undefined) {
+		const found = given.kind === "file" ? await recognized(given, description) : given;
+		return await surveyOf({ ...(notation ? inNotation(found, notation) : found), ...known });
 	}
+
+	let early: Surveyed | undefined;
+	const earlyPass = async (guessed: StreamedLocation, counts: CellCounts) => {
+		early = await surveyOf(guessed, counts);
+	};
+	const how = { stated, signal, shared, except, earlier, passes: mapper && examiningPasses(set, mapper) };
+	// The split of release 0.1 takes a second pass, which would count every cell again.
+	const { location, warnings } = await examined(given, description, settings, {
+		...how,
+		...(set.split !== "scaled" && { earlyPass }),
+	});
+	const surveyed =
+		early !== undefined && isDeepStrictEqual(early.location.formats, location.formats)
+			? { ...early, location: { ...early.location, ...location } }
+			: await surveyOf(location);
+	const toSketch = set.sketchKey && inColumnsNotation(location);
+	const { sketch } = toSketch ? await surveyOf(toSketch) : surveyed;
+	return { ...surveyed, sketch, summary: withWarnings(surveyed.summary, warnings) };
 }
 
 /** How the records divide into the training and test sets. */

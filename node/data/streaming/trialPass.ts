@@ -1,4 +1,6 @@
 /** Runs trials within the thread of trialThread.ts, one at a time. */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
 import { withModelColumns } from "#src/techniques/study/contract/predictions.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
@@ -15,7 +17,7 @@ import type { RegisteredStream, TrialTask } from "./streamTasks.ts";
 const MAX_DATASETS = 2;
 
 /** By dataset, the one that was tried longest ago first. */
-const memories = new Map<string, TrialMemory>();
+const memories = new BoundedMap<string, TrialMemory>(MAX_DATASETS);
 let studies: TrialTask["studies"] = new Map();
 
 /** @throws AlthingError `study.trial_unfinished`, `data.*` */
@@ -36,7 +38,6 @@ export async function runTrial(
 	const memory = memories.get(name) ?? new TrialMemory();
 	memories.delete(name);
 	memories.set(name, memory);
-	for (const old of [...memories.keys()].slice(0, -MAX_DATASETS)) memories.delete(old);
 
 	const { location, description, settings } = set;
 	const open = (signal: AbortSignal) =>

@@ -16,6 +16,7 @@ import type { ScoredRecords } from "#src/analysis/validation/scoreRecords.ts";
 import type { Scorer } from "#src/analysis/validation/scorer.ts";
 import { openTrainedScorer } from "#src/analysis/validation/trainedScorer.ts";
 import { caseless } from "#src/data/features/text.ts";
+import { disposing } from "#src/resources.ts";
 import { warnOfUnused } from "../modelFile.ts";
 import { refuseChange, type ScoredSource, scoreSource } from "./validationReading.ts";
 import type { ModelOnRecords, ValidationResult, ValidationTask } from "./validationTask.ts";
@@ -25,14 +26,9 @@ const NO_COMMON_HORIZONS =
 
 /** @throws AlthingError `data.*`, `evaluation.*`, `expression.*`, `model.*`, `query.*` */
 export async function validateModel(task: ValidationTask, signal: AbortSignal): Promise<ValidationResult> {
-	const scorer = await openScorer(task, signal, task.horizons);
-	let otherScorer: Scorer | undefined;
-	try {
-		if (task.against !== undefined) otherScorer = await openOtherScorer(task.against, scorer, signal);
-		return await validateWith(scorer, otherScorer, task, signal);
-	} finally {
-		await Promise.all([scorer.dispose(), otherScorer?.dispose()]);
-	}
+	await using scorer = disposing(await openScorer(task, signal, task.horizons));
+	await using otherScorer = task.against && disposing(await openOtherScorer(task.against, scorer, signal));
+	return await validateWith(scorer, otherScorer, task, signal);
 }
 
 async function openScorer(

@@ -57,8 +57,7 @@ function chunksOf(file: Buffer) {
 	while (!chunks.has("IEND")) {
 		const [length, type] = [file.readUInt32BE(at), file.toString("latin1", at + 4, at + 8)];
 		if (!/^[a-z]{4}$/i.test(type)) throw new ImageError("damaged");
-		if (!chunks.has(type)) chunks.set(type, []);
-		chunks.get(type)!.push(file.subarray(at + 8, at + 8 + length));
+		chunks.getOrInsert(type, []).push(file.subarray(at + 8, at + 8 + length));
 		at += 12 + length;
 	}
 	return { chunks, end: at };

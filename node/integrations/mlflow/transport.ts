@@ -2,7 +2,7 @@
 import { subtle } from "node:crypto";
 import { z } from "zod";
 import { toHex } from "#crypto/encoding/cbor.ts";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, unlessThrown } from "#crypto/error.ts";
 import type { MlflowConfig } from "../../config/mlflow.ts";
 import type { HttpAnswer } from "../../outbound/http.ts";
 import type { IntegrationParts } from "../integration.ts";
@@ -62,7 +62,7 @@ export class Transport {
 			{ method, url: `${this.url}/api/2.0/${path}`, body, headers: { ...headers } },
 			{ directory, connector, signal, timeoutMs },
 		);
-		const json = jsonOf(answer.body);
+		const json: unknown = unlessThrown(() => JSON.parse(answer.body.toString()));
 		const parsed = schema.safeParse(json);
 		if (answer.status === 200 && parsed.success) return parsed.data;
 		const asked = isFile ? "an upload" : path.replace(/^mlflow\/|\?.*/g, "");
@@ -75,14 +75,6 @@ export class Transport {
 		const destination = new URL(this.url).origin;
 		const facts = { integration: "mlflow", destination, content, reference, sizeBytes: bytes.length, sha256 };
 		await this.#egress.enter({ type: "egress.sent", job, facts }, path);
-	}
-}
-
-function jsonOf(body: Buffer): unknown {
-	try {
-		return JSON.parse(body.toString());
-	} catch {
-		return undefined;
 	}
 }
 

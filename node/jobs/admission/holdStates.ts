@@ -40,6 +40,5 @@ const states = new WeakMap<object, HoldState>();
 
 /** Returns the one record of a job's runtime, which its trials and decisions update. */
 export function holdOf(job: { readonly jobId: string }): HoldState {
-	if (!states.has(job)) states.set(job, {});
-	return states.get(job)!;
+	return states.getOrInsert(job, {});
 }

@@ -1,4 +1,4 @@
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, messageOf } from "#crypto/error.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
 import {
@@ -532,7 +532,7 @@ export class JobRuntime {
 			const fault: Fault = {
 				peer: from,
 				code: "job.malformed_message",
-				message: error instanceof Error ? error.message : String(error),
+				message: messageOf(error),
 				proof: false,
 			};
 			this.#reportFault(fault);

@@ -55,8 +55,7 @@ export class MemberAnswers {
 
 	/** Deletes the responses to a forgotten job. */
 	async forget(jobId: string): Promise<void> {
-		const keys: string[] = [];
-		for await (const key of this.#stored.keys(`${jobId}/`)) keys.push(key);
+		const keys = await Array.fromAsync(this.#stored.keys(`${jobId}/`));
 		for (const key of keys) await this.#stored.delete(key);
 		this.#latest = undefined;
 	}

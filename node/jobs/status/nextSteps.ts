@@ -1,7 +1,7 @@
 /** Adds the next step to the refusal of a study before approval. Only the submitter's node looks for one. */
 
 import { setImmediate } from "node:timers/promises";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, unlessRefused } from "#crypto/error.ts";
 import { parseOpenJob } from "#src/catalog/protocolChoice.ts";
 import { jobHeadSchema } from "#src/catalog/specification.ts";
 import { readSpecification } from "#src/jobs/specification.ts";
@@ -17,12 +17,7 @@ const REFUSALS = /^(job\.(invalid|invalid_file|unknown_data)|expression\.\w+|dat
 
 /** Returns a job's keys without any defaults, or none if the text is not a job of a known technique. */
 export function readWrittenJob(text: string): JsonObject {
-	try {
-		return readSpecification(text, "job", jobHeadSchema) as JsonObject;
-	} catch (error) {
-		if (error instanceof AlthingError) return {};
-		throw error;
-	}
+	return unlessRefused(() => readSpecification(text, "job", jobHeadSchema) as JsonObject) ?? {};
 }
 
 /** @param text the job file that was checked */

@@ -13,6 +13,7 @@ import type { Specification } from "#src/jobs/specification.ts";
 import type { Technique } from "#src/jobs/technique.ts";
 import { createTrainer } from "#src/learning/trainer.ts";
 import { tightAnswer } from "#src/privacy/budget/statement.ts";
+import { disposing } from "#src/resources.ts";
 import { isSplineJob } from "#src/techniques/boostedSplines/job/opaque.ts";
 import { centralTraining } from "#src/techniques/training/central/technique.ts";
 import { choosePredictionBackend } from "#src/techniques/training/job/backendChoice.ts";
@@ -96,13 +97,11 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 		}
 		case "predict": {
 			const model = modelOf(task.spec);
-			const trainer = await createTrainer({ model, backend: choosePredictionBackend(task.spec) });
-			try {
-				const outputs = await trainer[task.form](task.parameters, task.features);
-				return { result: { kind: "predictions", outputs } };
-			} finally {
-				await trainer.dispose();
-			}
+			await using trainer = disposing(
+				await createTrainer({ model, backend: choosePredictionBackend(task.spec) }),
+			);
+			const outputs = await trainer[task.form](task.parameters, task.features);
+			return { result: { kind: "predictions", outputs } };
 		}
 		case "model": {
 			const { findFamily } = await uninterrupted(() => import("../../models/families.ts"));

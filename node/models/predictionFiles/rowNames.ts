@@ -7,6 +7,7 @@ import { caseless } from "#src/data/features/text.ts";
 import { fileNamer } from "#src/data/mapping/keys.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { shortList } from "#src/data/shortList.ts";
+import { closing } from "#src/resources.ts";
 import { suggestsId } from "../../data/describing/repeatedIds.ts";
 import { findEmptyRows } from "../../data/files/textStructure.ts";
 import { openPrepared, type PreparedFile } from "../../data/modelFile.ts";
@@ -55,16 +56,12 @@ export async function nameRows(
 			for (let row = 1; row <= records + empty.size; row++) if (!empty.has(row)) yield [...name, row];
 	}
 	async function* addIds(): AsyncIterable<RowName> {
-		const source = await openPrepared(file);
-		try {
-			const [numbers, texts] = [numberRows(), source.texts!];
-			const places = ids.map((id) => texts.columns.findIndex(({ name }) => name === id));
-			for await (const columns of texts.chunks(places))
-				for (const row of columns[0]!.keys())
-					yield [...numbers.next().value, ...columns.map((cells) => cells[row]!)];
-		} finally {
-			await source.close();
-		}
+		await using source = closing(await openPrepared(file));
+		const [numbers, texts] = [numberRows(), source.texts!];
+		const places = ids.map((id) => texts.columns.findIndex(({ name }) => name === id));
+		for await (const columns of texts.chunks(places))
+			for (const row of columns[0]!.keys())
+				yield [...numbers.next().value, ...columns.map((cells) => cells[row]!)];
 	}
 	const titles = ids.map((id) => (["file", "row", "class"].includes(id) ? `${id} (input)` : id));
 	return {

@@ -12,6 +12,7 @@ import { columnsOf } from "#src/data/features/featureColumns.ts";
 import { type DatasetSchema, isEffective } from "#src/data/schema.ts";
 import { shortList } from "#src/data/shortList.ts";
 import { decodedText } from "#src/data/textEncoding.ts";
+import { closing } from "#src/resources.ts";
 import type { PredictedRow } from "../../api/jobs/models.ts";
 import { unreadableFile } from "../../data/files/unreadableFile.ts";
 import { openPrepared, type PreparedFile, prepareFile } from "../../data/modelFile.ts";
@@ -61,15 +62,11 @@ export function createPass(file: PreparedFile, model: DatasetSchema, signal: Abo
 	const toRow = (cells: Cell[]) =>
 		isEffective(model) ? Object.fromEntries(columns.map(({ name }, i) => [name, cells[i]!])) : cells;
 	return async function* () {
-		const source = await openPrepared(file, embedded.schema);
-		try {
-			for await (const chunk of chunksUntil(source, signal))
-				yield Array.from({ length: chunk.rows }, (_, row) =>
-					toRow(writers.map((write, i) => write(chunk.columns[i]![row]!))),
-				);
-		} finally {
-			await source.close();
-		}
+		await using source = closing(await openPrepared(file, embedded.schema));
+		for await (const chunk of chunksUntil(source, signal))
+			yield Array.from({ length: chunk.rows }, (_, row) =>
+				toRow(writers.map((write, i) => write(chunk.columns[i]![row]!))),
+			);
 	};
 }
 
@@ -79,13 +76,9 @@ export function createPass(file: PreparedFile, model: DatasetSchema, signal: Abo
  */
 async function readStart(path: string): Promise<Buffer> {
 	try {
-		const file = await open(path);
-		try {
-			const { buffer, bytesRead } = await file.read(Buffer.alloc(START_BYTES), 0, START_BYTES, 0);
-			return buffer.subarray(0, bytesRead);
-		} finally {
-			await file.close();
-		}
+		await using file = await open(path);
+		const { buffer, bytesRead } = await file.read(Buffer.alloc(START_BYTES), 0, START_BYTES, 0);
+		return buffer.subarray(0, bytesRead);
 	} catch (cause) {
 		throw unreadableFile(path, cause);
 	}

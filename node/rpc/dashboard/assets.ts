@@ -4,13 +4,14 @@
  */
 
 import { execFile } from "node:child_process";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { AlthingError } from "#crypto/error.ts";
 import type { Reply } from "../../api/http/reply.ts";
+import { removing } from "../../files.ts";
 
 const MEDIA_TYPES = {
 	"index.html": "text/html; charset=utf-8",
@@ -61,14 +62,11 @@ export async function loadAssets(): Promise<Assets> {
  */
 async function buildAssets(): Promise<Assets> {
 	const directory = await mkdtemp(join(tmpdir(), "althing-dashboard-"));
-	try {
-		const script = join(import.meta.dirname, "../../../scripts/web.ts");
-		// The bundler needs none of the node's environment, which may hold a proxy's login.
-		await promisify(execFile)(process.execPath, [script, directory], { env: { PATH: process.env.PATH } });
-		return await readAssets(directory);
-	} finally {
-		await rm(directory, { recursive: true, force: true });
-	}
+	await using _removal = removing(directory);
+	const script = join(import.meta.dirname, "../../../scripts/web.ts");
+	// The bundler needs none of the node's environment, which may hold a proxy's login.
+	await promisify(execFile)(process.execPath, [script, directory], { env: { PATH: process.env.PATH } });
+	return await readAssets(directory);
 }
 
 async function readAssets(directory: string): Promise<Assets> {

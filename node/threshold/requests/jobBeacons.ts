@@ -4,6 +4,7 @@
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
+import { unlessThrown } from "#crypto/error.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 
@@ -42,9 +43,5 @@ export function encodeOccasion(occasion: BeaconOccasion): Uint8Array {
 
 /** Returns undefined for malformed bytes. */
 export function decodeOccasion(bytes: Uint8Array): BeaconOccasion | undefined {
-	try {
-		return occasionSchema.parse(decodeCanonical(bytes));
-	} catch {
-		return undefined;
-	}
+	return unlessThrown(() => occasionSchema.parse(decodeCanonical(bytes)));
 }

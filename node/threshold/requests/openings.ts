@@ -3,7 +3,7 @@
  * on other members' requests. Each approval is persisted before the decryption share is sent.
  */
 import { fromHex, toHex } from "#crypto/encoding/cbor.ts";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, messageOf } from "#crypto/error.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import { publicKey } from "#crypto/threshold/keyset.ts";
 import {
@@ -142,7 +142,7 @@ export class Openings {
 		try {
 			readDescription(use.description);
 		} catch (error) {
-			const reason = error instanceof Error ? error.message : String(error);
+			const reason = messageOf(error);
 			return { kind: "refuse", code: "seal.unreadable", reason };
 		}
 		const own = asker === this.#options.self ? this.#own.get(id) : undefined;
@@ -179,8 +179,7 @@ export class Openings {
 				ended("open", { key });
 				setTimeout(() => this.#forget(id, own), KEPT_MS).unref();
 			},
-			(error: unknown) =>
-				ended("refused", { reason: error instanceof Error ? error.message : String(error) }),
+			(error: unknown) => ended("refused", { reason: messageOf(error) }),
 		);
 	}
 

@@ -3,6 +3,7 @@
  * to its caller.
  */
 
+import { addAbortListener } from "node:events";
 import { AlthingError } from "#crypto/error.ts";
 import type { PeerId, SigningKey } from "#crypto/primitives/identity.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
@@ -126,13 +127,8 @@ export class RequestDriver {
 			this.#waiting.set(id, { done, onProgress });
 			return request.effects;
 		});
-		const stop = () => this.#end(id)?.done.reject(signal.reason);
-		signal.addEventListener("abort", stop, { once: true });
-		try {
-			return await (this.#waiting.get(id) as Waiting).done.promise;
-		} finally {
-			signal.removeEventListener("abort", stop);
-		}
+		using _listening = addAbortListener(signal, () => this.#end(id)?.done.reject(signal.reason));
+		return await (this.#waiting.get(id) as Waiting).done.promise;
 	}
 
 	/** Returns the requests that await an operator's decision. */

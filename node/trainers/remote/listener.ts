@@ -8,7 +8,8 @@ import { AlthingError } from "#crypto/error.ts";
 import type { TrainersConfig } from "../../config/trainers.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { listen } from "../../network/listen.ts";
-import { followRenewals, readTls, type TlsFiles } from "../../network/tlsFiles.ts";
+import { followRenewals, readTls } from "../../network/tlsFiles.ts";
+import type { CertificateFiles } from "../../outbound/serverCertificate.ts";
 import { createFolder, replaceFile } from "../../store/durableFiles.ts";
 import { TRAINERS_FOLDER } from "../approvals.ts";
 import type { TrainerRoutes } from "../trainerRoutes.ts";
@@ -137,7 +138,7 @@ export class RemoteListener {
 		});
 	}
 
-	async #prepareFiles(): Promise<TlsFiles> {
+	async #prepareFiles(): Promise<CertificateFiles> {
 		const { config, directory } = this.#options;
 		if (config.tls !== undefined)
 			return {

@@ -11,7 +11,7 @@ import type { JsonObject } from "../../api/common.ts";
 import type { FileFit, MatchRequest } from "../../api/jobs/fileFit.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { TrainPlanRequest, TrainStartRequest } from "../../api/jobs/trainings.ts";
-import { misuse } from "../requests.ts";
+import { misuse } from "../../api/misuse.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { chooseWaitFor } from "../runs/waitFor.ts";
 import { type Delivered, deliverFile, deliverNewFiles, matchDelivery, requireUnused } from "./delivery.ts";

@@ -16,6 +16,7 @@ import type { JsonObject } from "../../api/common.ts";
 import type { FileFit, FitChoices, MatchRequest } from "../../api/jobs/fileFit.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { NamedFileResult, NameFileRequest } from "../../api/jobs/jointTraining.ts";
+import { misuse } from "../../api/misuse.ts";
 import { mappingOf } from "../../data/registered.ts";
 import { organizationOf } from "../../jobs/runs/jobEvents.ts";
 import type { JobRuntime } from "../../jobs/runtime/jobRuntime.ts";
@@ -25,7 +26,6 @@ import { describeUnresolved, judgeMatch, matchGivenFile, summarizeUnresolved } f
 import { labelBuckets } from "../member/ownComparison.ts";
 import { findEarlierMapping, type GivenFile, prepareRegistration, registerFile } from "../member/ownFile.ts";
 import { describeSharedNames, readSharedNames } from "../member/sharedNames.ts";
-import { misuse } from "../requests.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type JointRun, storedCaller, VALIDATION_RUN } from "../runs/runs.ts";
 import { isOpen } from "./openSchema.ts";

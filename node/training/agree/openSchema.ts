@@ -13,10 +13,10 @@ import { keepsNa, VALUE_WORDS } from "#src/data/features/valueWords.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
 import { formatOption } from "#src/shell.ts";
+import { misuse } from "../../api/misuse.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import { withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
 import { WIDE } from "../../data/measuring/ranges.ts";
-import { misuse } from "../requests.ts";
 
 /** A stored schema may list these in an open category, whatever its records hold. */
 const WORD_BUCKETS = VALUE_WORDS.map((word) => bucketName(bucketOfText(word))).sort();

@@ -5,30 +5,27 @@
 
 import { codeOf } from "#src/data/features/cellCodes.ts";
 import { columnsOf } from "#src/data/features/featureColumns.ts";
-import type { DatasetSchema } from "#src/data/schema.ts";
 import { shortList } from "#src/data/shortList.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 import { LIMIT_ADVICE, readerOf } from "../../data/describing/columnLook.ts";
 import { missingCodesBeside, readingNotices } from "../../data/describing/distinctValues.ts";
-import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import { FORMS } from "../../data/measuring/forms.ts";
 import { MAX_NUMERIC_CLASSES } from "../../data/measuring/labelFinding.ts";
 import { labelFeatureOf, UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
 import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import { inspectFirstCells } from "../read/kindCheck.ts";
-import { leftOutWarnings, MAX_LISTED, partlyUsedWarnings, unnamedValuesOf } from "./unusedColumns.ts";
+import {
+	type Estimate,
+	leftOutWarnings,
+	MAX_LISTED,
+	partlyUsedWarnings,
+	unnamedValuesOf,
+} from "./unusedColumns.ts";
 
 /** A column in which this share of the records has an unlisted category is always named. */
 const LARGE_SHARE = 0.1;
 /** In a small table, the noise can hide the other values of a number that is 0 or 1 in this share of the records. */
 const FLAG_LIKE_SHARE = 0.75;
-
-interface Estimate {
-	readonly plan: MeasuringPlan;
-	readonly tallies: FileTallies;
-	/** With its label, although that is registered as a feature. */
-	readonly schema: DatasetSchema;
-}
 
 /** @param registered the node's answer to the registration, which has counted the cells of every row */
 export function lossWarnings(estimate: Estimate, registered: Pick<DatasetDetail, "summary">): string[] {

@@ -15,9 +15,10 @@ import { FORMS, type Form } from "../../data/measuring/forms.ts";
 import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import { numbersRows } from "../read/smallTable.ts";
 
-interface Estimate {
+export interface Estimate {
 	readonly plan: MeasuringPlan;
 	readonly tallies: FileTallies;
+	/** With its label, although that is registered as a feature. */
 	readonly schema: DatasetSchema;
 }
 

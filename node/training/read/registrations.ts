@@ -4,9 +4,9 @@ import { fileNamer, mappingShape } from "#src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
+import { misuse } from "../../api/misuse.ts";
 import type { PersonChoice } from "../../data/describing/personChoice.ts";
 import type { TrainOptions } from "../options.ts";
-import { misuse } from "../requests.ts";
 import type { Run } from "../run.ts";
 
 export interface Registration {

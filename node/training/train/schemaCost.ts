@@ -3,6 +3,7 @@ import type { SchemaSources } from "#src/data/fieldSources.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { describeExactFields } from "#src/data/sourceText.ts";
 import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
+import { misuse } from "../../api/misuse.ts";
 import { looksCopiedFromMeasurement } from "../../data/measuredForm.ts";
 import {
 	leavesRoomForJob,
@@ -11,7 +12,6 @@ import {
 } from "../../data/measuring/schemaMeasurements.ts";
 import type { TrainingLimit } from "../../models/cost/fileTrainings.ts";
 import { type ReleaseStore, readReleases } from "../../models/cost/releases.ts";
-import { misuse } from "../requests.ts";
 import type { Shares } from "../shares.ts";
 
 export interface SchemaCost {

@@ -15,7 +15,7 @@
  */
 import { z } from "zod";
 import { encodeCanonical, equalBytes, toHex } from "#crypto/encoding/cbor.ts";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, messageOf } from "#crypto/error.ts";
 import { type PeerId, type SigningKey, verifySignature } from "#crypto/primitives/identity.ts";
 import {
 	type Certificate,
@@ -274,7 +274,7 @@ export class CharterChain implements ChainHistory {
 		try {
 			expected = this.next(changes, createdAt);
 		} catch (cause) {
-			throw invalidChain(version, cause instanceof Error ? cause.message : String(cause), cause);
+			throw invalidChain(version, messageOf(cause), cause);
 		}
 		if (!equalBytes(charterHash(expected), charterHash(link.charter))) {
 			throw invalidChain(version, "it says something that its signed changes do not");

@@ -1,7 +1,7 @@
 /** A proposed charter version with the approvals that its changes require, and its validation. */
 
 import { z } from "zod";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, messageOf } from "#crypto/error.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import { quorum } from "../../decision/index.ts";
@@ -154,7 +154,7 @@ function orInvalid<T>(work: () => T): T {
 	try {
 		return work();
 	} catch (cause) {
-		throw invalid(cause instanceof Error ? cause.message : String(cause), cause);
+		throw invalid(messageOf(cause), cause);
 	}
 }
 

@@ -9,8 +9,10 @@
  * carryOut(effects); // later outputs { kind: "done", id, result }
  * ```
  */
+
+export type { CurrentKey } from "../outputs.ts";
 export type { HeldRequest, Verdict } from "./holder.ts";
-export { type CurrentKey, KeyRequests } from "./keyRequests.ts";
+export { KeyRequests } from "./keyRequests.ts";
 export { decodeKeyRequestMessage, encodeKeyRequestMessage, type KeyRequestMessage } from "./messages.ts";
 export type { RequestOutput, RequestProgress } from "./outputs.ts";
 export { capsuleSchema, type KeyUse, useIdOf } from "./uses.ts";

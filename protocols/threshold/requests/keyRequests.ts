@@ -11,9 +11,10 @@ import {
 	type SigningKey,
 	verifySignature,
 } from "#crypto/primitives/identity.ts";
-import { type KeyShare, type Keyset, publicKey } from "#crypto/threshold/keyset.ts";
+import { publicKey } from "#crypto/threshold/keyset.ts";
 import type { Effects, RandomBytes } from "../../contract.ts";
 import { EffectCollector } from "../../effects.ts";
+import type { CurrentKey } from "../outputs.ts";
 import { EarlyShares } from "./earlyShares.ts";
 import { type HeldRequest, Holder, type Verdict } from "./holder.ts";
 import type { KeyRequestMessage, MessageOf } from "./messages.ts";
@@ -22,12 +23,6 @@ import { Request } from "./request.ts";
 import { type KeyUse, useIdOf } from "./uses.ts";
 
 type StepEffects = Effects<KeyRequestMessage, never, RequestOutput, never>;
-
-export interface CurrentKey {
-	readonly keyset: Keyset;
-	/** Absent while this member has no share. It can still make requests. */
-	readonly share: KeyShare | undefined;
-}
 
 /** The retry interval after an answer, and the limit of its backoff. */
 const REPEAT_FIRST_MS = 2_000;

@@ -10,6 +10,7 @@ import { changed } from "../../data/split/split.ts";
 import { type JudgedMeasures, judged } from "../../learning/measures/comparison.ts";
 import { widthOf } from "../../learning/measures/predictions.ts";
 import { MIN_CLASS_UNITS } from "../../learning/performance/paired/gains.ts";
+import { disposing } from "../../resources.ts";
 import { notFinite, type PortableModel, predictorOf } from "../../techniques/evaluation/predictor.ts";
 import { PREDICTED_ROWS } from "../../techniques/training/quality/networkOutputs.ts";
 import type { MeasuredComparison } from "../validation/measureRecords.ts";
@@ -147,20 +148,16 @@ async function outputsOn(context: Context, model: PortableModel, test: Sample): 
 	const outputs = new Float64Array(rows * width);
 	const codes = new Float64Array(PREDICTED_ROWS * columns);
 	const features = new Float32Array(PREDICTED_ROWS * encoder.width);
-	const predictor = await predictorOf(model);
-	try {
-		for (let first = 0; first < rows; first += PREDICTED_ROWS) {
-			signal.throwIfAborted();
-			const own = test.codes.subarray(first * columns, (first + PREDICTED_ROWS) * columns);
-			codes.set(own);
-			for (const [at, code] of own.entries())
-				if (!encoder.write(at % columns, code, features, Math.floor(at / columns) * encoder.width))
-					throw changed(source.name);
-			const block = await predictor.outputs({ codes, features });
-			outputs.set(block.subarray(0, (own.length / columns) * width), first * width);
-		}
-	} finally {
-		await predictor.dispose();
+	await using predictor = disposing(await predictorOf(model));
+	for (let first = 0; first < rows; first += PREDICTED_ROWS) {
+		signal.throwIfAborted();
+		const own = test.codes.subarray(first * columns, (first + PREDICTED_ROWS) * columns);
+		codes.set(own);
+		for (const [at, code] of own.entries())
+			if (!encoder.write(at % columns, code, features, Math.floor(at / columns) * encoder.width))
+				throw changed(source.name);
+		const block = await predictor.outputs({ codes, features });
+		outputs.set(block.subarray(0, (own.length / columns) * width), first * width);
 	}
 	if (!outputs.every(Number.isFinite)) throw notFinite();
 	return outputs;

@@ -1,9 +1,11 @@
 /** Builds the report for each kind of sweep. */
+
+import { meanOf } from "../../statistics/sumOf.ts";
 import type { Curve } from "../sweeps/curve.ts";
 import type { Pareto } from "../sweeps/pareto.ts";
 import type { Sensitivity } from "../sweeps/sensitivity.ts";
 import type { Share } from "../sweeps/sobol.ts";
-import { differenceOf, type Estimate, meanOf } from "../sweeps/sweep.ts";
+import { differenceOf, type Estimate } from "../sweeps/sweep.ts";
 import type { Target, Tuned } from "../sweeps/target.ts";
 import { benchmarkPlot, paretoPlot } from "./curvePlots.ts";
 import type { Conditions, Report } from "./report.ts";

@@ -1,8 +1,10 @@
 /** The Pareto frontier of epsilon and score, and its knee. */
+
+import { meanOf } from "../../statistics/sumOf.ts";
 import { bootstrap } from "./bootstrap.ts";
 import { type Curve, curveOf } from "./curve.ts";
 import { writtenSetting } from "./setting.ts";
-import { type Effort, type Estimate, freshEstimates, meanOf, type Sweep } from "./sweep.ts";
+import { type Effort, type Estimate, freshEstimates, type Sweep } from "./sweep.ts";
 
 export type Point = readonly [epsilon: number, score: number];
 

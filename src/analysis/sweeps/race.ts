@@ -2,8 +2,10 @@
  * Successive halving (Karnin, Koren, Somekh 2013). Every setting runs on one seed, the best third on three
  * seeds, and the best third of those on nine.
  */
+
+import { meanOf } from "../../statistics/sumOf.ts";
 import { PARAMETERS, type Setting } from "./setting.ts";
-import { FIRST_SEED, meanOf, onSeeds, refusedSetting, type Sweep, scoreOf } from "./sweep.ts";
+import { FIRST_SEED, onSeeds, refusedSetting, type Sweep, scoreOf } from "./sweep.ts";
 
 const REDUCTION = 3;
 const MAX_SEEDS = 9;

@@ -3,12 +3,13 @@
  */
 import { AlthingError } from "#crypto/error.ts";
 import { overSeeds } from "../../learning/measures/seeds.ts";
+import { meanOf } from "../../statistics/sumOf.ts";
 import { haltonPoints } from "./halton.ts";
 import { minPoints } from "./polynomialChaos.ts";
 import type { Parameter } from "./setting.ts";
 import { type Share, sobolIndices } from "./sobol.ts";
 import { settingAt, valueAt, variedParameters } from "./space.ts";
-import { FIRST_SEED, meanOf, type Sweep, scoreOf } from "./sweep.ts";
+import { FIRST_SEED, type Sweep, scoreOf } from "./sweep.ts";
 
 interface Influence {
 	readonly parameter: Parameter;

@@ -165,10 +165,6 @@ export async function freshEstimates(
 	);
 }
 
-export function meanOf(values: readonly number[]): number {
-	return values.reduce((sum, value) => sum + value, 0) / values.length;
-}
-
 /** Returns the paired difference of scores, which cancels the effect of each seed's split. */
 export function differenceOf(one: Estimate, other: Estimate): OverSeeds {
 	return overSeeds(one.scores.map((score, seed) => score - other.scores[seed]!));

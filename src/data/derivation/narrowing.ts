@@ -61,8 +61,7 @@ function conjuncts(condition: Expression | undefined, ids: Map<string, number>):
 		const subtree = JSON.stringify(
 			"args" in step ? { ...step, args: step.args.map((at) => idOf[at]) } : step,
 		);
-		if (!ids.has(subtree)) ids.set(subtree, ids.size);
-		idOf.push(ids.get(subtree)!);
+		idOf.push(ids.getOrInsert(subtree, ids.size));
 	}
 	const reached = new Set([steps.length - 1]);
 	const found = new Set<number>();

@@ -36,9 +36,10 @@ export function literalText({ node }: Operand): string | undefined {
  * @throws AlthingError `expression.invalid` if it is not listed, or if an unlisted value may equal it
  */
 function listedCode({ type, node }: Category, text: string, position: number): number {
-	if (!lookups.has(type))
-		lookups.set(type, { indexOf: categoryLookup(type), ambiguous: new Set(type.ambiguous) });
-	const { indexOf, ambiguous } = lookups.get(type)!;
+	const { indexOf, ambiguous } = lookups.getOrInsertComputed(type, () => ({
+		indexOf: categoryLookup(type),
+		ambiguous: new Set(type.ambiguous),
+	}));
 	const code = indexOf(text);
 	if (code === undefined)
 		throw invalid(

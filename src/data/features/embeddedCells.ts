@@ -46,7 +46,6 @@ export class EmbeddedCells<Given extends Schema> {
 	}
 
 	of(column: string): string[] {
-		if (!this.#lists.has(column)) this.#lists.set(column, []);
-		return this.#lists.get(column)!;
+		return this.#lists.getOrInsert(column, []);
 	}
 }

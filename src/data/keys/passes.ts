@@ -3,6 +3,7 @@
  * names some fields, or parts of them. A record has one key for each pass whose fields it has.
  */
 
+import type { Problem } from "../mapping/check.ts";
 import type { KeyField } from "./fieldSchema.ts";
 import { type Reading, soundOf } from "./fields.ts";
 
@@ -31,11 +32,6 @@ export function fieldNames(fields: readonly KeyField[]): string[] {
 		const earlier = fields.slice(0, i).filter((field) => field.name === undefined && field.kind === kind);
 		return name ?? (earlier.length === 0 ? kind : `${kind}_${earlier.length + 1}`);
 	});
-}
-
-interface Problem {
-	readonly path: (string | number)[];
-	readonly message: string;
 }
 
 /** Lists the problems with a job's passes, if it has any. */

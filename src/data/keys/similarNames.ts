@@ -3,6 +3,8 @@
  * Reiher 2009), and samples of the filter's bits become keys (locality-sensitive hashing; Durham 2012). The
  * more bits two filters share, the more likely they agree in some sample.
  */
+
+import { BoundedMap } from "#crypto/boundedMap.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 
 const FILTER_BITS = 1024;
@@ -16,9 +18,9 @@ const HALF_BITS = 25;
 
 /** The bit positions of each sample, in order. They are the same on every node. */
 const SAMPLED = Array.from({ length: SAMPLES }, (_, sample) => positions(`sample ${sample}`, SAMPLE_BITS));
-/** Cached because many names share few letter pairs. */
-const bitsOfPairs = new Map<string, Uint16Array>();
 const MAX_PAIRS = 10_000;
+/** Cached because many names share few letter pairs. */
+const bitsOfPairs = new BoundedMap<string, Uint16Array>(MAX_PAIRS);
 
 /**
  * Returns the keys of a name. Similar names are likely to share one; bench/linkage/similarRates.ts measures
@@ -45,12 +47,7 @@ export function sampledKeys(name: string): readonly string[] {
 }
 
 function bitsOf(pair: string): Uint16Array {
-	const known = bitsOfPairs.get(pair);
-	if (known !== undefined) return known;
-	if (bitsOfPairs.size >= MAX_PAIRS) bitsOfPairs.clear();
-	const bits = positions(`pair ${pair}`, PAIR_BITS);
-	bitsOfPairs.set(pair, bits);
-	return bits;
+	return bitsOfPairs.getOrInsertComputed(pair, () => positions(`pair ${pair}`, PAIR_BITS));
 }
 
 /** Derives pseudorandom filter positions from a label. */

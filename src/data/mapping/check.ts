@@ -23,7 +23,7 @@ import {
 } from "./keys.ts";
 import { yesNoTarget } from "./localCodes.ts";
 
-interface Problem {
+export interface Problem {
 	readonly path: (string | number)[];
 	readonly message: string;
 }

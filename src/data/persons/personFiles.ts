@@ -100,16 +100,12 @@ class ScratchFile {
 	async *#read(blockBytes: number): AsyncIterable<Uint32Array> {
 		const decipher = createDecipheriv("aes-256-gcm", this.#key, NONCE).setAuthTag(this.#cipher.getAuthTag());
 		try {
-			const file = await open(this.#path);
-			try {
-				for (let at = 0; at < this.#writtenBytes; at += blockBytes) {
-					const block = new Uint8Array(Math.min(blockBytes, this.#writtenBytes - at));
-					await file.read(block, 0, block.length, at);
-					block.set(decipher.update(block));
-					yield new Uint32Array(block.buffer);
-				}
-			} finally {
-				await file.close();
+			await using file = await open(this.#path);
+			for (let at = 0; at < this.#writtenBytes; at += blockBytes) {
+				const block = new Uint8Array(Math.min(blockBytes, this.#writtenBytes - at));
+				await file.read(block, 0, block.length, at);
+				block.set(decipher.update(block));
+				yield new Uint32Array(block.buffer);
 			}
 			decipher.final();
 			rmSync(this.#path);

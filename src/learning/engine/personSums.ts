@@ -64,8 +64,7 @@ function byPaddedRows(personStarts: Uint32Array): Map<number, Person[]> {
 		const start = personStarts[person - 1]!;
 		const rows = personStarts[person]! - start;
 		const padded = 2 ** (32 - Math.clz32(rows - 1));
-		if (!classes.has(padded)) classes.set(padded, []);
-		classes.get(padded)!.push({ start, rows });
+		classes.getOrInsert(padded, []).push({ start, rows });
 	}
 	return classes;
 }

@@ -9,8 +9,7 @@ const finders = new WeakMap<Edges, FindBin>();
 
 /** Statistics with the same edges share one finder, which remembers its last answer. */
 export function getBinFinder(edges: Edges): FindBin {
-	if (!finders.has(edges)) finders.set(edges, createBinFinder(edges));
-	return finders.get(edges)!;
+	return finders.getOrInsertComputed(edges, () => createBinFinder(edges));
 }
 
 function createBinFinder(edges: Edges): FindBin {

@@ -4,8 +4,9 @@
  */
 import { clamp } from "../../statistics/clamp.ts";
 import { sumOf } from "../../statistics/sumOf.ts";
+import type { NoisySums } from "../measures/quality/scoreHistogram.ts";
 import { type Estimated, withinUnit, Z_95 } from "../measures/shares.ts";
-import type { ReleasedSums, SurvivalGrid } from "./survivalTally.ts";
+import type { SurvivalGrid } from "./survivalTally.ts";
 
 /** Rows of score bins, which alternate between censored records and events. */
 type Table = readonly (readonly number[])[];
@@ -17,8 +18,8 @@ type Table = readonly (readonly number[])[];
  * @returns undefined if the number of comparable pairs does not stand out from the noise
  */
 export function estimateConcordance(
-	{ sums, noiseVariance }: ReleasedSums,
-	ties: ReleasedSums,
+	{ sums, noiseVariance }: NoisySums,
+	ties: NoisySums,
 	{ timeBins, scoreBins }: SurvivalGrid,
 ): Estimated | undefined {
 	const table = Array.from({ length: 2 * timeBins + 1 }, (_, row) =>

@@ -9,6 +9,7 @@ import { scramble } from "../../data/hashing/scramble.ts";
 import { decodeTime, isEvent } from "../../data/survivalLabel.ts";
 import type { NormLayout } from "../../privacy/kernel/cells.ts";
 import { sumOf } from "../../statistics/sumOf.ts";
+import type { NoisySums } from "../measures/quality/scoreHistogram.ts";
 import { type PredictedRecords, RecordSums } from "../measures/recordSums.ts";
 import { chooseHorizons, findFollowUpEnd, interpolateHazard, type SurvivalForm } from "./survivalForm.ts";
 
@@ -75,12 +76,6 @@ function listSections(size: TallySize) {
 
 type SectionName = keyof ReturnType<typeof listSections>;
 
-/** A section of a released tally, without its weight. */
-export interface ReleasedSums {
-	readonly sums: readonly number[];
-	readonly noiseVariance: number;
-}
-
 export class SurvivalTally extends RecordSums<SurvivalRecords> {
 	readonly sums: Float64Array;
 	/** Bound on the squared L2 norm of what one record or person adds, with the weights. */
@@ -109,7 +104,7 @@ export class SurvivalTally extends RecordSums<SurvivalRecords> {
 	}
 
 	/** @param noiseVariance of each released sum. Unless it is 0, `sums` is weighted as {@link layout} says */
-	read(name: SectionName, noiseVariance: number): ReleasedSums {
+	read(name: SectionName, noiseVariance: number): NoisySums {
 		const { first, length } = this.#sections[name];
 		const weight = noiseVariance === 0 ? 1 : this.#sections[name].weight;
 		return {

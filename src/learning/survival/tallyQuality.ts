@@ -3,9 +3,10 @@
  * certified, so only + - × / and square roots are used.
  */
 import { sumOf } from "../../statistics/sumOf.ts";
+import type { NoisySums } from "../measures/quality/scoreHistogram.ts";
 import { type Estimated, estimated, withinUnit, Z_95 } from "../measures/shares.ts";
 import { estimateConcordance } from "./binnedConcordance.ts";
-import type { ReleasedSums, SurvivalGrid, SurvivalTally } from "./survivalTally.ts";
+import type { SurvivalGrid, SurvivalTally } from "./survivalTally.ts";
 
 /** A figure is absent if the test set has too few events for it, or too few beside the noise. */
 export interface SurvivalQuality {
@@ -41,7 +42,7 @@ export function estimateSurvivalQuality(
 }
 
 /** Estimates the risk by the end of a life table, with the actuarial method and Greenwood's variance. */
-function estimateRisk({ sums, noiseVariance }: ReleasedSums): Estimated | undefined {
+function estimateRisk({ sums, noiseVariance }: NoisySums): Estimated | undefined {
 	const survivors = sums.at(-1)!;
 	if (!(survivors > Z_95 * Math.sqrt(noiseVariance))) return undefined;
 

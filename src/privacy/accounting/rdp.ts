@@ -10,7 +10,7 @@ import { BoundedMap } from "#crypto/boundedMap.ts";
 import { AlthingError } from "#crypto/error.ts";
 import type { BinomialGaussianEvent, PoissonSampledEvent, PrivacyEvent } from "./events.ts";
 import { binomialGaussianRdp } from "./rdp/binomialGaussian.ts";
-import { epsilonAtOrders, logDeltaAtOrders } from "./rdp/conversion.ts";
+import { type EpsilonBound, epsilonAtOrders, logDeltaAtOrders } from "./rdp/conversion.ts";
 import { mechanismRdp } from "./rdp/mechanisms.ts";
 import { poissonSampledRdp } from "./rdp/poissonSampling.ts";
 import { repeatAndSelectRdp } from "./rdp/repeatAndSelect.ts";
@@ -92,12 +92,6 @@ function sampledCurve(
 	const curve = exact.map((value) => value * ROUNDING);
 	if (key !== undefined) curveCache.set(key, curve.slice());
 	return curve;
-}
-
-/** Epsilon at a delta, and the order that gave it. */
-export interface EpsilonBound {
-	readonly epsilon: number;
-	readonly order: number;
 }
 
 /**

@@ -58,8 +58,7 @@ const lastStated = new WeakMap<
 >();
 
 function keptEpsilon(filter: RdpFilter, loss: Loss): number {
-	if (!lastStated.has(filter)) lastStated.set(filter, new WeakMap());
-	const byLoss = lastStated.get(filter)!;
+	const byLoss = lastStated.getOrInsertComputed(filter, () => new WeakMap());
 	const { curve } = loss;
 	const last = byLoss.get(loss);
 	// Losses are updated in place, so the cached result is valid only for an equal curve.

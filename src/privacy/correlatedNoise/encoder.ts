@@ -4,6 +4,7 @@
  */
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
+import { addScaled } from "../../statistics/matrices.ts";
 import { type CorrelationStrategy, cycleOf, firstOfNode } from "./strategy.ts";
 
 /** The sum of this participant's batches from round `first` to round `last`. */
@@ -109,7 +110,7 @@ function nodeAt(
 	);
 
 	const values = sum.slice();
-	for (const node of kept) if (node.first >= first) add(values, node.sum, 1);
+	for (const node of kept) if (node.first >= first) addScaled(values, node.sum, 1);
 	return { values, past: [...kept, { first, last: round, sum: values }] };
 }
 
@@ -124,10 +125,6 @@ function rowAt(
 		{ first: round, last: round, sum },
 	];
 	const values = new Float64Array(sum.length);
-	for (const term of reached) add(values, term.sum, coefficients[round - term.last]!);
+	for (const term of reached) addScaled(values, term.sum, coefficients[round - term.last]!);
 	return { values, past: reached };
-}
-
-function add(target: Float64Array, values: Float64Array, factor: number): void {
-	for (let i = 0; i < target.length; i++) target[i]! += factor * values[i]!;
 }

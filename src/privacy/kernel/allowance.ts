@@ -2,6 +2,7 @@
 import { AlthingError } from "#crypto/error.ts";
 import { composed, type Leaf, leavesOf, type PrivacyEvent } from "../accounting/events.ts";
 import { gaussianNoiseMultiplier } from "../accounting/gaussian.ts";
+import type { Guarantee } from "../budget/composition.ts";
 import { PARTITIONS, type Partition } from "../budget/records.ts";
 import { eventKey } from "../budget/spending.ts";
 import type { Stated, TightQuery } from "../budget/statement.ts";
@@ -14,11 +15,6 @@ interface StatedCost extends ChargeUnit {
 	readonly partition: Partition;
 	readonly event: PrivacyEvent;
 	readonly stated?: PrivacyEvent | undefined;
-}
-
-interface Guarantee {
-	readonly epsilon: number;
-	readonly delta: number;
 }
 
 type Accountant = (queries: readonly TightQuery[]) => Promise<readonly Stated[]>;

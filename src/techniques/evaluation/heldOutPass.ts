@@ -4,6 +4,7 @@ import type { QualityShape } from "../../learning/measures/quality/qualityTally.
 import { misuse } from "../../privacy/kernel/custody.ts";
 import { Padding, padded } from "../../privacy/kernel/padding.ts";
 import { type CellSum, sumCells } from "../../privacy/kernel/sumCells.ts";
+import { disposing } from "../../resources.ts";
 import { clamp } from "../queries/values.ts";
 import { PREDICTED_ROWS } from "../training/quality/networkOutputs.ts";
 import { type Centre, centreOf } from "../training/quality/networkTally.ts";
@@ -85,33 +86,29 @@ async function qualitySums(records: HeldOutRecords, question: QualityQuery): Pro
 	if (quality.classes !== shapeOf(records.description, undefined).classes)
 		throw misuse("a quality tally has other classes than the records");
 
-	const predictor = await predictorOf(models[0]!);
+	await using predictor = disposing(await predictorOf(models[0]!));
 	let spentMs = 0;
-	try {
-		const centre = await centreOf(question.centre, (features) =>
-			predictor.outputs({ codes: new Float64Array(), features }),
-		);
-		const tally = startQualitySum(quality, centre, isByPerson);
-		const add = async (to: typeof tally, block: HeldOutBlock) =>
-			to.add({ ...block, fields: await predictionsOf(predictor, block, records.description) });
-		const read = async () => {
-			for await (const block of isByPerson ? personBlocks(records) : rowBlocks(records)) {
-				const startedMs = performance.now();
-				await add(tally, block);
-				spentMs += performance.now() - startedMs;
-			}
-		};
-		if (paddedRows === undefined) await read();
-		else {
-			const unused = startQualitySum(quality, centre, isByPerson);
-			const rehearse = () => add(unused, blankBlock(records, isByPerson));
-			const blockMs = await new Padding().rehearsedMs("block", rehearse);
-			await padded(blockMs * (Math.ceil(paddedRows / PREDICTED_ROWS) + 1), read, () => spentMs);
+	const centre = await centreOf(question.centre, (features) =>
+		predictor.outputs({ codes: new Float64Array(), features }),
+	);
+	const tally = startQualitySum(quality, centre, isByPerson);
+	const add = async (to: typeof tally, block: HeldOutBlock) =>
+		to.add({ ...block, fields: await predictionsOf(predictor, block, records.description) });
+	const read = async () => {
+		for await (const block of isByPerson ? personBlocks(records) : rowBlocks(records)) {
+			const startedMs = performance.now();
+			await add(tally, block);
+			spentMs += performance.now() - startedMs;
 		}
-		return tally.result();
-	} finally {
-		await predictor.dispose();
+	};
+	if (paddedRows === undefined) await read();
+	else {
+		const unused = startQualitySum(quality, centre, isByPerson);
+		const rehearse = () => add(unused, blankBlock(records, isByPerson));
+		const blockMs = await new Padding().rehearsedMs("block", rehearse);
+		await padded(blockMs * (Math.ceil(paddedRows / PREDICTED_ROWS) + 1), read, () => spentMs);
 	}
+	return tally.result();
 }
 
 async function predictionsOf(
@@ -133,15 +130,12 @@ export async function* predicted(
 	const { description } = records;
 	const isByPerson = countsPersons(records, { rowsPerPerson });
 	const predictors: Predictor[] = [];
-	try {
-		for (const model of models) predictors.push(await predictorOf(model));
-		for await (const block of isByPerson ? personBlocks(records, rowsPerPerson) : rowBlocks(records)) {
-			const said: Predictions[] = [];
-			for (const predictor of predictors) said.push(await predictionsOf(predictor, block, description));
-			yield { block, predictions: said[0]!, reference: said[1] };
-		}
-	} finally {
-		for (const predictor of predictors) await predictor.dispose();
+	await using opened = new AsyncDisposableStack();
+	for (const model of models) predictors.push(opened.use(disposing(await predictorOf(model))));
+	for await (const block of isByPerson ? personBlocks(records, rowsPerPerson) : rowBlocks(records)) {
+		const said: Predictions[] = [];
+		for (const predictor of predictors) said.push(await predictionsOf(predictor, block, description));
+		yield { block, predictions: said[0]!, reference: said[1] };
 	}
 }
 

@@ -1,4 +1,6 @@
 /** Quantiles from the noisy tree of counts over a public grid. */
+
+import { countWhile } from "../../statistics/countWhile.ts";
 import { type Estimate, linearEstimate, type NoiseLaw } from "./estimate.ts";
 import { consistentCells, deviationOf } from "./quantileTree.ts";
 import type { QueryOf } from "./spec.ts";
@@ -77,14 +79,7 @@ function monotone(values: Float64Array): Float64Array {
 
 /** Returns the first edge in 0 .. count that passes, or `count` if none does. */
 function firstEdge(count: number, passes: (edge: number) => boolean): number {
-	let low = 0;
-	let high = count;
-	while (low < high) {
-		const middle = (low + high) >> 1;
-		if (passes(middle)) high = middle;
-		else low = middle + 1;
-	}
-	return low;
+	return countWhile(count, (edge) => !passes(edge));
 }
 
 /** Where the cumulative counts cross `wanted`, in cells, interpolated within the cell. */

@@ -118,9 +118,7 @@ function studyHash(spec: ResolvedStudyJob): Uint8Array {
 const knownTraits = new WeakMap<ResolvedStudyJob, JobTraits>();
 
 function traitsOf(spec: ResolvedStudyJob): JobTraits {
-	const traits = knownTraits.get(spec) ?? deriveTraits(spec);
-	knownTraits.set(spec, traits);
-	return traits;
+	return knownTraits.getOrInsertComputed(spec, () => deriveTraits(spec));
 }
 
 function deriveTraits(spec: ResolvedStudyJob): JobTraits {

@@ -31,6 +31,7 @@ import {
 } from "../../privacy/slack.ts";
 import { maxTrials, type TrialLaw } from "../../privacy/tuning/trialCount.ts";
 import { type Trial, tunePrivately } from "../../privacy/tuning/tuning.ts";
+import { disposing } from "../../resources.ts";
 import type { JobSpec } from "./job/jobSchema.ts";
 import { checkJobSpec, type ResolvedJobSpec, resolveJobSpec } from "./job/jobSpec.ts";
 import type { SharedNoise } from "./job/privacyChoice.ts";
@@ -227,12 +228,8 @@ export async function rehearse(
 	options: Omit<TrainerOptions, "model">,
 ): Promise<number> {
 	const [job] = plan.jobs as readonly [ResolvedJobSpec];
-	const trainer = await createTrainer({ ...options, model: planTraining(job, ALONE).model });
-	try {
-		return await new Padding().rehearsedMs("trial", () => trialOf(job, plan, data, trainer));
-	} finally {
-		await trainer.dispose();
-	}
+	await using trainer = disposing(await createTrainer({ ...options, model: planTraining(job, ALONE).model }));
+	return await new Padding().rehearsedMs("trial", () => trialOf(job, plan, data, trainer));
 }
 
 /**
@@ -245,20 +242,16 @@ export async function runTuning(
 ): Promise<Noised<Tuned>> {
 	const { jobs, law, charges, measure, scoreSigma: sigma } = plan;
 	const model = planTraining(jobs[0]!, ALONE).model;
-	const trainer = await createTrainer({ ...options, model });
-	try {
-		const candidates = jobs.map((_, index) => index) as [number, ...number[]];
-		const trial = (index: number) => trialOf(jobs[index]!, plan, data, trainer);
-		const best = await tunePrivately({ candidates, law, trial });
-		const scored = best?.output && scoreOfBest(measure, best.output, { sigma, meanTrials: law.meanTrials });
-		// Each trial has been checked against the event that these repeat.
-		const draws = charges.map(
-			({ partition, event }) => ({ kind: "event", reads: [partition], event }) as const,
-		);
-		return seal({ candidate: best?.candidate, ...scored }, draws);
-	} finally {
-		await trainer.dispose();
-	}
+	await using trainer = disposing(await createTrainer({ ...options, model }));
+	const candidates = jobs.map((_, index) => index) as [number, ...number[]];
+	const trial = (index: number) => trialOf(jobs[index]!, plan, data, trainer);
+	const best = await tunePrivately({ candidates, law, trial });
+	const scored = best?.output && scoreOfBest(measure, best.output, { sigma, meanTrials: law.meanTrials });
+	// Each trial has been checked against the event that these repeat.
+	const draws = charges.map(
+		({ partition, event }) => ({ kind: "event", reads: [partition], event }) as const,
+	);
+	return seal({ candidate: best?.candidate, ...scored }, draws);
 }
 
 /** @returns in `output` the trial's noisy sums, unless it diverged */

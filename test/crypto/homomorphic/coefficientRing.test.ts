@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
+import { viewBytes } from "#crypto/encoding/byteParts.ts";
 import { equalBytes } from "#crypto/encoding/cbor.ts";
-import { bytesOf, CoefficientRing } from "#crypto/homomorphic/coefficientRing.ts";
+import { CoefficientRing } from "#crypto/homomorphic/coefficientRing.ts";
 
 it("writes and reads the library's files as the library does", async () => {
 	const ring = await CoefficientRing.open(128);
@@ -14,7 +15,7 @@ it("writes and reads the library's files as the library does", async () => {
 	expect(equalBytes(ring.written(first, second), ring.write(encrypted))).toBe(true);
 	const plain = new seal.Plaintext();
 	new seal.Decryptor(context, key).decrypt(ring.ciphertextOf(first, second), plain);
-	expect(equalBytes(bytesOf(ring.coefficientsOf(plain)), bytesOf(numbers))).toBe(true);
+	expect(equalBytes(viewBytes(ring.coefficientsOf(plain)), viewBytes(numbers))).toBe(true);
 	expect(first.every((word, i) => word < (ring.primes[Math.floor(i / ring.degree)] as bigint))).toBe(true);
 });
 

@@ -1,10 +1,11 @@
 import { expect, it } from "vitest";
+import { viewBytes } from "#crypto/encoding/byteParts.ts";
 import { equalBytes } from "#crypto/encoding/cbor.ts";
-import { bytesOf, CoefficientRing } from "#crypto/homomorphic/coefficientRing.ts";
+import { CoefficientRing } from "#crypto/homomorphic/coefficientRing.ts";
 import { KeyPart, openSum, type Proven, PublicKeyOfAll } from "#crypto/homomorphic/sharedKey.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
 
-const areEqual = (a: BigUint64Array, b: BigUint64Array) => equalBytes(bytesOf(a), bytesOf(b));
+const areEqual = (a: BigUint64Array, b: BigUint64Array) => equalBytes(viewBytes(a), viewBytes(b));
 const code = (name: string) => expect.objectContaining({ code: `encryption.${name}` });
 
 /** Two of them. */

@@ -3,6 +3,7 @@ import { AlthingError } from "#crypto/error.ts";
 import { columnsNamed } from "#src/data/columnOrder.ts";
 import { caseless } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
+import { closing } from "#src/resources.ts";
 import { empty } from "../fileKind.ts";
 import { knownNames, MAX_ROWS_ABOVE } from "../header.ts";
 import { pastLimit } from "../limits.ts";
@@ -26,16 +27,13 @@ export async function findSheet(
 	description?: DatasetSchema,
 ): Promise<Worksheet> {
 	const workbook = await openWorkbook(path);
-	try {
-		const names = [...workbook.sheets.keys()];
-		if (name === undefined) return await onlySheet(workbook, description);
-		// Excel's sheet names ignore case.
-		const found = names.find((other) => other.toLowerCase() === name.toLowerCase());
-		if (found === undefined) throw chooseSheet(path, `has no sheet "${name}". Its sheets are`, names);
-		return await extentOf(workbook, found, description);
-	} finally {
-		workbook.archive.close();
-	}
+	await using _archive = closing(workbook.archive);
+	const names = [...workbook.sheets.keys()];
+	if (name === undefined) return await onlySheet(workbook, description);
+	// Excel's sheet names ignore case.
+	const found = names.find((other) => other.toLowerCase() === name.toLowerCase());
+	if (found === undefined) throw chooseSheet(path, `has no sheet "${name}". Its sheets are`, names);
+	return await extentOf(workbook, found, description);
 }
 
 async function onlySheet(workbook: Workbook, description: DatasetSchema | undefined): Promise<Worksheet> {
@@ -116,26 +114,22 @@ export async function* sheetText(path: string, sheet: Sheet): AsyncGenerator<Buf
 
 	const { name, firstColumn, columns, commaColumns, totalRows } = sheet;
 	const workbook = await openWorkbook(path);
-	try {
-		const commas = new Set(commaColumns);
-		const totals = new Set(totalRows);
-		let written = 0;
-		for await (const batch of sheetRows(workbook, name)) {
-			const lines = batch.map(({ number, cells: all }) => {
-				const cells = all.filter(({ column }) => column >= firstColumn && column < firstColumn + columns);
-				if (totals.has(number) || cells.length === 0) return "";
-				const row = new Array<string>(columns).fill("");
-				for (const { column, text, isNumber } of cells)
-					row[column - firstColumn] =
-						isNumber && commas.has(column) ? withoutDecimalMark(text) : quoted(text);
-				const emptyRows = "\n".repeat(number - written - 1);
-				written = number;
-				return `${emptyRows}${row.join(",")}\n`;
-			});
-			yield Buffer.from(lines.join(""));
-		}
-	} finally {
-		workbook.archive.close();
+	await using _archive = closing(workbook.archive);
+	const commas = new Set(commaColumns);
+	const totals = new Set(totalRows);
+	let written = 0;
+	for await (const batch of sheetRows(workbook, name)) {
+		const lines = batch.map(({ number, cells: all }) => {
+			const cells = all.filter(({ column }) => column >= firstColumn && column < firstColumn + columns);
+			if (totals.has(number) || cells.length === 0) return "";
+			const row = new Array<string>(columns).fill("");
+			for (const { column, text, isNumber } of cells)
+				row[column - firstColumn] = isNumber && commas.has(column) ? withoutDecimalMark(text) : quoted(text);
+			const emptyRows = "\n".repeat(number - written - 1);
+			written = number;
+			return `${emptyRows}${row.join(",")}\n`;
+		});
+		yield Buffer.from(lines.join(""));
 	}
 }
 

@@ -11,6 +11,7 @@ import { fileSchema } from "#src/data/mapping/fileSchema.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { shortList } from "#src/data/shortList.ts";
 import { changed } from "#src/data/split/split.ts";
+import { closing } from "#src/resources.ts";
 import { fileKind } from "../../files/fileKind.ts";
 import { type CommonColumn, CommonColumns, type ExpectedColumn, placesIn } from "../engine/alignment.ts";
 import { SharedEngine } from "../engine/lockedEngine.ts";
@@ -169,33 +170,24 @@ export async function examinedFiles(
 	options: Options,
 ): Promise<(Examined | undefined)[]> {
 	const found: (Examined | undefined)[] = [];
-	const shared = new SharedEngine(files, options.limits);
-	try {
-		for (const batch of batchesOf(files)) {
-			const footers = await footersAhead(batch, shared);
-			for (const [i, listed] of batch.entries()) {
-				if (options.signal?.aborted) throw passEnded(unread.path);
-				const examine = (path: string, version: string | undefined) => {
-					const footer = footers[i]?.version === version ? footers[i] : undefined;
-					return examinedFile(unread, listed, path, description, { ...options, shared, footer });
-				};
-				try {
-					found.push(await withLocalFile(listed, options, examine));
-				} catch (error) {
-					// A Parquet file without bytes was cut short.
-					if (!hasCode(error, "data.empty") || /\.parquet$/i.test(listed.path))
-						throw withoutValues(
-							asDocument(error, listed.path),
-							unread.path,
-							listed.path,
-							first + found.length,
-						);
-					found.push(undefined);
-				}
+	await using shared = closing(new SharedEngine(files, options.limits));
+	for (const batch of batchesOf(files)) {
+		const footers = await footersAhead(batch, shared);
+		for (const [i, listed] of batch.entries()) {
+			if (options.signal?.aborted) throw passEnded(unread.path);
+			const examine = (path: string, version: string | undefined) => {
+				const footer = footers[i]?.version === version ? footers[i] : undefined;
+				return examinedFile(unread, listed, path, description, { ...options, shared, footer });
+			};
+			try {
+				found.push(await withLocalFile(listed, options, examine));
+			} catch (error) {
+				// A Parquet file without bytes was cut short.
+				if (!hasCode(error, "data.empty") || /\.parquet$/i.test(listed.path))
+					throw withoutValues(asDocument(error, listed.path), unread.path, listed.path, first + found.length);
+				found.push(undefined);
 			}
 		}
-	} finally {
-		await shared.close();
 	}
 	return found;
 }

@@ -46,8 +46,10 @@ export async function getFromS3<T>(
 	const { bucket, credentialsFile, receivedBytes = () => 0 } = sent;
 	const { authorities, retries, timeoutSeconds, allowHostRole } = allowedRemote(remote, `s3://${bucket}`);
 	const trust = authorities.join();
-	const connector = connectors.get(trust) ?? new Connector({ environment: process.env, authorities });
-	connectors.set(trust, connector);
+	const connector = connectors.getOrInsertComputed(
+		trust,
+		() => new Connector({ environment: process.env, authorities }),
+	);
 	const how = { bucket, credentialsFile, signal, connector, allowHostRole, timeoutMs: timeoutSeconds * 1000 };
 
 	let repeats = { mostBytes: 0, failures: 0, hasRenewed: false };

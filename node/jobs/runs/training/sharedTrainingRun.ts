@@ -1,7 +1,7 @@
 /** Runs federated training under MPC on this node: participants secret-share their updates. */
 
 import { toHex } from "#crypto/encoding/cbor.ts";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, unlessRefused } from "#crypto/error.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
@@ -207,8 +207,9 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 		const cheated = gone.filter(({ why }) => why === "cheated").length;
 		const left = gone.length - cheated;
 		const name = `${cheated}/${left}`;
-		if (!this.#plans.has(name)) this.#plans.set(name, planIfPossible(this.job.plan, { cheated, left }));
-		return this.#plans.get(name);
+		return this.#plans.getOrInsertComputed(name, () =>
+			unlessRefused(() => withoutParticipants(this.job.plan, { cheated, left })),
+		);
 	}
 
 	#settingWithout(gone: readonly Gone[]): RoundSetting | undefined {
@@ -293,18 +294,6 @@ class SharedTrainingRun extends ChannelRun<SharedPlan> {
 			session: { type: SESSION_TYPE, parameters: { parties: shape.parties, threshold, circuits } },
 		});
 		await this.node.onEvent(event);
-	}
-}
-
-function planIfPossible(
-	plan: SharedPlan,
-	gone: Parameters<typeof withoutParticipants>[1],
-): SharedPlan | undefined {
-	try {
-		return withoutParticipants(plan, gone);
-	} catch (error) {
-		if (error instanceof AlthingError) return undefined;
-		throw error;
 	}
 }
 

@@ -130,8 +130,7 @@ export class TrainingWork {
 		const { hasNoiseHistory, rounds } = traitsOf(spec);
 		if (!hasNoiseHistory || round >= rounds) return undefined;
 
-		if (!this.#correlated.has(jobId)) this.#correlated.set(jobId, new CorrelatedRounds());
-		return this.#correlated.get(jobId);
+		return this.#correlated.getOrInsertComputed(jobId, () => new CorrelatedRounds());
 	}
 
 	/**

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { type Multiaddr, multiaddr } from "@multiformats/multiaddr";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, unlessThrown } from "#crypto/error.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import { whyNotListening } from "../../listenFailure.ts";
 import type { NetworkOptions } from "../options.ts";
@@ -10,11 +10,7 @@ import { isRelayed } from "../wire/circuits.ts";
 
 /** Parses a multiaddr, or returns undefined if the text is invalid. */
 export function parseAddress(text: string): Multiaddr | undefined {
-	try {
-		return multiaddr(text);
-	} catch {
-		return undefined;
-	}
+	return unlessThrown(() => multiaddr(text));
 }
 
 /** Appends the peer's id to an address, so that only that peer can answer. */

@@ -1,7 +1,7 @@
 /** The hello and refusal messages of the link handshake. Every protocol version must be able to read them. */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, unlessThrown } from "#crypto/error.ts";
 import { bytesUpTo } from "#protocols/wire.ts";
 import { malformed } from "../wire/frames.ts";
 
@@ -55,11 +55,7 @@ const introducedSchema = z.object({ introduction: bytesUpTo(512) });
 
 /** Returns the introduction in a stranger's hello, or undefined if the bytes hold none. */
 export function readIntroduction(bytes: Uint8Array): Uint8Array | undefined {
-	try {
-		return introducedSchema.safeParse(decodeOrThrow(bytes)).data?.introduction;
-	} catch {
-		return undefined;
-	}
+	return unlessThrown(() => introducedSchema.safeParse(decodeOrThrow(bytes)).data?.introduction);
 }
 
 export function encodeHello(hello: Hello): Uint8Array {

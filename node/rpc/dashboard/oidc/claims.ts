@@ -4,6 +4,7 @@ import { sha256 } from "#crypto/primitives/hash.ts";
 import type { Role } from "#node/api/common.ts";
 import type { OidcSettings } from "#node/config/oidc.ts";
 import { personName, signedInActor } from "#src/audit/actor.ts";
+import { childOf } from "#src/yaml/issues.ts";
 
 /** The claims that may supply a name, in order of preference. */
 const NAME_CLAIMS = ["name", "preferred_username", "email"];
@@ -36,13 +37,13 @@ export function nameIn(claims: UserInfo): string | undefined {
 
 /** Returns the value of the claim with the person's groups or roles, or undefined if it is missing. */
 export function rolesIn(claims: UserInfo, rolesClaim: RolesClaim): unknown {
-	return pathOf(rolesClaim).reduce<unknown>(memberOf, claims) ?? undefined;
+	return pathOf(rolesClaim).reduce<unknown>(childOf, claims) ?? undefined;
 }
 
 /** Fills in what the ID token lacks. UserInfo never changes the identity, or roles that the ID token states. */
 export function withUserInfo(claims: Claims, userInfo: UserInfo, rolesClaim: RolesClaim): Claims {
 	const [parent = ""] = pathOf(rolesClaim);
-	const roles = rolesIn(claims, rolesClaim) === undefined ? { [parent]: memberOf(userInfo, parent) } : {};
+	const roles = rolesIn(claims, rolesClaim) === undefined ? { [parent]: childOf(userInfo, parent) } : {};
 	return { ...userInfo, ...claims, ...roles, iss: claims.iss, sub: claims.sub };
 }
 
@@ -51,7 +52,7 @@ export function whyNoRole(claims: Claims, rolesClaim: RolesClaim): string {
 	if (rolesIn(claims, rolesClaim) !== undefined)
 		return "no value of the claim is listed in dashboard.oidc.roles";
 	// A distributed claim (OpenID Connect Core 1.0, section 5.6.2). Entra ID sends one above 200 groups.
-	if (memberOf(claims._claim_names, pathOf(rolesClaim)[0] ?? "") !== undefined)
+	if (childOf(claims._claim_names, pathOf(rolesClaim)[0] ?? "") !== undefined)
 		return "the provider only refers to the claim (_claim_names), as Entra ID does above 200 groups. Have it send app roles, or only the groups assigned to this application";
 	return "the claim is in neither the ID token nor UserInfo. Check dashboard.oidc.rolesClaim and dashboard.oidc.scopes";
 }
@@ -68,9 +69,4 @@ export function roleOf(
 
 function pathOf(rolesClaim: RolesClaim): readonly string[] {
 	return typeof rolesClaim === "string" ? rolesClaim.split(".") : rolesClaim;
-}
-
-function memberOf(parent: unknown, key: string): unknown {
-	const isPresent = typeof parent === "object" && parent !== null && Object.hasOwn(parent, key);
-	return isPresent ? (parent as Record<string, unknown>)[key] : undefined;
 }

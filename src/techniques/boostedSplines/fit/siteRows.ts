@@ -36,8 +36,7 @@ export class SiteRows {
 
 	/** Returns the value that was kept under a name, and creates it first if there is none. */
 	keep<Value>(name: string, create: () => Value): Value {
-		if (!this.#kept.has(name)) this.#kept.set(name, create());
-		return this.#kept.get(name) as Value;
+		return this.#kept.getOrInsertComputed(name, () => create()) as Value;
 	}
 
 	forget(): void {

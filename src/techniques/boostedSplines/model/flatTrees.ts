@@ -29,8 +29,9 @@ export function addTrees(
 	const inputs = bins.length / rows;
 	const nodes = new Int32Array(rows);
 	for (const tree of trees) {
-		if (!flattened.has(tree)) flattened.set(tree, flattenTree(tree, outputs, binCount));
-		const { depth, columns, next, values } = flattened.get(tree)!;
+		const { depth, columns, next, values } = flattened.getOrInsertComputed(tree, () =>
+			flattenTree(tree, outputs, binCount),
+		);
 		nodes.fill(0);
 		for (let level = 0; level < depth; level++) descend(nodes, bins, inputs | 0, columns, next, binCount);
 		for (let k = 0; k < outputs; k++)

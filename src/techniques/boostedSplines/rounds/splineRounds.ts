@@ -161,7 +161,9 @@ export class SplineRounds {
 	}
 
 	#openFit(at: number): FitRounds {
-		if (!this.#fits.has(at)) this.#fits.set(at, new FitRounds(this.#fitSetting, this.#setting.participants));
-		return this.#fits.get(at)!;
+		return this.#fits.getOrInsertComputed(
+			at,
+			() => new FitRounds(this.#fitSetting, this.#setting.participants),
+		);
 	}
 }

@@ -15,7 +15,7 @@
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical, equalBytes } from "#crypto/encoding/cbor.ts";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, unlessThrown } from "#crypto/error.ts";
 import type { SecurityBits } from "#crypto/homomorphic/parameters.ts";
 import { KeyPart, openSum, type Proven, PublicKeyOfAll, readFrom } from "#crypto/homomorphic/sharedKey.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
@@ -183,7 +183,7 @@ export class SumParty implements ComputingHost {
 }
 
 function readState(state: Uint8Array): z.infer<typeof stateSchema> {
-	const parsed = stateSchema.safeParse(decoded(state));
+	const parsed = stateSchema.safeParse(unlessThrown(() => decodeCanonical(state)));
 	if (parsed.success) return parsed.data;
 	throw new AlthingError(
 		"mpc.lost_state",
@@ -192,17 +192,9 @@ function readState(state: Uint8Array): z.infer<typeof stateSchema> {
 }
 
 function read<Content>(schema: z.ZodType<Content>, message: Uint8Array): Content {
-	const parsed = schema.safeParse(decoded(message));
+	const parsed = schema.safeParse(unlessThrown(() => decodeCanonical(message)));
 	if (parsed.success) return parsed.data;
 	throw new AlthingError("encryption.malformed", "The message is malformed.");
-}
-
-function decoded(message: Uint8Array): unknown {
-	try {
-		return decodeCanonical(message);
-	} catch {
-		return undefined;
-	}
 }
 
 function interrupted(): AlthingError {

@@ -61,15 +61,11 @@ export class ChunkFile {
 
 /** Reads the chunks of a file that is open elsewhere, up to the first missing one. */
 export async function* chunksOf(path: string, chunkBytes: number): AsyncIterable<Uint8Array> {
-	const file = await open(path);
-	try {
-		for (let chunk = 0; ; chunk++) {
-			const content = await readChunk(file, chunk, chunkBytes);
-			if (content === undefined) return;
-			yield content;
-		}
-	} finally {
-		await file.close();
+	await using file = await open(path);
+	for (let chunk = 0; ; chunk++) {
+		const content = await readChunk(file, chunk, chunkBytes);
+		if (content === undefined) return;
+		yield content;
 	}
 }
 
@@ -79,12 +75,8 @@ export async function chunkOf(
 	chunk: number,
 	chunkBytes: number,
 ): Promise<Uint8Array | undefined> {
-	const file = await open(path);
-	try {
-		return await readChunk(file, chunk, chunkBytes);
-	} finally {
-		await file.close();
-	}
+	await using file = await open(path);
+	return await readChunk(file, chunk, chunkBytes);
 }
 
 /** Writes one chunk to an existing file. */
@@ -94,12 +86,8 @@ export async function putChunk(
 	content: Uint8Array,
 	chunkBytes: number,
 ): Promise<void> {
-	const file = await open(path, "r+");
-	try {
-		await writeChunk(file, chunk, content, chunkBytes);
-	} finally {
-		await file.close();
-	}
+	await using file = await open(path, "r+");
+	await writeChunk(file, chunk, content, chunkBytes);
 }
 
 async function writeChunk(

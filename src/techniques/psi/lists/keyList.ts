@@ -6,6 +6,7 @@ import { type Cipheriv, createCipheriv, createDecipheriv, type Decipheriv } from
 import { closeSync, fsyncSync, openSync, writeSync } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { viewBytes } from "#crypto/encoding/byteParts.ts";
 import { AlthingError } from "#crypto/error.ts";
 import { randomBytes } from "#crypto/primitives/random.ts";
 import { HASH_BYTES, hashKey } from "#crypto/psi/keyHash.ts";
@@ -221,11 +222,11 @@ function writeList(directory: string, parts: Iterable<SortedPart>, decipher: Dec
 				having[had++] = record;
 			}
 			const count = place + 1 - first;
-			const decrypted = wordsOf(decipher.update(bytesOf(heads.subarray(0, (count * HASH_WORDS) / 2))));
+			const decrypted = wordsOf(decipher.update(viewBytes(heads.subarray(0, (count * HASH_WORDS) / 2))));
 			for (let i = 0; i < count; i++)
 				list.set(decrypted.subarray((i * HASH_WORDS) / 2, ((i + 1) * HASH_WORDS) / 2), i * HASH_WORDS);
-			writeSync(hashes, bytesOf(list.subarray(0, count * HASH_WORDS)));
-			writeSync(records, bytesOf(having.subarray(0, had)));
+			writeSync(hashes, viewBytes(list.subarray(0, count * HASH_WORDS)));
+			writeSync(records, viewBytes(having.subarray(0, had)));
 		}
 		fsyncSync(hashes);
 		fsyncSync(records);
@@ -248,14 +249,10 @@ function isNew(entries: Uint32Array, order: Uint32Array, i: number): boolean {
  * @param from the index of the first key
  */
 export async function hashesFrom(directory: string, from: number, count: number): Promise<Uint8Array> {
-	const file = await open(join(directory, HASHES));
-	try {
-		const hashes = new Uint8Array(count * HASH_BYTES);
-		const { bytesRead } = await file.read(hashes, 0, hashes.length, from * HASH_BYTES);
-		return hashes.subarray(0, bytesRead);
-	} finally {
-		await file.close();
-	}
+	await using file = await open(join(directory, HASHES));
+	const hashes = new Uint8Array(count * HASH_BYTES);
+	const { bytesRead } = await file.read(hashes, 0, hashes.length, from * HASH_BYTES);
+	return hashes.subarray(0, bytesRead);
 }
 
 /** Returns the number of (record, key) pairs. A record may have several keys, and a key several records. */
@@ -271,29 +268,21 @@ export async function* recordsByIndex(directory: string): AsyncIterable<{
 	/** Valid only until the next item is requested. */
 	readonly hash: Uint32Array;
 }> {
-	const file = await open(join(directory, RECORDS));
-	try {
-		const block = new Uint32Array(2 * FILLED_AT_ONCE);
-		let first = 0;
-		let hashes: Uint32Array = new Uint32Array();
-		for (;;) {
-			const { bytesRead } = await file.read(bytesOf(block));
-			if (bytesRead === 0) return;
-			for (let i = 0; i < bytesRead / 4; i += 2) {
-				const place = block[i] as number;
-				while ((place - first) * HASH_WORDS >= hashes.length) {
-					first = place;
-					hashes = wordsOf(await hashesFrom(directory, first, FILLED_AT_ONCE));
-				}
-				const at = (place - first) * HASH_WORDS;
-				yield { place, record: block[i + 1] as number, hash: hashes.subarray(at, at + HASH_WORDS) };
+	await using file = await open(join(directory, RECORDS));
+	const block = new Uint32Array(2 * FILLED_AT_ONCE);
+	let first = 0;
+	let hashes: Uint32Array = new Uint32Array();
+	for (;;) {
+		const { bytesRead } = await file.read(viewBytes(block));
+		if (bytesRead === 0) return;
+		for (let i = 0; i < bytesRead / 4; i += 2) {
+			const place = block[i] as number;
+			while ((place - first) * HASH_WORDS >= hashes.length) {
+				first = place;
+				hashes = wordsOf(await hashesFrom(directory, first, FILLED_AT_ONCE));
 			}
+			const at = (place - first) * HASH_WORDS;
+			yield { place, record: block[i + 1] as number, hash: hashes.subarray(at, at + HASH_WORDS) };
 		}
-	} finally {
-		await file.close();
 	}
-}
-
-function bytesOf(words: Uint32Array): Uint8Array {
-	return new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
 }

@@ -1,4 +1,6 @@
 /** Builds exact analyses from others: on a view of the records, and several in the same rounds. */
+
+import { sizeOf, writtenInto } from "#crypto/encoding/byteParts.ts";
 import type { ExactSum, Steps } from "./analysis.ts";
 import { type Scan, type Scans, scansOf } from "./scan.ts";
 import type { StudyTable } from "./table.ts";
@@ -7,12 +9,11 @@ import type { StudyTable } from "./table.ts";
 export type View = (table: StudyTable) => StudyTable;
 
 /** Returns the same view, which derives each table once, so that the frames of its designs stay cached. */
-export function cachedView(view: View): View {
-	const derived = new WeakMap<StudyTable, StudyTable>();
-	return (table) => {
-		if (!derived.has(table)) derived.set(table, view(table));
-		return derived.get(table)!;
-	};
+export function cachedView<Value extends object>(
+	view: (table: StudyTable) => Value,
+): (table: StudyTable) => Value {
+	const derived = new WeakMap<StudyTable, Value>();
+	return (table) => derived.getOrInsertComputed(table, view);
 }
 
 /** Yields what `change` makes of each sum or scan of a computation. */
@@ -186,11 +187,5 @@ export function scopedScans<Result>(scans: Scans<Result>, scope: string): Scans<
 }
 
 function concatenated(parts: readonly Float64Array[]): Float64Array {
-	const all = new Float64Array(parts.reduce((sum, { length }) => sum + length, 0));
-	let start = 0;
-	for (const part of parts) {
-		all.set(part, start);
-		start += part.length;
-	}
-	return all;
+	return writtenInto(new Float64Array(sizeOf(parts)), parts);
 }

@@ -94,9 +94,8 @@ class Expander {
 
 	#variable(node: Syntax): Term {
 		const text = textOf(node);
-		if (!this.variables.has(text))
-			this.variables.set(text, { node, term: 1n << BigInt(this.variables.size) });
-		return this.variables.get(text)!.term;
+		return this.variables.getOrInsertComputed(text, () => ({ node, term: 1n << BigInt(this.variables.size) }))
+			.term;
 	}
 
 	#combined(node: SyntaxOf<"binary">, isAdded: boolean): Term[] {

@@ -3,6 +3,7 @@
  * copies at once. The coefficients are drawn publicly from their posterior, and the values at each participant.
  */
 import { hashFields } from "#crypto/primitives/hash.ts";
+import { fromLogit } from "#src/learning/performance/intervals.ts";
 import { addOuterProduct, dot } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { afterScans, overView, together } from "../contract/composition.ts";
@@ -11,7 +12,7 @@ import type { StudyTable } from "../contract/table.ts";
 import { Copies, GAP_SUMS, type Link, predictorCount, type Streamed, widthOf } from "./copies.ts";
 import { Draws } from "./draws.ts";
 import { FIRST_STEPS, type Limits, regressionLength } from "./limits.ts";
-import { expit, profileOut } from "./ownIntercept.ts";
+import { profileOut } from "./ownIntercept.ts";
 import { type Posterior, posteriorOf } from "./posterior.ts";
 import { hasSettled, type Trace } from "./settling.ts";
 import { measureShapes, type Shape } from "./shapes.ts";
@@ -42,8 +43,7 @@ export function* completedCopies(survey: Survey, count: number, limits: Limits):
 	const chain: Link[] = [];
 	const known = new WeakMap<StudyTable, Copies>();
 	const copiesOf = (table: StudyTable, streamed?: Streamed) => {
-		if (!known.has(table)) known.set(table, new Copies(survey, table, count, streamed));
-		return known.get(table)!.follow(chain);
+		return known.getOrInsertComputed(table, () => new Copies(survey, table, count, streamed)).follow(chain);
 	};
 	const taken: ChainStep[] = [];
 	const sumsOf = (block: StudyTable, own: Streamed, { at, betas }: ChainStep, intercepts: number[][] = []) =>
@@ -176,7 +176,7 @@ function derivatives(
 		copies.visitObserved(copy, at, (model, others, y) => {
 			const start = startOf(model);
 			const linear = dot(others, models[model]!) + (intercepts[copy]?.[model] ?? 0);
-			const mean = levels ? expit(linear) : linear;
+			const mean = levels ? fromLogit(linear) : linear;
 			const residual = y - mean;
 			sums[start]! += residual * residual;
 			for (let j = 0; j < size; j++) sums[start + 1 + j]! += residual * others[j]!;

@@ -1,11 +1,12 @@
 /** One participant's completed copies of its records. The imputed values never leave it. */
 import { hashFields } from "#crypto/primitives/hash.ts";
+import { fromLogit } from "#src/learning/performance/intervals.ts";
 import { dot } from "#src/statistics/matrices.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import { Draws } from "./draws.ts";
 import { GappyNumber, standardizer } from "./gappyNumber.ts";
-import { expit, type Intercept, ownIntercept } from "./ownIntercept.ts";
+import { type Intercept, ownIntercept } from "./ownIntercept.ts";
 import { type Survey, type Variable, withColumns } from "./survey.ts";
 
 /** The intercept, the outcome, the cumulative hazard and the offset. Those that a model lacks are 0. */
@@ -257,7 +258,7 @@ export class Copies {
 		const levels = this.#survey.variables[at]!.levels!;
 		return new Float64Array(gaps.length).map((_, gap) => {
 			const others = othersOf(gaps[gap]!);
-			return levels.at(drawn.findIndex((beta) => this.#draws.uniform() < expit(dot(others, beta))))!.code;
+			return levels.at(drawn.findIndex((beta) => this.#draws.uniform() < fromLogit(dot(others, beta))))!.code;
 		});
 	}
 

@@ -1,9 +1,4 @@
-/**
- * An organization's own intercept in an imputation model. If the analysis adjusts for organizations and the imputation
- * did not, their differences would enter the imputed values as effects of the other columns. The intercept never leaves
- * the organization.
- */
-import { exp } from "#src/statistics/elementary.ts";
+import { fromLogit } from "#src/learning/performance/intervals.ts";
 import { addOuterProduct, dot } from "#src/statistics/matrices.ts";
 
 /** That of a normal prior, in log odds or residual deviations. It leaves an organization without values near the others. */
@@ -22,10 +17,6 @@ export interface Mode extends Intercept {
 	readonly information: Float64Array;
 }
 
-export function expit(logOdds: number): number {
-	return 1 / (1 + exp(-logOdds));
-}
-
 /**
  * Returns the posterior's mode, given the shared coefficients.
  * @param linear each row's linear predictor under those coefficients
@@ -38,7 +29,7 @@ export function ownIntercept(
 	for (let step = 1, value = 0; ; step++) {
 		let [score, precision] = [-PRECISION * value, PRECISION];
 		for (let row = 0; row < y.length; row++) {
-			const mean = isLogistic ? expit(linear[row]! + value) : linear[row]! + value;
+			const mean = isLogistic ? fromLogit(linear[row]! + value) : linear[row]! + value;
 			score += y[row]! - mean;
 			precision += isLogistic ? mean * (1 - mean) : 1;
 		}

@@ -3,6 +3,7 @@
  * (2013, section 11.4), it discards the early sweeps and compares two later stretches. A slow chain can look level, so
  * its autocorrelation must also show that it has forgotten its start (Schafer, 1997, section 4.4).
  */
+import { meanOf } from "#src/statistics/sumOf.ts";
 
 /** Each stretch is a third of the sweeps, and has at least this many, and this many values of all copies together. */
 const [MIN_STRETCH, MIN_STRETCH_VALUES] = [2, 10];
@@ -52,10 +53,6 @@ function isLevel(series: readonly (readonly number[])[], completeVariance: numbe
 	return (
 		between <= MIN_MISSING_SHARE * whole || sweeps * meanOf(steps.map(varianceOf)) >= 2 * MIN_DECAY * between
 	);
-}
-
-function meanOf(values: readonly number[]): number {
-	return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
 function varianceOf(values: readonly number[]): number {

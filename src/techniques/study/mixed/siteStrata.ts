@@ -26,8 +26,7 @@ export function stratifiedModel(pooled: GlmModel, count: number): GlmModel {
 			terms: data.terms.slice(1),
 			frameOf(table) {
 				const frame = data.frameOf(table);
-				if (!frames.has(frame)) frames.set(frame, { ...frame, x: withoutFirstColumn(frame, width) });
-				return frames.get(frame)!;
+				return frames.getOrInsertComputed(frame, () => ({ ...frame, x: withoutFirstColumn(frame, width) }));
 			},
 		},
 		centers: pooled.centers.slice(1),

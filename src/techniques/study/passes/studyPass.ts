@@ -2,6 +2,7 @@
 
 import { AlthingError } from "#crypto/error.ts";
 import type { RecordSource } from "#src/data/columns.ts";
+import { closing } from "#src/resources.ts";
 import { emptyTally, findingsOf, type Scan } from "../contract/scan.ts";
 import { studyOf } from "../job/analyses.ts";
 import { scanUnits } from "../rounds/privateSums.ts";
@@ -25,13 +26,9 @@ export async function tallySources(
 	const organization = organizationOf(study.setting, question.peer);
 	const tallies: Tallies = new Map([...open].map(([key, scan]) => [key, emptyTally(scan)]));
 	for (const openSource of sources) {
-		const source = await openSource();
-		try {
-			for await (const block of blocksOf(source, study, organization, reading))
-				for (const [key, scan] of open) scan.add(block, tallies.get(key)!);
-		} finally {
-			await source.close();
-		}
+		await using source = closing(await openSource());
+		for await (const block of blocksOf(source, study, organization, reading))
+			for (const [key, scan] of open) scan.add(block, tallies.get(key)!);
 	}
 	return tallies;
 }

@@ -116,8 +116,7 @@ function listQuantities(spec: PerformanceSpec, { source }: Evaluation, setting: 
 		column: findColumn(setting, name)?.name,
 		groups,
 		values(table) {
-			if (!cache.has(table)) cache.set(table, source.score(table));
-			const rows = cache.get(table)!;
+			const rows = cache.getOrInsertComputed(table, () => source.score(table));
 			return read(rows).map((value, row) => (isComplete(rows, row) ? value : Number.NaN));
 		},
 	});

@@ -42,8 +42,7 @@ export function buildExactPerformance(
 
 	const scored = new WeakMap<StudyTable, GroupedRows>();
 	const readRows: ReadRows = (table) => {
-		if (!scored.has(table)) scored.set(table, readCompleteRows(evaluation, table));
-		return scored.get(table)!;
+		return scored.getOrInsertComputed(table, () => readCompleteRows(evaluation, table));
 	};
 	return {
 		maxSums: maxSums + (spec.sites ? 2 : 1),

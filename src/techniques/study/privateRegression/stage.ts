@@ -116,9 +116,7 @@ export class Stage {
 	}
 
 	#on(frame: Frame): Derivatives {
-		const derivatives = this.#derivatives.get(frame) ?? this.#model.derivatives(frame, this.basis);
-		this.#derivatives.set(frame, derivatives);
-		return derivatives;
+		return this.#derivatives.getOrInsertComputed(frame, () => this.#model.derivatives(frame, this.basis));
 	}
 
 	#scale(packed: Float64Array): void {

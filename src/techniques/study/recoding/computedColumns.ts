@@ -147,8 +147,7 @@ export function viewComputed(computed: readonly ComputedColumn[], setting: Study
 			return (name: string) => {
 				const own = byName.get(name);
 				if (own === undefined) return read(name);
-				if (!known.has(name)) known.set(name, own.values(source));
-				return known.get(name)!;
+				return known.getOrInsertComputed(name, () => own.values(source));
 			};
 		};
 		return {

@@ -3,6 +3,7 @@ import { clamp } from "#src/statistics/clamp.ts";
 import { studentQuantile, studentTail } from "#src/statistics/distributions.ts";
 import { exp, log } from "#src/statistics/elementary.ts";
 import type { GroupComparison, GroupContrast } from "../contract/contrasts.ts";
+import { finite } from "./wald.ts";
 
 /** An estimate that the data cannot support is NaN. */
 export interface Measured {
@@ -35,10 +36,10 @@ export function compareGroups(groups: readonly Measured[], options: Options): Gr
 		return {
 			group,
 			...(time !== undefined && { time }),
-			estimate: Number.isFinite(value) ? toFinite(toScale(value)) : null,
-			lower: toFinite(toScale(value - quantile * error)),
-			upper: toFinite(toScale(value + quantile * error)),
-			standardError: toFinite(error),
+			estimate: Number.isFinite(value) ? finite(toScale(value)) : null,
+			lower: finite(toScale(value - quantile * error)),
+			upper: finite(toScale(value + quantile * error)),
+			standardError: finite(error),
 		};
 	};
 
@@ -62,8 +63,4 @@ export function compareGroups(groups: readonly Measured[], options: Options): Gr
 		),
 		contrasts: groups.slice(1).flatMap((other) => measures.map((measure) => contrast(other, measure))),
 	};
-}
-
-function toFinite(value: number): number | null {
-	return Number.isFinite(value) ? value : null;
 }

@@ -56,6 +56,6 @@ export function waldTable(
 }
 
 /** JSON has no infinity and no NaN. */
-function finite(value: number): number | null {
+export function finite(value: number): number | null {
 	return Number.isFinite(value) ? value : null;
 }

@@ -1,7 +1,7 @@
 /** The sums from which a fit's mean predictions and their delta-method variances follow. README.md has the method. */
 import { dot } from "#src/statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
-import { afterScans } from "../contract/composition.ts";
+import { afterScans, cachedView } from "../contract/composition.ts";
 import type { Standardized } from "../contract/contrasts.ts";
 import type { Finding } from "../contract/finding.ts";
 import { type Scans, scanTable, sumOverBlocks } from "../contract/scan.ts";
@@ -10,7 +10,6 @@ import type { Bounds, Design, Frame } from "../formula/types.ts";
 import { momentsOf, type Sample } from "../regression/moments.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
 import type { Pool } from "../regression/valueGuards.ts";
-import { cached } from "../survival/baselines.ts";
 import { standardizationFindings } from "./findings.ts";
 import { countLeverageWords, findSafeWeights, LEVERAGE_SUMS, type SafeWeights } from "./leverageGuard.ts";
 import { applyScenario, type Scenario } from "./scenarios.ts";
@@ -90,7 +89,7 @@ export function* average<Own extends Predictor>(
 	const { design, scenarios, records, units, organizations } = fit;
 	const p = design.terms.length;
 	const streamed = new WeakMap<StudyTable, Own>();
-	const inMemory = cached((table) => scanTable(method.prepare(false), table));
+	const inMemory = cachedView((table) => scanTable(method.prepare(false), table));
 	const readPredictor = (table: StudyTable) => streamed.get(table) ?? inMemory(table);
 
 	function* prepareBlocks(): Scans<(block: StudyTable) => void> {
@@ -169,7 +168,7 @@ type Weighting = (table: StudyTable, estimate: number, part: 0 | 1) => Float64Ar
 
 function createWeighting(fit: Averaged, readPredictor: (table: StudyTable) => Predictor): Weighting {
 	const { scenarios } = fit;
-	const readEtas = cached((table) => scenarios.map((one) => readScenarioRows(fit, one, table).etas));
+	const readEtas = cachedView((table) => scenarios.map((one) => readScenarioRows(fit, one, table).etas));
 	return (table, estimate, part) => {
 		const own = readPredictor(table);
 		const { weight, stratum } = own.frameOf(table);

@@ -6,10 +6,10 @@
  * one overflowed, but not which or how many. An overflow goes unnoticed with probability 2^-64.
  */
 
+import { unlessThrown } from "#crypto/error.ts";
 import { WIDE_BITS, wordCount } from "#crypto/masking/wideRing.ts";
 import { systemWords } from "#src/privacy/samplers/randomWords.ts";
 import type { ExactAnalysis, ExactSum, RowWeights } from "../contract/analysis.ts";
-import type { StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
 import { containedScans } from "./containedScans.ts";
 import { type Grid, wideCountGrid, wideGrid } from "./exactGrids.ts";
@@ -70,19 +70,11 @@ function requestOf(sum: ExactSum, grid: Grid, factor: number): Request {
 		scans: () => containedScans(sum),
 		encode(own, random = systemWords) {
 			const words = new Uint32Array(length);
-			const values = own instanceof Float64Array ? own : valuesOf(sum, own);
+			const values = own instanceof Float64Array ? own : unlessThrown(() => sum.local(own));
 			if (values?.length !== sum.length || !grid.write(values, words)) random(words);
 			return { words };
 		},
 	};
-}
-
-function valuesOf(sum: ExactSum, table: StudyTable): Float64Array | undefined {
-	try {
-		return sum.local(table);
-	} catch {
-		return undefined;
-	}
 }
 
 function gridOf({ span, length }: ExactSum, participants: number, factor: number): Grid {

@@ -1,11 +1,12 @@
 /** One baseline hazard for all organizations, on intervals that the study chooses. README.md has the method. */
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import { cachedView } from "../contract/composition.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
-import { type Baselines, cached } from "./baselines.ts";
+import type { Baselines } from "./baselines.ts";
 import { commonRisks, eventWeights } from "./commonBaseline.ts";
 import { keepCompetingAtRisk } from "./fineGray.ts";
 import {
@@ -42,7 +43,7 @@ export function* adaptiveBaseline(
 	const center = Float64Array.from([...pool.terms, pool.offset], ({ mean }) => mean);
 	// The cells of the competing events follow those of the intervals, as efron.ts expects.
 	const cellStarts = staying ? [...strataStarts, 2 * sizes.length] : strataStarts;
-	const setsOf = cached((table: StudyTable) => {
+	const setsOf = cachedView((table: StudyTable) => {
 		const isCompeting = keys.markCompeting?.(table);
 		const { pieces, cellOfRow } = piecesOf(pool.frameOf(table), intervals, pool.terms.length, isCompeting);
 		const sets = riskSetsOf(pieces, { strataStarts: cellStarts, cellOfRow }, center);

@@ -1,5 +1,6 @@
 /** What a Cox model needs from its baseline hazards, and each organization's own. commonBaseline.ts has the other kind. */
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import { cachedView } from "../contract/composition.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { StratumHazard } from "../contract/fits.ts";
 import { type Scans, scanTable } from "../contract/scan.ts";
@@ -32,19 +33,9 @@ export interface Baselines {
 	readHazards?(final: LocalRisks): StratumHazard[];
 }
 
-export function cached<Value extends object>(
-	compute: (table: StudyTable) => Value,
-): (table: StudyTable) => Value {
-	const values = new WeakMap<StudyTable, Value>();
-	return (table) => {
-		if (!values.has(table)) values.set(table, compute(table));
-		return values.get(table)!;
-	};
-}
-
 /** Each organization computes its own risk sets, so they need no sums. */
 export function ownBaselines(pool: Guarded): Baselines {
-	const setsOf = cached((table) =>
+	const setsOf = cachedView((table) =>
 		ownRiskSets(scanTable(withOwnStrata(pool), table).frameOf(table), pool.terms.length),
 	);
 	const at = (point: Point): LocalRisks => ({

@@ -1,5 +1,6 @@
 import { addTerms } from "#src/statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
+import { cachedView } from "../contract/composition.ts";
 import type { StratumHazard } from "../contract/fits.ts";
 import type { Tally } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
@@ -9,7 +10,7 @@ import type { Guarded } from "../regression/guards.ts";
 import type { Point } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
 import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
-import { type Baselines, cached, type LocalRisks } from "./baselines.ts";
+import type { Baselines, LocalRisks } from "./baselines.ts";
 import { type CellTotals, efronBaseline } from "./efron.ts";
 import { groupSums, predictorsOf, risksOf } from "./partialLikelihood.ts";
 import { type RiskSets, riskSetsOf } from "./riskSets.ts";
@@ -48,7 +49,7 @@ export function* commonBaseline(pool: Guarded, grid: TimeGrid): Steps<ExactSum, 
 	const carry = Float64Array.from(occupied, (_, index) => Number(stratumOf(index) === stratumOf(index + 1)));
 	const strataStarts = [0, ...occupied.flatMap((_, index) => (carry[index] === 0 ? [index + 1] : []))];
 	const center = Float64Array.from([...terms, offset], ({ mean }) => mean);
-	const setsOf = cached((table) => {
+	const setsOf = cachedView((table) => {
 		const frame = frameOf(table);
 		const cellOfRow = frame.stratum.map((_, row) => indexOf.get(cellOf(frame, row))!);
 		return riskSetsOf(frame, { strataStarts, cellOfRow }, center);

@@ -1,3 +1,4 @@
+import { countWhile } from "#src/statistics/countWhile.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
@@ -21,13 +22,7 @@ export interface Bin {
 
 /** Returns the index of the first bin that ends at or after a time, or the number of bins. */
 export function binAt(bins: readonly Pick<Bin, "to">[], time: number): number {
-	let [low, high] = [0, bins.length];
-	while (low < high) {
-		const middle = (low + high) >> 1;
-		if (bins[middle]!.to < time) low = middle + 1;
-		else high = middle;
-	}
-	return low;
+	return countWhile(bins.length, (bin) => bins[bin]!.to < time);
 }
 
 export function isBefore(time: number, { from }: Pick<Bin, "from">): boolean {

@@ -4,17 +4,19 @@
  * Each participant estimates that chance from its own records, so the model takes the same sums as a Cox model.
  * pooledCensoring.ts has the weights for a common baseline.
  */
+
+import { cachedView } from "../contract/composition.ts";
 import { type Scans, scanTable } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Point } from "../regression/newton.ts";
-import { type Baselines, cached } from "./baselines.ts";
+import type { Baselines } from "./baselines.ts";
 import type { CompetingEvents } from "./competingEvents.ts";
 import { findOwnCells, type OwnCells, readRisks, sumGroups } from "./ownCells.ts";
 import type { StreamedRisks } from "./partialLikelihood.ts";
 
 export function buildSubdistributionBaselines(pool: Guarded, competing: CompetingEvents): Baselines {
-	const findCells = cached((table) => scanTable(findOwnCells(pool, false), table));
+	const findCells = cachedView((table) => scanTable(findOwnCells(pool, false), table));
 	const at = (point: Point) => ({
 		inMemory(table: StudyTable) {
 			const { totals, ownWeight, risksIn } = scanTable(sumRisks(findCells(table), competing, point), table);
@@ -31,7 +33,7 @@ export function buildSubdistributionBaselines(pool: Guarded, competing: Competin
 /** A row with a competing event is in the group that `CellTotals.uncensored` describes. */
 function* sumRisks(own: OwnCells, competing: CompetingEvents, point: Point): Scans<StreamedRisks> {
 	const [p, cells] = [point.beta.length, own.times.length];
-	const risksIn = cached((block) => {
+	const risksIn = cachedView((block) => {
 		const [frame, isCompeting] = [own.frameOf(block), competing.values(block)];
 		const risks = readRisks(own, frame, point);
 		for (const [row, source] of frame.sourceRows.entries())

@@ -84,8 +84,7 @@ export function splitDesign(design: Design, split: Split): Design {
 		),
 		frame(table: StudyTable, weights?: RowWeights) {
 			const whole = design.frame(table, weights);
-			if (!frames.has(whole)) frames.set(whole, splitFrame(whole, split, columns, design.terms.length));
-			return frames.get(whole)!;
+			return frames.getOrInsertComputed(whole, () => splitFrame(whole, split, columns, design.terms.length));
 		},
 		withoutEmptyLevels(counts) {
 			const reduced = design.withoutEmptyLevels(counts);

@@ -94,8 +94,7 @@ export class Census {
 			if (wanted.length === 0) continue;
 
 			const { rowsPrint } = this.sizeOf(part);
-			const keys = seen.get(rowsPrint) ?? new Set();
-			seen.set(rowsPrint, keys);
+			const keys = seen.getOrInsert(rowsPrint, new Set());
 			for (const value of wanted) {
 				if (!keys.has(value.key)) found.push(value);
 				keys.add(value.key);

@@ -5,6 +5,5 @@ const known = new WeakMap<object, string>();
 
 /** The value must be plain data that never changes, because its digest is computed once. */
 export function digestOf(value: object): string {
-	if (!known.has(value)) known.set(value, hash("sha256", JSON.stringify(value), "base64"));
-	return known.get(value)!;
+	return known.getOrInsertComputed(value, () => hash("sha256", JSON.stringify(value), "base64"));
 }

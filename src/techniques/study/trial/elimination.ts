@@ -1,5 +1,6 @@
 /** Finds the sums and differences of sets that cancel given rows, by Gauss and Jordan's elimination. */
 import { randomBytes } from "#crypto/primitives/random.ts";
+import { addScaled } from "#src/statistics/matrices.ts";
 import { requireRoom } from "./limits.ts";
 
 /** Weights are ratios of small integers, so anything less is rounding. */
@@ -39,7 +40,7 @@ export class Elimination {
 		if (this.spans(places)) return undefined;
 		const counts = new Float64Array(this.#probe.length);
 		for (const set of this.#free) counts[set] = places[set]! & 1;
-		for (const { set, weights } of this.#taken) if (places[set]! & 1) addMultiple(counts, 1, weights);
+		for (const { set, weights } of this.#taken) if (places[set]! & 1) addScaled(counts, weights, 1);
 
 		const largest = this.#free.reduce((most, set) => Math.max(most, Math.abs(counts[set]!)), 0);
 		const at = this.#free.findIndex((set) => Math.abs(counts[set]!) > Math.max(ZERO, PIVOT_SHARE * largest));
@@ -51,7 +52,7 @@ export class Elimination {
 		const probed = this.#probed(places);
 		for (const { set, weights } of this.#taken) {
 			const weight = weights[pivot]! / counts[pivot]!;
-			if (Math.abs(weight) > NEGLIGIBLE) addMultiple(weights, -weight, counts);
+			if (Math.abs(weight) > NEGLIGIBLE) addScaled(weights, counts, -weight);
 			weights[pivot] = weight;
 			this.#probe[set]! -= probed * weight;
 		}
@@ -71,10 +72,6 @@ export class Elimination {
 		for (let set = 0; set < probe.length; set++) sum += (places[set]! & 1) * probe[set]!;
 		return sum;
 	}
-}
-
-function addMultiple(sum: Float64Array, factor: number, added: Float64Array): void {
-	for (let at = 0; at < sum.length; at++) sum[at]! += factor * added[at]!;
 }
 
 /** Returns uniform numbers from 1 to 2. */

@@ -1,5 +1,5 @@
 /** What the trials of one dataset keep for the next. It changes their cost, and never their outcome. */
-import { AlthingError } from "#crypto/error.ts";
+import { unlessRefused } from "#crypto/error.ts";
 import type { RegisteredSchema } from "#src/data/schema.ts";
 import { digestOf } from "./digest.ts";
 import type { Exposure } from "./findings.ts";
@@ -59,8 +59,7 @@ export class TrialMemory {
 					: digestOf(other.description) + JSON.stringify([other.columns, other.conditions]);
 			const review = other.isReviewed && digestOf([other.findingKeys]);
 			const key = [digestOf(schema), stated, other.isAccepted, review, other.title].join();
-			if (!known.has(key)) known.set(key, { key, other, tried: triedIfFitting(other, schema) });
-			return known.get(key)!;
+			return known.getOrInsertComputed(key, () => ({ key, other, tried: triedIfFitting(other, schema) }));
 		});
 		this.#jobs = new Map(jobs.map((job) => [job.key, job]));
 		return jobs;
@@ -94,12 +93,7 @@ export class TrialMemory {
 }
 
 function triedIfFitting(other: OtherJob, schema: RegisteredSchema): TriedJob | undefined {
-	try {
-		return triedOther(other, schema);
-	} catch (error) {
-		if (error instanceof AlthingError) return undefined;
-		throw error;
-	}
+	return unlessRefused(() => triedOther(other, schema));
 }
 
 /** Whether jobs that are no longer compared take the room of those that are. */

@@ -1,7 +1,8 @@
 /** Makes passes over one edition of a dataset, from memory if it is small enough. */
 import { randomBytes } from "#crypto/primitives/random.ts";
+import { scramble } from "#src/data/hashing/scramble.ts";
 import type { StudyColumn, StudyTable } from "../contract/table.ts";
-import { addPrints, mixed, Slice } from "./slice.ts";
+import { addPrints, Slice } from "./slice.ts";
 
 const SLICE_ROWS = 1024;
 
@@ -149,8 +150,8 @@ export class Records {
 				// NaN has many encodings.
 				const isNumber = !Number.isNaN(own[row]);
 				if (!isNumber) missing.push(row);
-				const half = mixed(hashes[row]! ^ (isNumber ? words[2 * row]! : -1));
-				hashes[row] = mixed(half ^ (isNumber ? words[2 * row + 1]! : -1));
+				const half = scramble(hashes[row]! ^ (isNumber ? words[2 * row]! : -1));
+				hashes[row] = scramble(half ^ (isNumber ? words[2 * row + 1]! : -1));
 			}
 			if (names.has(name)) codes.set(name, own);
 			if (missing.length > 0) gaps.set(name, Uint32Array.from(missing));

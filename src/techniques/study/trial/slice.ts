@@ -1,4 +1,6 @@
 /** About a thousand rows, and what jobs compute from them. Equal sets and equal values are stored once. */
+
+import { scramble } from "#src/data/hashing/scramble.ts";
 import { TooManyValues } from "./limits.ts";
 import type { Part, Reading, Rows, Value } from "./parts.ts";
 
@@ -40,8 +42,8 @@ export class Slice implements Rows {
 			const [start, end] = [unitStarts[unit]!, unitStarts[unit + 1]!];
 			let sum = 0;
 			for (let row = start; row < end; row++) sum = (sum + hashes[row]!) | 0;
-			this.unitTags[unit] = mixed(sum);
-			for (let row = start; row < end; row++) this.#rowTags[row] = mixed(mixed(sum) ^ hashes[row]!);
+			this.unitTags[unit] = scramble(sum);
+			for (let row = start; row < end; row++) this.#rowTags[row] = scramble(scramble(sum) ^ hashes[row]!);
 		}
 	}
 
@@ -143,8 +145,7 @@ export class Slice implements Rows {
 	#shareSet(isIn: Uint8Array): Uint8Array {
 		// Different sets with one print take the next free places.
 		for (let print = this.printOf(isIn); ; print++) {
-			if (!this.#sets.has(print)) this.#sets.set(print, isIn);
-			const known = this.#sets.get(print)!;
+			const known = this.#sets.getOrInsert(print, isIn);
 			if (Buffer.compare(known, isIn) === 0) return known;
 		}
 	}
@@ -175,11 +176,4 @@ function agree(one: Float64Array, other: Float64Array): boolean {
 /** The sum stays exact, so it does not depend on the order. */
 export function addPrints(one: number, other: number): number {
 	return (one + other) % 2 ** 52;
-}
-
-/** The last step of MurmurHash3, a permutation of 32-bit words. */
-export function mixed(word: number): number {
-	const first = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
-	const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35);
-	return second ^ (second >>> 16);
 }

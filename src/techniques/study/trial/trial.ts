@@ -3,6 +3,7 @@ import { hasCode } from "#crypto/error.ts";
 import type { RecordSource } from "#src/data/columns.ts";
 import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
 import type { RegisteredSchema } from "#src/data/schema.ts";
+import { closing } from "#src/resources.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { blocksOf, type Reading } from "../passes/blocks.ts";
 import { findWaiting } from "./attribution.ts";
@@ -135,7 +136,7 @@ function timedReader(
 			if (performance.now() > deadlineMs) throw late;
 		},
 		async *blocks() {
-			const source = await open(signal);
+			await using source = closing(await open(signal));
 			try {
 				yield* blocksOf(source, { setting, columns: setting.columns, analyses: [] }, 0, {
 					...reading,
@@ -143,8 +144,6 @@ function timedReader(
 				});
 			} catch (error) {
 				throw timeout.aborted ? late : error;
-			} finally {
-				await source.close();
 			}
 		},
 	};

@@ -1,9 +1,8 @@
-/** The measures and tests of two-by-two tables, alone and over strata. Intervals are at 95 %. */
-import { chiSquaredTail } from "#src/statistics/distributions.ts";
 import { exp } from "#src/statistics/elementary.ts";
 import { normalQuantile } from "#src/statistics/normal.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Estimate, HypothesisTest } from "../contract/answer.ts";
+import { chiSquaredTest } from "../survival/curves.ts";
 
 /** The exposed with and without the event, and then the reference group with and without it. Neither group is empty. */
 export type Fourfold = readonly [a: number, b: number, c: number, d: number];
@@ -68,10 +67,6 @@ export function poolStrata(strata: readonly Fourfold[]): {
 	};
 }
 
-function describeTest(name: string, statistic: number, degrees: number): HypothesisTest {
-	return { name, statistic, degreesOfFreedom: [degrees], pValue: chiSquaredTail(statistic, degrees) };
-}
-
 /**
  * The continuity correction applies unless it is greater than the excess.
  * @param excess the events of the exposed, less their expectation
@@ -82,7 +77,7 @@ function testAssociation(tables: readonly Fourfold[], excess: number): Hypothesi
 		return ((a + b) * (c + d) * (a + c) * (b + d)) / (n * n * (n - 1));
 	});
 	const corrected = Math.abs(excess) < 0.5 ? excess : Math.abs(excess) - 0.5;
-	return describeTest(COCHRAN_MANTEL_HAENSZEL, (corrected * corrected) / sumOf(variances), 1);
+	return chiSquaredTest(COCHRAN_MANTEL_HAENSZEL, (corrected * corrected) / sumOf(variances), 1);
 }
 
 /** Breslow and Day (1980, equation 4.30), corrected as by Tarone (1985). */
@@ -97,5 +92,5 @@ function testHomogeneity(tables: readonly Fourfold[], oddsRatio: number): Hypoth
 	const statistic =
 		sumOf(residuals.map(({ x, variance }) => (x * x) / variance)) -
 		(total * total) / sumOf(residuals.map(({ variance }) => variance));
-	return describeTest(BRESLOW_DAY, Math.max(0, statistic), tables.length - 1);
+	return chiSquaredTest(BRESLOW_DAY, Math.max(0, statistic), tables.length - 1);
 }

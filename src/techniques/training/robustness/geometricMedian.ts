@@ -4,9 +4,10 @@
  */
 
 import { medianOf } from "#crypto/aggregation/orderStatistics.ts";
+import { addScaled } from "#src/statistics/matrices.ts";
 import { requireBreakdown } from "./breakdown.ts";
 import { type PairMatrix, squaredDistances } from "./gram.ts";
-import { addScaled, requireVectors, type Vectors } from "./vectors.ts";
+import { requireVectors, type Vectors } from "./vectors.ts";
 
 /** The maximum number of iterations. A few are enough for the accuracy that training needs. */
 const MAXIMUM_STEPS = 100;

@@ -4,6 +4,7 @@
  */
 import { AlthingError } from "#crypto/error.ts";
 import { allFinite } from "#src/learning/finite.ts";
+import { addScaled } from "#src/statistics/matrices.ts";
 import { sumOfSquares } from "#src/statistics/sumOf.ts";
 
 /** One vector of equal length for each participant, in an order that all nodes share. */
@@ -47,9 +48,4 @@ export function mean(vectors: Vectors, indices: readonly number[] = [...vectors.
 	for (const index of indices) addScaled(sum, vectors[index]!, 1);
 	for (let i = 0; i < sum.length; i++) sum[i]! /= indices.length;
 	return sum;
-}
-
-/** sum += factor * vector, in place. */
-export function addScaled(sum: Float64Array, vector: Float64Array, factor: number): void {
-	for (let i = 0; i < sum.length; i++) sum[i]! += factor * vector[i]!;
 }

@@ -3,6 +3,7 @@
 import type { Rows } from "#src/data/batches/plannedBatches.ts";
 import type { Bounds } from "#src/data/features/featureColumns.ts";
 import { type FeatureEncoder, scaled } from "#src/data/features/featureEncoder.ts";
+import { findLeastFloat32 } from "../model/codeEdges.ts";
 import { edgesUpTo } from "../model/treeModel.ts";
 
 /**
@@ -46,12 +47,5 @@ export function binned(
 export function leastAlike(edge: number, bounds: Bounds, scale: FeatureEncoder["scale"]): number {
 	const held = Math.fround(scaled(edge, bounds, scale));
 	const isAlike = (code: number) => Math.fround(scaled(code, bounds, scale)) === held;
-	let [low, high] = [Math.fround(bounds[0]), edge];
-	if (isAlike(low)) return low;
-	for (;;) {
-		const middle = Math.fround((low + high) / 2);
-		if (!(middle > low && middle < high)) return high;
-		if (isAlike(middle)) high = middle;
-		else low = middle;
-	}
+	return findLeastFloat32(Math.fround(bounds[0]), edge, isAlike);
 }

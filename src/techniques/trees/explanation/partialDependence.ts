@@ -2,6 +2,8 @@
  * Partial dependence of trees on one column (Friedman 2001). A split on that column is followed, and any
  * other split is weighted by the record counts of its branches, so no records are needed.
  */
+
+import { addScaled } from "#src/statistics/matrices.ts";
 import { type ColumnBins, isBranch, type Leaf, type Tree, type TreeModel } from "../model/treeModel.ts";
 import { gainOf, joined, weighed } from "./leafWeights.ts";
 
@@ -50,8 +52,11 @@ export function partialDependence({
 		for (const side of [left, right])
 			for (const [column, curve] of side.curves) {
 				if (column === tree.column) continue;
-				if (!curves.has(column)) curves.set(column, flatCurve(column));
-				addTo(curves.get(column)!, curve, side.records / both.records);
+				addScaled(
+					curves.getOrInsertComputed(column, () => flatCurve(column)),
+					curve,
+					side.records / both.records,
+				);
 			}
 		return { ...both, curves };
 	};
@@ -59,12 +64,8 @@ export function partialDependence({
 	const curves = bins.map((_, column) => flatCurve(column));
 	for (const tree of trees) {
 		const whole = walk(tree);
-		addTo(mean, whole.values, 1);
-		for (const [column, curve] of whole.curves) addTo(curves[column]!, curve, 1);
+		addScaled(mean, whole.values, 1);
+		for (const [column, curve] of whole.curves) addScaled(curves[column]!, curve, 1);
 	}
 	return { mean: [...mean], curves, gains };
-}
-
-function addTo(sum: Float64Array, values: ArrayLike<number>, weight: number): void {
-	for (let i = 0; i < sum.length; i++) sum[i]! += weight * values[i]!;
 }

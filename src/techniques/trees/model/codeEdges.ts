@@ -24,13 +24,17 @@ export function withCodeEdges(bins: readonly ColumnBins[], { layout, scale }: Fe
 function leastCodeFrom(edge: number, part: ScaledInputs, scale: Features["scale"]): number {
 	const held = (position: number) => Math.fround(scaled(position, part.bounds, scale));
 	const isAbove = (code: number) => held(positionOf(part, code)) >= held(edge);
-	const ends = part.bounds.map((bound) => Math.fround(codeAt(part, bound)));
-	let [low, high] = ends as [number, number];
-	if (isAbove(low)) return low;
+	const [low, high] = part.bounds.map((bound) => Math.fround(codeAt(part, bound)));
+	return findLeastFloat32(low!, high!, isAbove);
+}
+
+/** Returns the smallest float32 from `low` on that passes, or `high`, by bisection. */
+export function findLeastFloat32(low: number, high: number, passes: (code: number) => boolean): number {
+	if (passes(low)) return low;
 	for (;;) {
 		const middle = Math.fround((low + high) / 2);
 		if (!(middle > low && middle < high)) return high;
-		if (isAbove(middle)) high = middle;
+		if (passes(middle)) high = middle;
 		else low = middle;
 	}
 }

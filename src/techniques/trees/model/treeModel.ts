@@ -6,6 +6,7 @@
  * values.
  */
 import type { Task } from "#src/learning/model.ts";
+import { softmaxInPlace } from "../../training/automatic/calibration.ts";
 
 /**
  * The bins of one column. In an ordered column, bin b holds the codes from `edges[b - 1]` inclusive to
@@ -152,15 +153,7 @@ export function addScores(
  */
 export function applyLink(task: Task, scores: Float64Array): void {
 	if (task === "binary") scores[0] = 1 / (1 + Math.exp(-scores[0]!));
-	if (task !== "multiclass") return;
-	let largest = Number.NEGATIVE_INFINITY;
-	for (let k = 0; k < scores.length; k++) largest = Math.max(largest, scores[k]!);
-	let sum = 0;
-	for (let k = 0; k < scores.length; k++) {
-		scores[k] = Math.exp(scores[k]! - largest);
-		sum += scores[k]!;
-	}
-	for (let k = 0; k < scores.length; k++) scores[k]! /= sum;
+	if (task === "multiclass") softmaxInPlace(scores);
 }
 
 /**

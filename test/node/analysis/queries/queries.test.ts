@@ -102,7 +102,13 @@ async function service(): Promise<Queries> {
 		answering();
 		return { kind: "questionAnswer", answer: answerQuestion(task.data, task.question, task.asked) };
 	};
-	const pool = { run, load: () => ({ waiting: 0, running: 0 }), tell: () => {}, stop: async () => undefined };
+	const pool = {
+		run,
+		load: () => ({ waiting: 0, running: 0 }),
+		tell: () => {},
+		[Symbol.asyncDispose]: async () => {},
+		stop: async () => undefined,
+	};
 	return new Queries({ store, pool: () => pool, datasets, budgets, policy });
 }
 

@@ -4,10 +4,10 @@ import { curveOf } from "#src/analysis/sweeps/curve.ts";
 import { frontierOf, kneeOf, type Point, paretoOf } from "#src/analysis/sweeps/pareto.ts";
 import { jobAt, type Setting, writtenSetting } from "#src/analysis/sweeps/setting.ts";
 import { candidatesOf, type Space, spaceOf } from "#src/analysis/sweeps/space.ts";
-import { meanOf } from "#src/analysis/sweeps/sweep.ts";
 import { tuneFor } from "#src/analysis/sweeps/target.ts";
 import { tunedFile } from "#src/analysis/sweeps/tunedFile.ts";
 import { parseAnyJob } from "#src/catalog/specification.ts";
+import { meanOf } from "#src/statistics/sumOf.ts";
 import { formulaSweep, jobWith } from "./jobs.ts";
 
 const EFFORT = { candidates: 27, seeds: 10 };

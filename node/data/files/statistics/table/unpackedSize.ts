@@ -38,10 +38,9 @@ export function exceedsLimit({ path, format, encoding, limitBytes = 0 }: Convers
 			onLabel(name, value, label) {
 				const sizeBytes = LABEL_BYTES + measureText(value) + label.length;
 				spend(sizeBytes);
-				const set = labelSets.get(name) ?? { totalBytes: 0, lengths: new Map() };
+				const set = labelSets.getOrInsertComputed(name, () => ({ totalBytes: 0, lengths: new Map() }));
 				set.totalBytes += sizeBytes;
 				set.lengths.set(value, label.length);
-				labelSets.set(name, set);
 			},
 		});
 		// Each variable gets a copy of its labels, also if it shares them with others.

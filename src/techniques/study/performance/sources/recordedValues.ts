@@ -9,7 +9,6 @@ export function buildUnclamping({ columns }: StudySetting): (table: StudyTable) 
 	const views = new WeakMap<StudyTable, StudyTable>();
 	return (table) => {
 		const values = (name: string) => (numbers.has(name) ? table.codes(name) : table.values(name));
-		if (!views.has(table)) views.set(table, { ...table, values });
-		return views.get(table)!;
+		return views.getOrInsertComputed(table, () => ({ ...table, values }));
 	};
 }

@@ -1,6 +1,5 @@
-/** Predictions that the records already have in a column. */
-import { AlthingError } from "#crypto/error.ts";
 import { valueIn } from "../../cohort/needs.ts";
+import { refuseJob } from "../../contract/addedKeys.ts";
 import type { Need } from "../../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../../contract/table.ts";
 import { columnOf, findColumn, hasTwoValues } from "../../formula/columns.ts";
@@ -23,12 +22,12 @@ const PLURALS = { probability: "probabilities", points: "points", number: "predi
 export function openScoreColumn(spec: ScoreSpec, setting: StudySetting): Source {
 	const column = columnOf(setting, spec.score);
 	if (column.kind !== "number" && column.kind !== "yes-no")
-		throw refuse(
+		throw refuseJob(
 			`Column "${column.name}" cannot be a score, because it is not a number or a yes-no column. Name a column that holds the model's numeric predictions.`,
 		);
 	const { outcome, columns } = compileOutcome(spec, setting);
 	if (columns.includes(column.name))
-		throw refuse(
+		throw refuseJob(
 			`Column "${column.name}" is both the score and a part of the outcome. Name the column of predictions as the score, and the observed values as the outcome.`,
 		);
 
@@ -87,12 +86,12 @@ function compileOutcome({ outcome: text, scoreType }: ScoreSpec, setting: StudyS
 	const column = findColumn(setting, text);
 	const node = parseExpression(column ? quotedName(column.name) : text, "outcome");
 	if (hasStart(node))
-		throw refuse(
+		throw refuseJob(
 			"Start-stop data, as in Surv(start, stop, event), is not supported for a column of scores. Use one row for each person, with the score at the start of follow-up, and write Surv(time, event).",
 		);
 	const columns = columnsIn(node, setting);
 	if (columns.length === 0)
-		throw refuse("The outcome must name a column, as in `died` or `Surv(days, died)`.");
+		throw refuseJob("The outcome must name a column, as in `died` or `Surv(days, died)`.");
 
 	const isEvent =
 		scoreType === undefined ? column !== undefined && hasTwoValues(column) : scoreType !== "number";
@@ -116,24 +115,20 @@ function describeTask(
 	horizons: readonly number[] | undefined,
 ): Source["predicts"] {
 	if (type === "number" && response.levels !== undefined)
-		throw refuse(
+		throw refuseJob(
 			`The score type "number" needs a numeric outcome, but ${response.name} has only two values. Choose the score type "probability" or "points".`,
 		);
 	const hasRisks = time !== undefined && type === "probability";
 	if (hasRisks && horizons?.length !== 1)
-		throw refuse(
+		throw refuseJob(
 			'A column of predicted risks needs one horizon. Give the time by which it predicts the event, as in --horizons 365. To measure only the concordance, choose the score type "points" and give no horizon.',
 		);
 	if (!hasRisks && horizons !== undefined)
-		throw refuse(
+		throw refuseJob(
 			"A horizon applies only if the score is a probability and the outcome is Surv(time, event). Leave out the horizon, or change the score type or the outcome.",
 		);
 
 	if (time !== undefined) return { task: "survival", horizons: horizons ?? [] };
 	if (response.levels === undefined) return { task: "regression" };
 	return { task: "classification", classes: response.levels, ranksOnly: type === "points" };
-}
-
-function refuse(message: string): AlthingError {
-	return new AlthingError("job.invalid", message);
 }

@@ -1,6 +1,7 @@
 /** Finds where each numeric column's values lie within its public bounds, from noised histograms of all groups together. */
 
 import { clamp } from "#src/statistics/clamp.ts";
+import { countWhile } from "#src/statistics/countWhile.ts";
 import { exp, log } from "#src/statistics/elementary.ts";
 import type { NoisedSum, Steps } from "../../contract/analysis.ts";
 import { type Histogram, occupiedHistogram } from "../../noisyCounts/estimates.ts";
@@ -34,13 +35,7 @@ export interface Location {
 
 /** Returns the number of ascending `cuts` below a value. */
 export function cellOf(cuts: readonly number[], value: number): number {
-	let [low, high] = [0, cuts.length];
-	while (low < high) {
-		const middle = (low + high) >> 1;
-		if (cuts[middle]! < value) low = middle + 1;
-		else high = middle;
-	}
-	return low;
+	return countWhile(cuts.length, (cut) => cuts[cut]! < value);
 }
 
 function evenly([low, high]: Range, points: number): number[] {

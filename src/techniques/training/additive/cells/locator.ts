@@ -48,8 +48,7 @@ export function createLocator(terms: Terms, groups: readonly Pick<Group, "axes">
 	const known = new Map<string, number>();
 	const placeOf = (axis: Axis): number => {
 		const key = JSON.stringify(axis);
-		if (!known.has(key)) known.set(key, readers.push(createReader(terms, axis)));
-		return known.get(key)!;
+		return known.getOrInsertComputed(key, () => readers.push(createReader(terms, axis)));
 	};
 
 	let firstCell = 0;
