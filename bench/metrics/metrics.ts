@@ -12,7 +12,7 @@ type Options = {
 	seed: readonly number[];
 };
 
-const POPULATION_ROWS = 100_000;
+const POPULATION_ROWS = 20_000;
 const EPSILONS = [0, 2];
 
 export const metrics: Bench<Options> = {
@@ -33,6 +33,7 @@ export const metrics: Bench<Options> = {
 		`Each kind of model is trained by ${PARTICIPANTS} organizations, without noise and at epsilon 2. The additive model always has noise.`,
 		`Each run draws a test set of a fifth of the rows from ${POPULATION_ROWS} fresh rows, on which the truth is computed.`,
 		`A cell is one metric of one report, for one population, size and epsilon. It is judged if it has at least ${MIN_JUDGED_INTERVALS} intervals.`,
+		"With noise, a regression's final metrics are compared with the truth under the caps that they state.",
 		"Coverage is over the intervals that were shown. Error is the median of the absolute error divided by the truth.",
 	],
 	async run(options) {

@@ -128,6 +128,10 @@ export const NOISED_POPULATIONS: readonly Population[] = [
 		const mean = 3000 * Math.exp(0.6 * normal());
 		return [0.9 * mean, mean * Math.exp(0.7 * normal() - 0.245)];
 	}),
+	describeRegression("outliers", ({ normal, uniform }) => {
+		const mean = 165 + 25 * normal();
+		return [mean, mean + 10 * normal() + 300 * Number(uniform() < 0.006)];
+	}),
 	describeSurvival("50% censored", 0.25, [1, 3], ({ uniform }) => Math.min(5, 12 * uniform())),
 	describeSurvival("85% censored", 0.06, [2], ({ uniform }) => 4 * uniform()),
 	describeSurvival("whole years", 0.08, [3], ({ uniform }) => Math.min(8, 12 * uniform()), Math.ceil),

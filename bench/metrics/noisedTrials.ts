@@ -7,6 +7,7 @@ import { sumRows } from "../../src/learning/performance/passes.ts";
 import type { PooledQuestion } from "../../src/learning/performance/pooled/settings.ts";
 import type { Estimate, Measures, Performance } from "../../src/learning/performance/report.ts";
 import type { Draws } from "./noisedPopulations.ts";
+import { computeCappedTruth } from "./truth.ts";
 
 /** An estimate, and what it should have found. */
 export interface Judged extends Estimate {
@@ -66,8 +67,21 @@ export function createJudge(
 		});
 	const findAt = <Point extends { threshold: number }>(points: Point[] | undefined, threshold: number) =>
 		points?.find((point) => point.threshold === (isPoints ? scalePoints(threshold) : threshold));
+	const findTruth = (found: Performance | undefined) => {
+		if (found?.caps === undefined) return truth.measures;
+		const { predictions, outcomes: labels } = population;
+		const starts = Uint32Array.from({ length: labels.length + 1 }, (_, row) => row);
+		const capped = computeCappedTruth({ outputs: predictions[0]!, labels }, starts, found.caps);
+		return {
+			...truth.measures,
+			r2: { value: capped["R²"] },
+			meanAbsoluteError: { value: capped["mean absolute error"] },
+			rootMeanSquaredError: { value: capped.RMSE },
+			calibrationIntercept: { value: -capped.bias! },
+		};
+	};
 	return (found) => [
-		...pair("", found?.measures ?? {}, truth.measures),
+		...pair("", found?.measures ?? {}, findTruth(found)),
 		...(found?.thresholds ?? []).flatMap((row) => pair("", row, findAt(truth.thresholds, row.threshold))),
 		...(found?.decisionCurve ?? []).flatMap((row) =>
 			pair("", row, findAt(truth.decisionCurve, row.threshold)),

@@ -52,6 +52,18 @@ export const POPULATIONS: readonly Population[] = [
 			drawEvent(a - 1, random) * Math.exp(0.4 * a + 0.8 * drawNormal(random)),
 	},
 	{
+		name: "rare costs",
+		label: [0, 20_000],
+		drawLabel: ([, , share = 0], _, random) =>
+			Number(random() < 0.08 * share ** 2) * Math.min(20_000, Math.exp(8 + 0.5 * drawNormal(random))),
+	},
+	{
+		name: "outliers",
+		label: [0, 1024],
+		drawLabel: ([a = 0, , share = 0], _, random) =>
+			125 + 10 * a + 80 * share + 10 * drawNormal(random) + 300 * Number(random() < 0.006),
+	},
+	{
 		name: "clustered number",
 		label: [-32, 32],
 		hasPersons: true,
@@ -62,6 +74,11 @@ export const POPULATIONS: readonly Population[] = [
 		label: 2,
 		drawLabel: ([a = 0, b = 0, , flag = 0], _, random) =>
 			drawEvent(-4.3 + 0.9 * a + 1.1 * b + 1.5 * flag, random),
+	},
+	{
+		name: "common outcome",
+		label: 2,
+		drawLabel: ([a = 0, b = 0], _, random) => drawEvent(-2.1 + 1.2 * a + 0.9 * b, random),
 	},
 	{
 		name: "multi-class",

@@ -52,7 +52,9 @@ export function readFinalEvaluation(metrics: RoundMetrics, schema: DatasetSchema
 	return {
 		"R²": toFigure(shown.r2, shown.r2Interval),
 		...basic,
-		RMSE: loss && toFigure(toRoot(loss.value), [toRoot(loss.interval![0]), toRoot(loss.interval![1])]),
+		RMSE:
+			loss &&
+			toFigure(toRoot(loss.value), loss.interval && [toRoot(loss.interval[0]), toRoot(loss.interval[1])]),
 		bias: toFigure(shown.bias, shown.biasInterval),
 		"mean label": toFigure(shown.meanLabel, shown.meanLabelInterval),
 		"mean prediction": toFigure(shown.meanPrediction, shown.meanPredictionInterval),

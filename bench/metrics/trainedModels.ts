@@ -7,6 +7,7 @@ import { asProposed } from "../../src/catalog/techniques.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
 import type { Participation } from "../../src/jobs/participation.ts";
+import { unitOf } from "../../src/learning/formats/describedRecords.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
 import { TREE_KINDS } from "../../src/learning/treeKinds.ts";
 import { Noise } from "../../src/privacy/kernel/noise.ts";
@@ -26,7 +27,7 @@ import { LocalTrainer } from "../../src/techniques/training/local/contribution.t
 import { INITIAL_LOCAL_STATE } from "../../src/techniques/training/local/localState.ts";
 import { planTraining } from "../../src/techniques/training/plan/plan.ts";
 import { networkOutputs } from "../../src/techniques/training/quality/networkOutputs.ts";
-import { networkTally, publicCentre } from "../../src/techniques/training/quality/networkTally.ts";
+import { centreOf, networkTally, publicCentre } from "../../src/techniques/training/quality/networkTally.ts";
 import { tableOf } from "../../src/techniques/trees/job/table.ts";
 import type { ResolvedTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 import { predict } from "../../src/techniques/trees/model/treeModel.ts";
@@ -52,6 +53,8 @@ export interface Training {
 }
 
 export interface TrainedModel {
+	/** For a regression, the typical label over which its final evaluation measures gains. */
+	readonly centre: number;
 	/** Returns outputs laid out as in `Predictions`. */
 	predict(records: Records): Promise<Float64Array>;
 	/** Runs the job's final evaluation on one test set for each participant. */
@@ -99,7 +102,9 @@ function trainTreeModel(training: Training, who: Participation): TrainedModel {
 	const jobs = { full: planJob("full"), basic: planJob("basic") };
 	const trained = trainTrees(jobs.full.table.spec, sites, who, BEACON, words);
 	const state = decodeTreeState(trained.state);
+	const { factor, offset } = unitOf(training.schema) ?? { factor: 1, offset: 0 };
 	return {
+		centre: factor * state.output.centre + offset,
 		predict: async ({ raw }) => predict(trained.model, raw.features),
 		async evaluate(finalMetrics, testSets) {
 			const { table, plan } = jobs[finalMetrics];
@@ -138,8 +143,10 @@ async function trainNetworkModel(training: Training, who: Participation): Promis
 		const evaluation = await new LocalTrainer(site).evaluate(spec.training.rounds, state);
 		return finalContribution(spec.privacy, plan.final!, evaluation, noise, plan.lossBound);
 	};
+	const outputs = networkOutputs(jobs.full.spec, trainer, state.parameters);
 	return {
-		predict: ({ prepared }) => networkOutputs(jobs.full.spec, trainer, state.parameters)(prepared.features),
+		centre: (await centreOf(publicCentre(jobs.full.spec, state), outputs)) as number,
+		predict: ({ prepared }) => outputs(prepared.features),
 		async evaluate(finalMetrics, testSets) {
 			const { spec, plan } = jobs[finalMetrics];
 			const vectors: Uint32Array[] = [];

@@ -1,4 +1,5 @@
 /** Trains one model, measures it on many test sets, and compares every figure with its value on the whole population. */
+import { hasCode } from "../../crypto/error.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { MAX_LOG_LOSS, type Predictions, widthOf } from "../../src/learning/measures/predictions.ts";
 import { shapeOf } from "../../src/techniques/evaluation/request.ts";
@@ -6,7 +7,7 @@ import { HELD_OUT_FRACTION } from "../../src/techniques/training/local/localData
 import { drawRecords, drawSample, type Population, type Sample } from "./populations.ts";
 import { type Figures, readFinalEvaluation, simulateModelEvaluation } from "./reports.ts";
 import { type ModelKind, PARTICIPANTS, trainModel } from "./trainedModels.ts";
-import { computeTruth } from "./truth.ts";
+import { computeCappedTruth, computeTruth, type Truth } from "./truth.ts";
 
 export interface Setting {
 	readonly population: Population;
@@ -37,6 +38,7 @@ export interface Outcome {
 /** scikit-learn's cap on a record's log loss. */
 const MAX_EXACT_LOG_LOSS = -Math.log(Number.EPSILON);
 
+/** @returns no outcomes if the training fails, because the noise hides all labels but one */
 export async function runTrials(
 	setting: Setting,
 	{ runs, populationRows, seed }: TrialOptions,
@@ -55,20 +57,32 @@ export async function runTrials(
 		heldOut: drawSample(seen, testRows, random).dataset,
 	}));
 
-	const model = await trainModel({ kind, schema, epsilon, sites, words });
+	const model = await trainModel({ kind, schema, epsilon, sites, words }).catch((error: unknown) => {
+		if (!hasCode(error, "training.constant_label")) throw error;
+	});
+	if (model === undefined) return [];
 	try {
 		const { classes } = shapeOf(schema, undefined);
 		const all = { classes, outputs: await model.predict(fresh), labels: fresh.raw.labels };
 		const truths = computeTruth(all, fresh.unitStarts, epsilon === 0 ? MAX_EXACT_LOG_LOSS : MAX_LOG_LOSS);
 		const outcomes: Outcome[] = [];
-		const record = (report: Outcome["report"], figures: Figures) => {
+		const record = (report: Outcome["report"], figures: Figures, known = truths) => {
 			for (const [metric, figure] of Object.entries(figures))
-				outcomes.push({ setting, report, metric, truth: truths[metric]!, figure });
+				outcomes.push({ setting, report, metric, truth: known[metric]!, figure });
+		};
+		const capped = new Map<string, Truth>();
+		const findTruth = ({ errorCap, gainCap }: Readonly<Record<string, number | undefined>>) => {
+			if (errorCap === undefined) return truths;
+			const caps = { errorCap, gainCap: gainCap!, centre: model.centre };
+			return capped.getOrInsertComputed(JSON.stringify(caps), () =>
+				computeCappedTruth(all, fresh.unitStarts, caps),
+			);
 		};
 		for (let run = 0; run < runs; run++) {
 			const samples = sites.map(() => drawSample(fresh, testRows, random));
 			const testSets = samples.map(({ dataset }) => dataset);
-			record("final evaluation", readFinalEvaluation(await model.evaluate("full", testSets), schema, true));
+			const final = await model.evaluate("full", testSets);
+			record("final evaluation", readFinalEvaluation(final, schema, true), findTruth(final));
 			record("basic metrics", readFinalEvaluation(await model.evaluate("basic", testSets), schema, false));
 			const noise = epsilon === 0 ? undefined : random;
 			record("model evaluate", simulateModelEvaluation(poolSamples(all, samples), schema, noise));

@@ -13,16 +13,46 @@ const CALIBRATION_BINS = 10;
  * @param maxLogLoss the cap on a record's log loss, which the reports state
  */
 export function computeTruth(predictions: Predictions, unitStarts: Uint32Array, maxLogLoss: number): Truth {
-	const weights = new Float64Array(predictions.labels.length);
+	const weights = weighRows(unitStarts);
+	const mean = averageWith(weights);
+	return predictions.classes === 0
+		? measureValues(predictions, mean)
+		: measureClasses(predictions, mean, weights, maxLogLoss);
+}
+
+/** Returns a regression's metrics under the caps that a report with noise states. */
+export function computeCappedTruth(
+	{ outputs, labels }: Pick<Predictions, "outputs" | "labels">,
+	unitStarts: Uint32Array,
+	{ errorCap, gainCap, centre }: { errorCap: number; gainCap: number; centre: number },
+): Truth {
+	const mean = averageWith(weighRows(unitStarts));
+	const limit = (value: number, below: number, above = below) => Math.max(-below, Math.min(above, value));
+	const error = (row: number) => limit(outputs[row]! - labels[row]!, errorCap);
+	const saved = (row: number) => (labels[row]! - centre) ** 2 - (outputs[row]! - labels[row]!) ** 2;
+	const offset = mean((row) => limit(labels[row]! - centre, Math.max(errorCap, gainCap)));
+	const gain = mean((row) => limit(saved(row), Math.min(errorCap, gainCap) ** 2, gainCap ** 2)) - offset ** 2;
+	const squaredError = mean((row) => error(row) ** 2);
+	return {
+		"R²": gain / (gain + squaredError),
+		"mean absolute error": mean((row) => Math.abs(error(row))),
+		RMSE: Math.sqrt(squaredError),
+		bias: mean(error),
+	};
+}
+
+function averageWith(weights: Float64Array): Mean {
+	return (value) => weights.reduce((sum, weight, row) => sum + weight * value(row), 0);
+}
+
+function weighRows(unitStarts: Uint32Array): Float64Array {
+	const weights = new Float64Array(unitStarts.at(-1)!);
 	const units = unitStarts.length - 1;
 	for (let unit = 0; unit < units; unit++) {
 		const [start, end] = [unitStarts[unit]!, unitStarts[unit + 1]!];
 		weights.fill(1 / (end - start) / units, start, end);
 	}
-	const mean: Mean = (value) => weights.reduce((sum, weight, row) => sum + weight * value(row), 0);
-	return predictions.classes === 0
-		? measureValues(predictions, mean)
-		: measureClasses(predictions, mean, weights, maxLogLoss);
+	return weights;
 }
 
 function measureValues({ outputs, labels }: Predictions, mean: Mean): Truth {

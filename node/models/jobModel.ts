@@ -23,6 +23,8 @@ export interface ModelSource<Spec extends ModelSpec> {
 	readonly jobId: string;
 	readonly spec: Spec;
 	readonly usage?: Usage | undefined;
+	/** Whether other organizations have the model too. */
+	readonly isShared?: boolean;
 	/**
 	 * Returns the encoded global state, in a buffer that the caller owns.
 	 * @throws AlthingError `model.missing_state`

@@ -209,10 +209,10 @@ export class RecordedModels {
 	}
 
 	async #recordJob(finished: FinishedRound): Promise<void> {
-		const { jobId, name, federation, backend, spec, participants, stated } = finished;
+		const { jobId, name, federation, backend, spec, stated } = finished;
 		const known = await this.#jobs.get(jobId);
 		if (known !== undefined && known.federation === federation && known.backend === backend) return;
-		const usage = known ? known.usage : settleUsage(spec, participants === 1 ? stated : undefined);
+		const usage = known ? known.usage : settleUsage(spec, stated);
 		await this.#jobs.put(
 			jobId,
 			JSON.parse(JSON.stringify({ jobId, name, federation, backend, spec, usage })),
@@ -307,7 +307,8 @@ export class RecordedModels {
 		record: Model,
 		state = () => this.state(record.parametersHash),
 	): LoadedModel {
-		const model = this.#modelOf({ jobId: record.jobId, spec, usage: job.usage, state });
+		const isShared = factsOf(record).participants !== 1;
+		const model = this.#modelOf({ jobId: record.jobId, spec, usage: job.usage, isShared, state });
 		return { record, job, spec, earlierVersion, model };
 	}
 

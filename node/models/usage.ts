@@ -12,7 +12,7 @@ import type { Usage } from "./records.ts";
 /** The schema with which a model predicts and is exported. */
 export type UsedSchema = DatasetSchema & DescribedRecords;
 
-/** @param stated only if one organization trains alone, because all participants must get the same files */
+/** @param stated the formats of this organization's own file */
 export function settleUsage(spec: ModelSpec, stated: StatedFormats | undefined): Usage {
 	// Boosted splines hold their own bounds, and a trainer's code computes its own predictions.
 	const isClamped = spec.model.kind !== SPLINE_KIND && spec.model.kind !== "trainer";
@@ -20,11 +20,16 @@ export function settleUsage(spec: ModelSpec, stated: StatedFormats | undefined):
 	return { privacy: statePrivacy(spec), ...(clampedTo && { clampedTo }), ...(stated && { stated }) };
 }
 
+/** Only the card can state the model's epsilon. It includes earlier releases, so it differs among the members. */
 function statePrivacy(spec: ModelSpec): string {
 	const { promise } = traitsOf(spec);
 	if (promise === undefined) return "none";
-	const cost = `at most epsilon ${promise.epsilon} at delta ${promise.delta} per ${unitOf(promise).unit}`;
-	return `Trained with differential privacy. The training job cost ${cost}. An estimated schema or a starting model adds to this, and the model card states the total.`;
+	return `The training job used differential privacy per ${unitOf(promise).unit}. The model card states the model's guarantee, which also depends on its schema and on any starting model.`;
+}
+
+/** All participants must get the same files, so these hold an organization's own codes only if it has trained alone. */
+export function applyExportedUsage({ spec, usage, isShared }: ModelSource<ModelSpec>): UsedSchema {
+	return applyUsage({ spec, usage: usage && isShared ? { ...usage, stated: {} } : usage });
 }
 
 export function applyUsage({ spec, usage }: Pick<ModelSource<ModelSpec>, "spec" | "usage">): UsedSchema {

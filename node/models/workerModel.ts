@@ -21,7 +21,7 @@ import {
 import type { ModelDescription } from "./report/description.ts";
 import { buildRiskPredictions } from "./riskPredictions.ts";
 import { codesOf, namedPredictions } from "./rows.ts";
-import { applyUsage, type UsedSchema } from "./usage.ts";
+import { applyExportedUsage, applyUsage, type UsedSchema } from "./usage.ts";
 
 type ModelRequest =
 	| { readonly kind: "card"; readonly facts: ModelCardFacts }
@@ -163,7 +163,7 @@ export class WorkerModel implements JobModel {
 		const { spec } = this.#source;
 		const task = {
 			spec,
-			records: applyUsage(this.#source),
+			records: applyExportedUsage(this.#source),
 			state: await this.#source.state(),
 			header: this.#options.header(spec.data),
 			names,

@@ -57,6 +57,7 @@ export function releasedEvaluation(
 		...(description.person !== undefined && { unit: "person" }),
 		records: Math.round(metrics.testRecords),
 		released: true,
+		...(metrics.errorCap !== undefined && { errorCap: metrics.errorCap }),
 		measures,
 	};
 }

@@ -117,6 +117,10 @@ export const localEvaluation = z.object({
 		.describe(
 			"Present for an auditor. `records` and `measures` are those that the job released: they cover all participants' test sets, and have the job's noise",
 		),
+	errorCap: z
+		.number()
+		.optional()
+		.describe("With `released`, the cap on each error in a regression's `measures`"),
 	measures: figures(
 		"accuracy",
 		"auc",

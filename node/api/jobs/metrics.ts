@@ -91,12 +91,12 @@ export const heldOutMetrics = z.object({
 			}),
 		)
 		.optional(),
-	/** R². With noise, it is absent if a few very large errors dominate it. With `errorCap`, it can be far too high. */
+	/** R². With `errorCap`, it is that of capped records, and is absent if `extremeError` is present. */
 	r2: z.number().max(1).optional(),
 	r2Interval: interval,
-	/** The mean error of predicting a typical label for every record. */
+	/** The mean error of predicting a typical label for every record. Absent with noise. */
 	baselineError: z.number().nonnegative().optional(),
-	/** If present, each record's error was capped at this value. Only stored jobs with noise have it. */
+	/** Present with noise. In all metrics of the regression, each record's error is capped at this value. */
 	errorCap: z.number().nonnegative().optional(),
 	/**
 	 * In R², each record's reduction in squared error, compared with predicting a typical label, is capped at
@@ -109,7 +109,7 @@ export const heldOutMetrics = z.object({
 	/** For regression, the mean signed error (prediction minus label). */
 	bias: z.number().optional(),
 	biasInterval: interval,
-	/** `meanLabel` plus `bias`. Both means are absent for a network whose training did not measure the label, and if the noise hides them. */
+	/** `meanLabel` plus `bias`. Both means are absent for a network whose training did not measure the label, and with noise. */
 	meanPrediction: z.number().optional(),
 	meanPredictionInterval: interval,
 	meanLabel: z.number().optional(),

@@ -3,6 +3,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { AlthingError, hasCode } from "#crypto/error.ts";
 import { evaluationResult } from "#src/techniques/evaluation/presentation.ts";
+import { capText } from "#src/techniques/training/evaluation/metricText.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import { parseInteger, parsePositive, repeated, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
@@ -282,7 +283,7 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 		session.out.result(found, ({ model, records }) =>
 			[
 				resultText(evaluationResult(found, counted), session.out),
-				`These are the metrics that the job released for model ${model}, on about ${records} test ${counted} of all its participants. Only an admin or a privacy officer can see exact metrics for this organization's records.`,
+				`These are the metrics that the job released for model ${model}, on about ${records} test ${counted} of all its participants${capText(found)}. Only an admin or a privacy officer can see exact metrics for this organization's records.`,
 			].join("\n\n"),
 		);
 		return exitCodes.ok;

@@ -215,7 +215,7 @@ function described(
 				kind,
 				...(unit === undefined ? {} : { unit }),
 				bounds: bounds ?? [FILL, FILL],
-				...(codes && { codes: true }),
+				...(codes && { codes: "nearest" }),
 				...gaps,
 			};
 		case "date":

@@ -163,7 +163,15 @@ export function featureOf(name: string, known: Finding | undefined): FeatureColu
 		case "number": {
 			const { kind, bounds, typical = middleOf(bounds) } = known;
 			const spacing = known.isWide && ({ spacing: "logarithmic" } as const);
-			return { name, kind, bounds, ...spacing, ...codes, missing: Number(typical), unreadable };
+			return {
+				name,
+				kind,
+				bounds,
+				...spacing,
+				...(codes && { codes: "nearest" }),
+				missing: Number(typical),
+				unreadable,
+			};
 		}
 		case "date": {
 			const { bounds, typical = middleOf(bounds), cycles = [] } = known;

@@ -57,12 +57,12 @@ export class HistogramStream {
 		if (parts.length === 0) return sums;
 		const { spec } = table;
 		// A person's rows may lie in several shards.
-		const shards = sums.testPersons === undefined ? this.#shards : undefined;
+		const shards = table.person === undefined ? this.#shards : undefined;
 		if (shards) sums.addTotals(await shards.histogramTotals({ spec, round, state }, parts));
 		else
 			await this.#read(
 				parts.map((part) => consumerOf(part, sums, table, spec.privacy.samplingRate)),
-				sums.testPersons,
+				table.person,
 			);
 		return sums;
 	}

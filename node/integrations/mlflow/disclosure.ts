@@ -135,6 +135,7 @@ function heldOutValues(view: RoundView): Record<string, number | undefined> {
 		mean_error: view.meanError,
 		...ends("mean_error", view.meanErrorInterval),
 		mean_error_margin: view.meanErrorMargin,
+		error_cap: view.errorCap,
 		...Object.assign(
 			{},
 			...(view.namedMetrics ?? []).map(({ name, value, interval }) => ({

@@ -41,7 +41,7 @@ import {
 import type { ModelDescription } from "../report/description.ts";
 import { buildRiskPredictions } from "../riskPredictions.ts";
 import { featuresOf, predictionsOf } from "../rows.ts";
-import { applyUsage } from "../usage.ts";
+import { applyExportedUsage, applyUsage } from "../usage.ts";
 import { describeNetwork } from "./description.ts";
 import { type Encoders, embeddedFeatures } from "./embeddedInputs.ts";
 import type { ExplainedNetwork } from "./explanation.ts";
@@ -119,7 +119,7 @@ export class JobNetwork implements JobModel {
 		const fitting = fittingFormat(format, risks ? survivalFormats : networkFormats);
 		const own = personal ? await this.#requirePersonal() : undefined;
 		const trained = own?.trained ?? trainedPart(this.#source.spec, await this.#requireOnlyCommon());
-		const description = applyUsage(this.#source);
+		const description = applyExportedUsage(this.#source);
 		const { artifactsOf } = await import("./artifacts.ts");
 		const shown = own === undefined || showsOwnMetrics ? own : { ...own, evaluation: undefined };
 		const extras = { risks, adapter: findAdapter(this.#source.spec) };
@@ -203,7 +203,7 @@ export class JobNetwork implements JobModel {
 		if (trained === undefined) return undefined;
 
 		const { spec } = this.#source;
-		const hashes = await fileHashesOf(trainedPart(spec, trained), applyUsage(this.#source), {
+		const hashes = await fileHashesOf(trainedPart(spec, trained), applyExportedUsage(this.#source), {
 			risks: await this.#readRisks(),
 			adapter: findAdapter(spec),
 		});

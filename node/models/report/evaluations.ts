@@ -87,7 +87,7 @@ function nameInterceptClass(measure: string, className: string | undefined): str
 }
 
 function writeHeadline(
-	{ measures, horizons = [] }: ShownPerformance,
+	{ measures, horizons = [], capText = "" }: ShownPerformance,
 	positiveClass: string | undefined,
 ): string | undefined {
 	const list = (own: ShownPerformance["measures"]) =>
@@ -95,7 +95,10 @@ function writeHeadline(
 			(name) => `${nameInterceptClass(MEASURE_LABELS[name], positiveClass)} ${formatEstimate(own[name]!)}`,
 		);
 	const last = horizons.findLast((horizon) => list(horizon.measures).length > 0);
-	const parts = [listText(list(measures)), last && `at time ${last.time}, ${listText(list(last.measures))}`];
+	const parts = [
+		listText(list(measures)) + capText,
+		last && `at time ${last.time}, ${listText(list(last.measures))}`,
+	];
 	return parts.filter(Boolean).join("; ") || undefined;
 }
 

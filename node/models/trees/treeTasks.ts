@@ -1,5 +1,6 @@
 /** Worker tasks for a stored tree model: exports, the model card with its explanation, and predictions. */
 import { encodeCanonical, toHex } from "#crypto/encoding/cbor.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { hashFields } from "#crypto/primitives/hash.ts";
 import { columnsOf, withNames } from "#src/data/features/featureColumns.ts";
 import { type ModelCardFacts, withGeneralLimits } from "#src/learning/formats/modelCard.ts";
@@ -9,6 +10,7 @@ import { figuresOf } from "#src/techniques/trees/explanation/pictures.ts";
 import { cardSection } from "#src/techniques/trees/explanation/tables.ts";
 import { exportTreesOnnx } from "#src/techniques/trees/formats/onnx.ts";
 import { exportXgboost } from "#src/techniques/trees/formats/xgboost.ts";
+import { findXgboostDisagreement } from "#src/techniques/trees/formats/xgboostLimits.ts";
 import type { ResolvedTreeJob } from "#src/techniques/trees/job/treeJob.ts";
 import { leavesOf, predict, type TreeModel } from "#src/techniques/trees/model/treeModel.ts";
 import { modelIn, summaryIn } from "#src/techniques/trees/state/treeState.ts";
@@ -21,7 +23,7 @@ import { writeCard } from "../report/sections.ts";
 import type { UsedSchema } from "../usage.ts";
 import type { ModelAnswer, ModelTask } from "../workerModel.ts";
 
-/** @throws AlthingError `training.bad_state`, `learning.not_finite` */
+/** @throws AlthingError `training.bad_state`, `learning.not_finite`, `model.wrong_format` */
 export function performOnTrees(task: ModelTask<ResolvedTreeJob>): ModelAnswer {
 	const { spec, records, state, header, names, question } = task;
 	const model = modelIn(state, spec);
@@ -29,8 +31,10 @@ export function performOnTrees(task: ModelTask<ResolvedTreeJob>): ModelAnswer {
 	// Trees tell only the listed categories apart.
 	if (question.kind === "learnedBuckets")
 		return columnsOf(spec.data.description.features).map((): number[] => []);
-	if (question.kind === "fileHashes")
-		return hashesOf(treeFormats.map((format) => modelFile(model, records, format)));
+	if (question.kind === "fileHashes") {
+		const formats = treeFormats.filter((format) => findDisagreement(model, records, format) === undefined);
+		return hashesOf(formats.map((format) => modelFile(model, records, format)));
+	}
 	const { features, label } = spec.data.description;
 	const captions = new Captions(model, { features: withNames(features, header), label }, names);
 	const explanation = explain(model);
@@ -52,7 +56,20 @@ export function performOnTrees(task: ModelTask<ResolvedTreeJob>): ModelAnswer {
 	return isExported ? [...files, ...cardFiles(card, writeCard(described))] : described;
 }
 
+/** A model of version 0.5.0 has no privacy statement, and keeps the files that its federation has signed. */
+function findDisagreement(model: TreeModel, records: UsedSchema, format: ModelFormat): string | undefined {
+	if (format === "onnx" || records.privacy === undefined) return undefined;
+	return findXgboostDisagreement(model, records);
+}
+
 function modelFile(model: TreeModel, records: UsedSchema, format: ModelFormat): ModelArtifact {
+	const disagreement = findDisagreement(model, records, format);
+	if (disagreement !== undefined)
+		throw new AlthingError(
+			"model.wrong_format",
+			`Unlike the node, XGBoost would ${disagreement}. Export this model with --format onnx.`,
+			{ format },
+		);
 	return format === "onnx"
 		? { name: "model.onnx", mediaType: BINARY, bytes: exportTreesOnnx(model, records) }
 		: textFile("model.xgboost.json", "application/json", exportXgboost(model, records));

@@ -118,7 +118,7 @@ const AUDITOR_FIELDS: Readonly<Record<string, string>> = {
 	"job.curve": `job name rounds{ round isFinal federation{ ${METRICS} } -site -scalars -droppedScalars }
 		ownFiguresWithheld notes`,
 	// releasedEvaluation.ts fills `records` and `measures` with what the job released.
-	"model.evaluate": `model dataset unit records released testedFit ${WARNINGS} -groups -distance -performance -comparison -against -apparent -notes
+	"model.evaluate": `model dataset unit records released errorCap testedFit ${WARNINGS} -groups -distance -performance -comparison -against -apparent -notes
 		measures{ accuracy${ESTIMATE} auc${ESTIMATE} concordance${ESTIMATE} meanAbsoluteError${ESTIMATE} r2${ESTIMATE}
 			-f1 -calibrationError -rootMeanSquaredError }`,
 

@@ -96,8 +96,9 @@ round_text <- function(one, job, title = sprintf("round %d", one$round + 1L)) {
 
 describe_skills <- function(one) {
   ends <- one[["aucInterval"]] %||% c(0.5, 0.5)
-  # Capped errors overstate R squared for a skewed label.
-  if (isTRUE(one[["tooNoisy"]]) || !is.null(one[["errorCap"]]) || (ends[[1]] < 0.2 && ends[[2]] > 0.9)) return(NULL)
+  # The interval of R squared in version 0.4.0 does not allow for the records beyond its caps.
+  isDistorted <- !is.null(one[["errorCap"]]) && !isTRUE(one[["coversSampling"]])
+  if (isTRUE(one[["tooNoisy"]]) || isDistorted || (ends[[1]] < 0.2 && ends[[2]] > 0.9)) return(NULL)
   known <- intersect(names(SKILLS), names(one))
   paste(SKILLS[known], vapply(known, function(name) estimate_text(one[[name]], one[[paste0(name, "Interval")]]), ""))
 }

@@ -69,7 +69,12 @@ const numberColumn = z.strictObject({
 		.describe(
 			"Models use a signed logarithm of the value, which preserves resolution when the bounds are very wide.",
 		),
-	codes,
+	codes: z
+		.literal([true, "nearest"])
+		.optional()
+		.describe(
+			"Models also get the bucket of each whole number, so that they can learn a weight for it. With `true`, for codes such as postcodes, a fraction has no bucket. With `nearest`, for measurements, it has that of the nearest whole number.",
+		),
 	decimal: decimalSchema.optional(),
 	missing: z.number().optional().describe(MISSING),
 	missingValues,

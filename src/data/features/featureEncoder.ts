@@ -135,7 +135,8 @@ export class FeatureEncoder {
 
 	#bucketOf(column: number, code: number): number | undefined {
 		const listed = this.#listedBuckets[column];
-		if (listed === undefined) return bucketOfNumber(code);
+		if (listed === undefined)
+			return bucketOfNumber(roundsCodes(this.columns[column]!) ? Math.floor(code + 0.5) : code);
 		return code >= 0 ? listed[code] : bucketOfUnlisted(code);
 	}
 
@@ -168,8 +169,13 @@ function writeCycles(cycles: readonly Cycle[], code: number, into: Floats, offse
 	}
 }
 
+/** Whether a fraction has the bucket of the nearest whole number. */
+export function roundsCodes(column: FeatureColumn): boolean {
+	return column.kind === "number" && column.codes === "nearest";
+}
+
 function hasCodes(column: FeatureColumn): boolean {
-	return "codes" in column && column.codes === true;
+	return "codes" in column && column.codes !== undefined;
 }
 
 function scaledInputs(column: Exclude<PlainColumn, { kind: "category" }>, first: number): ScaledInputs {

@@ -13,6 +13,7 @@ import {
 	type ColumnInputs,
 	FeatureEncoder,
 	rangeOf,
+	roundsCodes,
 	type ScaledInputs,
 } from "../../data/features/featureEncoder.ts";
 import type { CycleName } from "../../data/features/timestamps.ts";
@@ -44,7 +45,11 @@ type Rule =
 	  }
 	| { readonly oneIf: { readonly cycle: CycleName; readonly place: number } }
 	| { readonly oneIf: { readonly bucket: number } | { readonly noBucketOf: readonly number[] } }
-	| { readonly bitOfBucket: number; readonly bucket: "bucketOfText" | "bucketOfNumber" }
+	/** `bucketOfNearestNumber` is `bucketOfNumber` of floor(x + 0.5). */
+	| {
+			readonly bitOfBucket: number;
+			readonly bucket: "bucketOfText" | "bucketOfNumber" | "bucketOfNearestNumber";
+	  }
 	| { readonly placeInEmbedding: number };
 
 export interface RecordsJson {
@@ -118,8 +123,9 @@ function ownRules(column: FeatureColumn, part: ColumnInputs, scale: Features["sc
 	];
 }
 
-function extraRules({ kind }: FeatureColumn, { cycles = [], firstBit }: ColumnInputs): Rule[] {
-	const bucket = kind === "number" ? "bucketOfNumber" : "bucketOfText";
+function extraRules(column: FeatureColumn, { cycles = [], firstBit }: ColumnInputs): Rule[] {
+	const ofNumber = roundsCodes(column) ? "bucketOfNearestNumber" : "bucketOfNumber";
+	const bucket = column.kind === "number" ? ofNumber : "bucketOfText";
 	return [
 		...cycles.flatMap(({ name, size }) =>
 			Array.from({ length: size }, (_, place) => ({ oneIf: { cycle: name, place } })),

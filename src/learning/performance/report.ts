@@ -78,6 +78,16 @@ export interface HorizonPerformance {
 	readonly calibration: CalibrationPoint[];
 }
 
+/** In the outcome's unit. `ValueQuality` defines the first two. */
+export interface Caps {
+	readonly errorCap: number;
+	readonly gainCap: number;
+	/** The typical label, over which gains are measured. */
+	readonly centre: number;
+	/** The cap on each error in the calibration slope and curve. */
+	readonly calibrationCap: number;
+}
+
 export interface Performance {
 	/** The rows of the second of two classes, or those with an event. */
 	readonly events?: number;
@@ -88,6 +98,8 @@ export interface Performance {
 	/** Present for more than two classes, in their order. */
 	readonly classes?: ClassPerformance[];
 	readonly horizons?: HorizonPerformance[];
+	/** Present for a regression with noise, whose measures are those of capped records. */
+	readonly caps?: Caps;
 }
 
 export interface CountedPerformance extends Performance {

@@ -82,7 +82,9 @@ export function evaluationResult(
 	const all = { ...measures, ...distance };
 	const rows = namesIn(all).map((name) => {
 		const { value, interval } = rounded(all[name]!);
-		return [LABELS[name], value, { interval }];
+		// An error that the noise has pushed to 0 would read as a perfect model.
+		const isHidden = /^(meanAbsolute|rootMeanSquared)Error$/.test(name) && value === 0 && interval[1] > 0;
+		return [LABELS[name], isHidden ? null : value, { interval }];
 	});
 	const title = counted === "persons" ? { title: "Metrics in which each person counts once" } : {};
 	return {

@@ -17,7 +17,7 @@ export function qualityQuery(
 		by: undefined,
 		quality: plan.final!.quality!,
 		centre: publicCentre(spec, state),
-		isByPerson: plan.final!.quality!.isByPerson ?? personBounds(spec.privacy) !== undefined,
+		isByPerson: personBounds(spec.privacy) !== undefined,
 		paddedRows,
 	};
 }

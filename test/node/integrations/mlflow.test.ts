@@ -24,7 +24,7 @@ it("backs off for one job up to five minutes, whatever it does meanwhile, and se
 it.each([
 	[{}, ["epsilon", "loss", "mean_error"]],
 	[{ lossTooNoisy: true }, ["epsilon", "mean_error"]],
-	[{ errorCap: 64 }, ["epsilon", "mean_error"]],
+	[{ errorCap: 64 }, ["epsilon", "mean_error", "error_cap"]],
 	[{ tooNoisy: true }, ["epsilon"]],
 ])("sends only the final metrics that the node itself shows, given %j", (marks, keys) => {
 	const job = { promise: {}, history: [] } as unknown as JobDetail;

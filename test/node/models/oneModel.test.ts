@@ -165,8 +165,13 @@ const FAMILIES = [
 	{
 		name: "regression",
 		train: trainNetwork((isNumber) => ({ kind: isNumber ? "linear_regression" : "logistic_regression" })),
+		hasCodes: true,
 	},
-	{ name: "perceptron", train: trainNetwork(() => ({ kind: "multilayer_perceptron", hidden: [8] })) },
+	{
+		name: "perceptron",
+		train: trainNetwork(() => ({ kind: "multilayer_perceptron", hidden: [8] })),
+		hasCodes: true,
+	},
 	...TREE_KINDS.map((name) => ({ name, train: trainTreeModel(name), privacy: /^none$/ })),
 ] as { name: string; train: Train; hasCodes?: boolean; privacy?: RegExp }[];
 
@@ -225,7 +230,7 @@ const CASES = FAMILIES.flatMap((family) =>
 );
 
 describe.for(CASES)("$name for a $task", { tags: "slow" }, ({ name, train, hasCodes, privacy, task }) => {
-	const columns = { ...COLUMNS, score: { ...COLUMNS.score, ...(hasCodes && { codes: true }) } };
+	const columns = { ...COLUMNS, score: { ...COLUMNS.score, ...(hasCodes && { codes: "nearest" }) } };
 	const features = { scale: "symmetric", columns };
 	const description = datasetSchemaShape.parse({ name: "table", label: LABELS[task], features });
 	const unit = task === "risk" ? 1 : 100;
@@ -280,9 +285,24 @@ print(json.dumps([answers[:, -1].tolist(), loaded.predict(rows).iloc[:, -1].toli
 		await fc.assert(isSteady, { seed: 114, numRuns: 4, examples: [["score", 0.01]] });
 	});
 
+	// The splines have trees too, whose steps may lie at whole numbers.
+	it.runIf(hasCodes && name !== "boosted splines")(
+		"keeps the score of each whole number if it gains a fraction",
+		async () => {
+			const rows = Array.from({ length: 60 }, (_, at) => ({ ...TABLE[0]!.row, score: String(470 + at) }));
+			const shifted = (shift: number) =>
+				rows.map((row) => ({ ...row, score: String(Number(row.score) + shift) }));
+			const expected = await predict(job, rows);
+			for (const shift of [-0.001, 0.001]) {
+				expect(measureGap(await predict(job, shifted(shift)), expected)).toBeLessThan(0.002 * unit);
+				expect(measureGap(await runLast(file, shifted(shift)), expected)).toBeLessThan(0.002 * unit);
+			}
+		},
+	);
+
 	it("states its privacy in the file", () => {
 		expect(decodeOnnxModel(file).metadata!["althing.privacy"]).toMatch(
-			privacy ?? /differential privacy.* epsilon 8 at delta 0.000001 per record/,
+			privacy ?? /^\D*differential privacy per record\. The model card states\D*$/,
 		);
 	});
 
@@ -292,6 +312,23 @@ print(json.dumps([answers[:, -1].tolist(), loaded.predict(rows).iloc[:, -1].toli
 			await exportOnnx(await record(trained, other)),
 		);
 	});
+
+	it("reads a participant's own codes as missing at its node", async () => {
+		const shared = await record(trained, { participants: 3, stated: STATED });
+		const rows = (await fc.sample(rawRows, { seed: 114, numRuns: 2 })).flat();
+		expect(await predict(shared, rows)).toEqual(await predict(job, rows));
+	});
+
+	if (TREE_KINDS.some((kind) => kind === name))
+		it("is exported to XGBoost only if that agrees with the node", async () => {
+			const exportXgboost = (model: string) => models.artifacts({ model, format: "xgboost" });
+			await expect(exportXgboost(job)).rejects.toThrow(/missing-value code .* --format onnx/);
+
+			const withoutCodes = exportXgboost(await record(trained, {}));
+			if (task === "number" && name === "explainable_boosting")
+				await expect(withoutCodes).rejects.toThrow(/beyond the label's bounds, 0 to 100.* --format onnx/);
+			else expect((await withoutCodes)[0]!.name).toBe("model.xgboost.json");
+		});
 
 	if (task === "risk") return;
 

@@ -2,6 +2,7 @@
 import type { Interval } from "#src/statistics/presentation/digits.ts";
 import {
 	accuracyText,
+	capText,
 	errorText,
 	estimateText,
 	hasRareOutcome,
@@ -66,7 +67,7 @@ const QUALITY: readonly Measure[] = [
 		format: formatNumber,
 		noisy: {
 			interval: (round) => round.r2Interval,
-			text: (round) => estimateText(round.r2, round.r2Interval),
+			text: (round) => estimateText(round.r2, round.r2Interval)?.concat(capText(round)),
 		},
 	},
 	ACCURACY,
@@ -74,7 +75,10 @@ const QUALITY: readonly Measure[] = [
 		title: "Mean error",
 		of: (round) => informative(round).meanError,
 		format: formatNumber,
-		noisy: { interval: (round) => round.meanErrorInterval, text: errorText },
+		noisy: {
+			interval: (round) => round.meanErrorInterval,
+			text: (round) => errorText(round)?.concat(capText(round)),
+		},
 	},
 	{
 		title: LOSS_TITLE,

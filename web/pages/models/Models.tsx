@@ -1,6 +1,6 @@
 /** The Models page: the latest model of each training job, and the fits of studies. `#/models/ID` shows one. */
 import { formatEpsilon } from "#src/learning/formats/modelCost.ts";
-import { informative, modelCaveat } from "#src/techniques/training/evaluation/metricText.ts";
+import { capText, informative, modelCaveat } from "#src/techniques/training/evaluation/metricText.ts";
 import { Loaded, Page, Status, Table, Time } from "../../components/index.ts";
 import { formatCount, formatNumber } from "../../format.ts";
 import { href, type Route } from "../../route.ts";
@@ -46,7 +46,7 @@ function ModelList() {
 								{
 									title: "AUC, R² or concordance",
 									value: (one) => informative(one).auc ?? informative(one).r2 ?? one.concordance,
-									cell: (one) => skillOf(one)?.text,
+									cell: (one) => skillOf(one)?.text.concat(capText(one)),
 									numeric: true,
 								},
 								{
@@ -54,7 +54,7 @@ function ModelList() {
 									value: (one) => informative(one).accuracy,
 									cell: (one) =>
 										[
-											`${informative(one).meanError === undefined ? "" : "mean error "}${scoreOf(one)}`,
+											`${informative(one).meanError === undefined ? "" : "mean error "}${scoreOf(one)}${capText(one)}`,
 											modelCaveat(one),
 										]
 											.filter(Boolean)

@@ -1,6 +1,7 @@
 /** Formats a model's test metrics with their confidence intervals. */
 import {
 	accuracyText,
+	capText,
 	errorText,
 	estimateText,
 	formatAuc,
@@ -17,7 +18,7 @@ type Model = ResultOf<"model.list">["models"][number];
 
 export function nameScore(model: Model): string {
 	if (hasRareOutcome(model)) return "Calibration";
-	return model.meanError === undefined ? "Accuracy" : "Mean error";
+	return model.meanError === undefined ? "Accuracy" : `Mean error${capText(model)}`;
 }
 
 /** The accuracy, the calibration for a rare outcome, or the mean error of a regression. */
@@ -35,7 +36,7 @@ export function skillOf(model: Model): { readonly title: string; readonly text: 
 	if (concordance !== undefined)
 		return { title: "Concordance", text: formatAuc(concordance, concordanceInterval)! };
 	if (auc !== undefined) return { title: "AUC", text: formatAuc(auc, aucInterval)! };
-	return r2 === undefined ? undefined : { title: "R²", text: estimateText(r2, r2Interval)! };
+	return r2 === undefined ? undefined : { title: `R²${capText(model)}`, text: estimateText(r2, r2Interval)! };
 }
 
 export function lossOf(model: Model): string {

@@ -1,7 +1,7 @@
 /** The result of `althing train`, and the export of its model. */
 import { resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { AlthingError } from "#crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import { heldOutMetrics } from "#node/api/jobs/metrics.ts";
 import type { Spent, StartedTraining } from "#node/api/jobs/trainings.ts";
 import type { RpcClient } from "#node/rpc/client.ts";
@@ -172,7 +172,7 @@ async function exportTrainedModel(
 		const why = error instanceof Error ? error.message : String(error);
 		throw new AlthingError(
 			"train.not_exported",
-			`The model is trained, but was not written: ${why} Export it with \`althing model export ${shortId(job)} --format ${format}\`.`,
+			`The model is trained, but was not written: ${why} Export it with \`althing model export ${shortId(job)} --format ${hasCode(error, "model.wrong_format") ? "onnx" : format}\`.`,
 			{ job },
 			{ cause: error },
 		);

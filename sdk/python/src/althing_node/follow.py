@@ -134,10 +134,11 @@ def _is_rare(one: Mapping[str, Any]) -> bool:
 
 def _metrics_text(one: Mapping[str, Any]) -> str:
     figures = []
+    # The interval of R² in version 0.4.0 does not allow for the records beyond its caps.
+    is_distorted = "errorCap" in one and not one.get("coversSampling")
     for name, title in SKILLS.items():
-        # Capped errors overstate R² for a skewed label.
         low, high = one.get("aucInterval", (0.5, 0.5))
-        if _shows(one, name) and "errorCap" not in one and not (low < 0.2 and high > 0.9):
+        if _shows(one, name) and not is_distorted and not (low < 0.2 and high > 0.9):
             figures.append(f"{title} {_estimate_text(one[name], one.get(f'{name}Interval'))}")
     titles = RARE_CURVES if _is_rare(one) else CURVES
     known = [name for name in titles if _shows(one, name)]

@@ -1930,6 +1930,7 @@ class ModelEvaluateResult(TypedDict):
     testedFit: NotRequired[Literal[True]]
     notes: NotRequired[List[str]]
     released: NotRequired[Literal[True]]
+    errorCap: NotRequired[float]
     measures: ModelEvaluateResultMeasures
     groups: NotRequired[ModelEvaluateResultGroups]
     distance: NotRequired[ModelEvaluateResultDistance]

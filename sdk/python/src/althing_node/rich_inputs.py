@@ -50,6 +50,8 @@ def _places(codes: numpy.ndarray) -> dict[str, numpy.ndarray]:
 def _buckets(column: dict[str, Any], codes: numpy.ndarray) -> numpy.ndarray:
     """Each cell's bucket, or -1 if it has none."""
     if column["kind"] == "number":
+        if column["codes"] == "nearest":
+            codes = numpy.floor(codes + 0.5)
         return numpy.where(codes == numpy.floor(codes), numpy.nan_to_num(codes) % NUMBER_MODULUS, -1).astype(int)
     indices = numpy.nan_to_num(codes, nan=-1).astype(int)
     listed = numpy.array([*map(bucket_of, column["values"]), -1])

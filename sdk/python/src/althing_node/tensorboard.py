@@ -173,6 +173,8 @@ def _metrics(view: Mapping[str, Any]) -> Iterator[tuple[str, float]]:
         if name in view and not (tag == "loss" and (view.get("lossTooNoisy") or "errorCap" in view))
     ]
     named = [(f"trainer_{one['name']}", one["value"], one.get("interval")) for one in view.get("namedMetrics", [])]
+    if "errorCap" in view:
+        yield "error_cap", view["errorCap"]
     for tag, value, interval in usual + named:
         yield tag, value
         if interval is not None:

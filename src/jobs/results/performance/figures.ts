@@ -171,7 +171,7 @@ function drawForests(shown: ShownPerformance, parts: readonly ShownPart[], noun:
 		};
 		const rows = [
 			...parts.map((part) => buildRow(part, "single")),
-			buildRow({ ...shown, name: "All records" }, "pooled"),
+			buildRow({ ...shown, name: `All records${shown.capText ?? ""}` }, "pooled"),
 		];
 		const label = capitalized(MEASURE_LABELS[name]);
 		const isCalibration = name === "calibrationIntercept";

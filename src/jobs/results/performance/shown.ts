@@ -94,6 +94,8 @@ export interface ShownPerformance extends Measured {
 	readonly notes?: readonly string[] | undefined;
 	/** Whether the figures come from noised sums, and their intervals include the noise. */
 	readonly isNoised?: boolean | undefined;
+	/** Such as `, errors capped at 64`, if the measures are those of capped records. */
+	readonly capText?: string | undefined;
 	/** What counts equally, if the rows name their person. */
 	readonly weights?: "persons" | "rows" | undefined;
 }

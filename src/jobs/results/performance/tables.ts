@@ -44,7 +44,7 @@ export function tabulatePerformance(
 	// The size of a calibration group is always a sum of weights.
 	const size = shown.weights === "persons" ? "persons" : "records";
 	const tables = [
-		tabulateMeasures(undefined, shown.measures),
+		tabulateMeasures(shown.capText && `Performance${shown.capText}`, shown.measures),
 		...curves(tabulateCalibration("Calibration, in groups of predictions", size, shown.calibration)),
 		...horizons.flatMap(({ time, events, measures, calibration }) => [
 			tabulateMeasures(`At time ${time}${describeEvents(events, labels)}`, measures),

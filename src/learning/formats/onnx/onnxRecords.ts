@@ -68,7 +68,7 @@ export function recordInputs(records: DescribedRecords, offsets: readonly number
 
 /** Whether a model without derived features takes this column in float64. */
 function isExact(column: FeatureColumn, offset = 0): boolean {
-	return column.kind === "number" && (offset !== 0 || column.codes === true);
+	return column.kind === "number" && (offset !== 0 || column.codes !== undefined);
 }
 
 /**

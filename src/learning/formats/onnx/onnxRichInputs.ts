@@ -9,6 +9,7 @@ import {
 	type Cycle,
 	type FeatureEncoder,
 	rangeOf,
+	roundsCodes,
 	type ScaledInputs,
 } from "#src/data/features/featureEncoder.ts";
 import { LINEAR_BELOW } from "#src/data/features/logarithm.ts";
@@ -44,7 +45,7 @@ export function writeRichInputs(
 			: [
 					...nodes.scaled(part as ScaledInputs, scale),
 					...(part.cycles ?? []).map((cycle) => nodes.cycle(cycle)),
-					...(part.firstBit === undefined ? [] : [nodes.numberBits()]),
+					...(part.firstBit === undefined ? [] : [nodes.numberBits(roundsCodes(column))]),
 				];
 	const floats = blocks.map((block) => writer.emit("Cast", [block], { to: FLOAT }));
 	return writer.emit("Concat", floats, { axis: 1 });
@@ -122,19 +123,20 @@ class InputNodes {
 		return this.#bits(bucket, this.#emit("Greater", bucket, -1));
 	}
 
-	numberBits(): string {
-		const { bucket, isWhole } = this.#numberParts();
+	numberBits(isRounded: boolean): string {
+		const codes = isRounded ? this.#emit("Floor", this.#emit("Add", this.#codes, 0.5)) : this.#codes;
+		const { bucket, isWhole } = this.#numberParts(codes);
 		return this.#bits(bucket, isWhole);
 	}
 
 	numberBucket(): string {
-		const { bucket, isWhole } = this.#numberParts();
+		const { bucket, isWhole } = this.#numberParts(this.#codes);
 		return this.#emit("Where", isWhole, bucket, Number.NaN);
 	}
 
-	#numberParts(): { bucket: string; isWhole: string } {
-		const fraction = this.#emit("Sub", this.#codes, this.#emit("Floor", this.#codes));
-		const positive = this.#emit("Add", this.#remainder(this.#codes, NUMBER_MODULUS), NUMBER_MODULUS);
+	#numberParts(codes: string): { bucket: string; isWhole: string } {
+		const fraction = this.#emit("Sub", codes, this.#emit("Floor", codes));
+		const positive = this.#emit("Add", this.#remainder(codes, NUMBER_MODULUS), NUMBER_MODULUS);
 		return { bucket: this.#remainder(positive, NUMBER_MODULUS), isWhole: this.#emit("Equal", fraction, 0) };
 	}
 

@@ -1,7 +1,7 @@
-/** Reads the histogram of the signs of a regression's errors: their skew, and their sum. */
+/** Reads the exact histogram of the signs of a regression's errors: their skew, and their sum. */
 import { clamp } from "#src/statistics/clamp.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
-import { dot, squared } from "../arithmetic.ts";
+import { dot } from "../arithmetic.ts";
 import { Z_95 } from "../shares.ts";
 import { SIZE_KNOTS } from "./knots.ts";
 import type { NoisySums } from "./scoreHistogram.ts";
@@ -16,19 +16,15 @@ const [SIGN_KNOTS, SIGN_DRIFT] = [2, 0.3];
  * Returns the likely sign of the errors' tail, which is the opposite of the usual error's.
  * @returns 0 if that is unclear, and undefined if the signs are clearly balanced
  */
-export function findSkew(
-	{ sums, noiseVariance }: NoisySums,
-	highestKnot: number,
-	records: number,
-): number | undefined {
+export function findSkew({ sums }: NoisySums, highestKnot: number, records: number): number | undefined {
 	const signed = sums.slice(Math.max(0, highestKnot - SKEW.knots), highestKnot + 1);
-	const [lead, deviation] = [sumOf(signed), Math.sqrt(signed.length * noiseVariance + records)];
+	const [lead, deviation] = [sumOf(signed), Math.sqrt(records)];
 	if (Math.abs(lead) + deviation <= SKEW.share * records) return undefined;
 	return Math.abs(lead) > Z_95 * deviation ? -Math.sign(lead) : 0;
 }
 
 /**
- * Returns the sum of the errors with their signs. The signs have more noise than the sizes, so the tail is that of the
+ * Returns the sum of the errors with their signs. The tail that the test set may lack is that of the
  * sizes, times its mean sign. That is the sign of the largest measured errors, unless the errors are skewed.
  * @param skew from {@link findSkew}
  */
@@ -38,24 +34,16 @@ export function estimateSignedSum(
 	{ first, lastKnot }: SizeSums,
 	skew: number | undefined,
 ): SizeSum {
-	const isExact = signs.noiseVariance === 0;
-	const terms = SIZE_KNOTS.slice(0, isExact ? undefined : lastKnot + 1);
-	const tail = first.value - dot(terms, sizes.sums);
-
 	const countLargest = ({ sums }: NoisySums) =>
 		sumOf(sums.slice(lastKnot, Math.min(SIZE_KNOTS.length, lastKnot + SIGN_KNOTS)));
 	const largest = Math.max(1, countLargest(sizes));
 	const sign = skew ?? clamp(countLargest(signs) / largest, -1, 1);
-	const reach = SIGN_DRIFT + (Z_95 * Math.sqrt(largest + SIGN_KNOTS * signs.noiseVariance)) / largest;
+	const reach = SIGN_DRIFT + (Z_95 * Math.sqrt(largest)) / largest;
 	const ends = skew === undefined ? [Math.max(-1, sign - reach), Math.min(1, sign + reach)] : [-1, 1];
-	const corners = ends.flatMap((end) =>
-		[tail - first.tailBelow, tail + first.tailAbove].map((size) => end * size - sign * tail),
-	);
 	return {
-		value: dot(terms, signs.sums) + sign * tail,
-		noiseVariance: signs.noiseVariance * sumOf(terms.map(squared)),
-		squares: first.squares,
-		tailBelow: Math.max(0, -Math.min(...corners)),
-		tailAbove: Math.max(0, ...corners),
+		...first,
+		value: dot(SIZE_KNOTS, signs.sums),
+		tailBelow: Math.max(0, -ends[0]!) * first.tailAbove,
+		tailAbove: Math.max(0, ends[1]!) * first.tailAbove,
 	};
 }

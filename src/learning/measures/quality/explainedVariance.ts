@@ -20,11 +20,6 @@ import {
 
 /** A sum of squares below this many squared widths for each record is the rounding error of constant labels. */
 const NO_VARIANCE = 1e-12;
-/**
- * The tail is decisive if it may add this multiple of the labels' sum of squares to the errors', or alone spans this much of
- * R². Skewed errors get lower limits, because the runs in which their tail looks harmless are those that missed it.
- */
-const DECISIVE = { usual: { multiple: 1.5, span: 0.8 }, skewed: { multiple: 0.8, span: 0.6 } };
 /** Without noise, an unseen tail raises both G and E, which mostly cancels in R². This share of each counts. */
 const EXACT_TAIL_SHARE = 0.4;
 /** The search for the lower end of R²'s interval ends this many times the distance from 1 below the estimate. */
@@ -33,26 +28,14 @@ const MAX_R2_REACH = 100;
 /** Converts the gain over the centre to G. The mean label beats the centre by n times their squared distance. */
 export function gainOverMean(overCentre: SizeSum, offset: SizeSum, records: Noisy): SizeSum {
 	const distance = offset.value / records.value;
-	const tail = 2 * Math.abs(distance) * Math.max(offset.tailBelow, offset.tailAbove);
 	return subtractSums(overCentre, {
 		value: records.value * squared(distance),
 		noiseVariance:
 			4 * squared(distance) * offset.noiseVariance + squared(squared(distance)) * records.variance,
 		squares: 0,
-		tailBelow: records.variance === 0 ? 0 : tail,
-		tailAbove: records.variance === 0 ? 0 : tail,
+		tailBelow: 0,
+		tailAbove: 0,
 	});
-}
-
-/** Whether the tails of G and E, which the noise hides, leave R² open. */
-export function decidesR2(gained: SizeSum, lost: SizeSum, isSkewed: boolean): boolean {
-	const { multiple, span } = isSkewed ? DECISIVE.skewed : DECISIVE.usual;
-	if (lost.tailAbove > multiple * (Math.max(0, gained.value - gained.tailBelow) + lost.value)) return true;
-
-	const explain = (gain: number, loss: number) => gain / (Math.max(0, gain) + loss);
-	const low = explain(gained.value - gained.tailBelow, lost.value + lost.tailAbove);
-	const high = explain(gained.value + gained.tailAbove, lost.value - lost.tailBelow);
-	return high - low > span;
 }
 
 /**
@@ -87,10 +70,13 @@ export function estimateR2(
 	if (total <= NO_VARIANCE * records.value || !(isExact || standsOut(total, variance))) return undefined;
 
 	const value = Math.min(1, gained.value / total);
-	const share = isExact ? EXACT_TAIL_SHARE : 1;
 	const findSides = (terms: SizeSum) =>
 		findReaches(
-			{ ...terms, tailBelow: share * terms.tailBelow, tailAbove: share * terms.tailAbove },
+			{
+				...terms,
+				tailBelow: EXACT_TAIL_SHARE * terms.tailBelow,
+				tailAbove: EXACT_TAIL_SHARE * terms.tailAbove,
+			},
 			records.value,
 		);
 	const [ofGained, ofLost] = [findSides(gained), findSides(lost)];

@@ -1,4 +1,7 @@
-/** Estimates the sums of sizes and of their squares from a histogram over {@link SIZE_KNOTS}, in widths of the label's bounds. */
+/**
+ * Estimates the sums of sizes and of their squares from a histogram over {@link SIZE_KNOTS}, in widths of the label's bounds.
+ * Noise can hide a few records of any size, so with noise, only sums of capped sizes have useful intervals.
+ */
 
 import { sumOf } from "#src/statistics/sumOf.ts";
 import { inQuadrature, squared } from "../arithmetic.ts";
@@ -23,7 +26,7 @@ export type Sides<Value> = readonly [below: Value, above: Value];
 export interface SizeSums {
 	readonly first: SizeSum;
 	readonly second: SizeSum;
-	/** The last knot whose count is measured. */
+	/** The last knot that has enough records to be measured or, with noise, the cap. */
 	readonly lastKnot: number;
 }
 
@@ -37,6 +40,8 @@ const MIN_MEASURED_RECORDS = 8;
 const TAIL_SQUARES = 0.85;
 /** The heaviest tails of skewed data need a higher quantile for their intervals to cover 95%. Set by simulation. */
 const HIGH_QUANTILES = { usual: 0.975, skewed: 0.985 };
+/** The noise that a cap may add to the sum of n squares, as a multiple of that sum over sqrt(n). Its sampling error is 1.4 or more. */
+const MAX_CAP_NOISE = 5;
 
 /**
  * Returns the highest knot that likely holds records, within a run of knots that certainly does.
@@ -54,51 +59,69 @@ export function findHighestKnot({ sums, noiseVariance }: NoisySums): number | un
 }
 
 /**
- * Without noise, the values are those of the test records, and the tail only widens their intervals. With noise, the tail's
- * estimate replaces the knots beyond the last measured one.
- * @param histogram its gaps' sums may be left out if only the first sum is needed
- * @param usualKnot the last knot to count if none stands out from the noise
+ * Returns the knot at which noisy histograms are capped. It lies at or above `highestKnot`, as far as the noise allows, so
+ * it rises with the number of records.
  */
-export function estimateSizeSums(histogram: NoisySums, usualKnot: number, limits: TailLimits = {}): SizeSums {
-	const measuredKnot = findMeasuredKnot(histogram);
-	const isExact = histogram.noiseVariance === 0;
-	const lastKnot = measuredKnot ?? usualKnot;
-	const tails = measuredKnot ? weighTails(histogram, measuredKnot, limits) : undefined;
+export function chooseCap(histograms: readonly NoisySums[], highestKnot: number, records: number): number {
+	const squares = sumOf(histograms.map((one) => sumPowers(one, highestKnot, 2).value));
+	const findNoise = (knot: number) =>
+		squared(SIZE_KNOTS[knot]!) * Math.sqrt(sumOf(histograms.map((one) => findCapVariance(one, knot))));
+	const affordable = SIZE_KNOTS.findLastIndex(
+		(_, knot) => findNoise(knot) * Math.sqrt(records) <= MAX_CAP_NOISE * squares,
+	);
+	return Math.max(1, highestKnot, affordable);
+}
+
+/** The count at a cap has the noise of all knots from there on. However slight that is, the test set may lack one such record. */
+function findCapVariance({ noiseVariance }: NoisySums, cap: number): number {
+	return Math.max(1, noiseVariance * (SIZE_KNOTS.length - cap));
+}
+
+/**
+ * Returns the sums of a noisy histogram in which every size beyond the knot `cap` counts as that knot.
+ * @param isSigned whether records count as 1 or -1. Otherwise, the noise is kept from making the count at the cap negative
+ */
+export function sumCappedSizes(histogram: NoisySums, cap: number, isSigned = false): SizeSums {
+	const { sums, noiseVariance } = histogram;
+	const atCap = sumOf(sums.slice(cap, SIZE_KNOTS.length));
+	const capped = { noiseVariance, sums: sums.with(cap, isSigned ? atCap : Math.max(0, atCap)) };
+	const estimate = (power: 1 | 2, term: number): SizeSum => {
+		const total = sumPowers(capped, cap, power);
+		const ofBeyond = (findCapVariance(histogram, cap) - noiseVariance) * squared(term);
+		return { ...total, noiseVariance: total.noiseVariance + ofBeyond, tailBelow: 0, tailAbove: 0 };
+	};
+	const size = SIZE_KNOTS[cap]!;
+	return { first: estimate(1, size), second: estimate(2, squared(size)), lastKnot: cap };
+}
+
+/**
+ * Returns the sums of an exact histogram. The tail that the test set may lack widens their intervals.
+ * @param usualKnot the last knot to count as measured if none has enough records
+ */
+export function sumExactSizes(histogram: NoisySums, usualKnot: number, limits: TailLimits = {}): SizeSums {
+	const counts = histogram.sums.slice(0, SIZE_KNOTS.length);
+	const measuredKnot = counts.findLastIndex((count) => count >= MIN_MEASURED_RECORDS);
+	const lastKnot = measuredKnot < 0 ? usualKnot : measuredKnot;
+	const tails = measuredKnot > 0 ? weighTails(counts, measuredKnot, limits) : undefined;
 
 	const estimate = (power: 1 | 2): SizeSum => {
-		const head = sumPowers(histogram, lastKnot, power);
-		const seen = isExact ? sumPowers(histogram, SIZE_KNOTS.length - 1, power) : head;
+		const seen = sumPowers(histogram, SIZE_KNOTS.length - 1, power);
 		if (tails === undefined) return { ...seen, tailBelow: 0, tailAbove: 0 };
 
+		const head = sumPowers(histogram, lastKnot, power);
 		const terms = SIZE_KNOTS.slice(lastKnot + 1).map((size) =>
 			power === 1 ? size : TAIL_SQUARES * squared(size),
 		);
-		const { median, low, high } = sumOverTails(
+		const { median, high } = sumOverTails(
 			tails,
 			terms,
 			limits.isSkewed ? HIGH_QUANTILES.skewed : HIGH_QUANTILES.usual,
 		);
-		if (!isExact)
-			return { ...head, value: head.value + median, tailBelow: median - low, tailAbove: high - median };
-
 		// A test set that lacks its tail has both too low a sum and too low a variance, so that shortfall counts twice.
 		const findShortfall = (tail: number) => Math.max(0, head.value + tail - seen.value);
 		return { ...seen, tailBelow: 0, tailAbove: findShortfall(high) + findShortfall(median) };
 	};
 	return { first: estimate(1), second: estimate(2), lastKnot };
-}
-
-function findMeasuredKnot(histogram: NoisySums): number | undefined {
-	const { sums, noiseVariance } = histogram;
-	if (noiseVariance === 0) {
-		const knot = sums.slice(0, SIZE_KNOTS.length).findLastIndex((count) => count >= MIN_MEASURED_RECORDS);
-		return knot < 0 ? undefined : knot;
-	}
-	const highest = findHighestKnot(histogram);
-	if (highest === undefined) return undefined;
-	// A count that only just stands out has often done so by luck, so the tail's model takes it over.
-	const isFaint = sums[highest]! <= CERTAIN * Math.sqrt(noiseVariance);
-	return isFaint && sums[highest - 1]! > sums[highest]! ? highest - 1 : highest;
 }
 
 /** Sums a power of the sizes over the knots up to `last`. */

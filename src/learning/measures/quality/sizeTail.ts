@@ -1,22 +1,19 @@
 /**
- * Estimates the part of a histogram of sizes that is too sparse to measure. Its few records can decide a sum of squares, and
- * they hide in the noise or are absent from the test set altogether.
+ * Estimates the part of an exact histogram of sizes that is too sparse to measure. Its few records can decide a sum of squares, and
+ * a test set often lacks them.
  *
  * The expected count falls by some ratio from each knot to the next, and that ratio may itself fall by a constant factor.
  * This family includes power laws, log-normal tails and, nearly, thinner ones. Each member of a grid over the family is
- * weighted by the likelihood of the counts beyond the last measured knot. It cannot represent a separate group of outliers;
- * faintTail.ts looks for those.
+ * weighted by the likelihood of the counts beyond the last measured knot. It cannot represent a separate group of outliers.
  */
 import { exp, log } from "#src/statistics/elementary.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import { squared } from "../arithmetic.ts";
 import { SIZE_KNOTS } from "./knots.ts";
-import type { NoisySums } from "./scoreHistogram.ts";
 
-/** The posterior median and an interval of a sum over the tail. */
+/** The posterior median and an upper bound of a sum over the tail. */
 export interface TailSum {
 	readonly median: number;
-	readonly low: number;
 	readonly high: number;
 }
 
@@ -73,25 +70,21 @@ const HIDDEN_SLOPE = {
 /** A tail ends at 32 times the last measured size, so that looser bounds on the label do not lengthen it. */
 const MAX_TAIL_KNOTS = 5;
 /** Keeps the likelihood finite where a tail expects nothing and an exact histogram has a record. */
-const MIN_BACKGROUND = 1e-3;
+const BACKGROUND = 1e-3;
 
 /** Returns the tails that may follow the knot `last`, which is at least 1. */
 export function weighTails(
-	{ sums, noiseVariance }: NoisySums,
+	sums: readonly number[],
 	last: number,
 	{ isSkewed, maxKnot = SIZE_KNOTS.length - 1 }: TailLimits,
 ): Tail[] {
 	const observed = sums.slice(last + 1, 1 + Math.min(last + MAX_TAIL_KNOTS, maxKnot, SIZE_KNOTS.length - 1));
-	// A Poisson count with Gaussian noise is close to a Poisson count with a background of the noise's variance.
-	const background = Math.max(MIN_BACKGROUND, noiseVariance);
 	const findLogLikelihood = (counts: readonly number[]) =>
-		sumOf(
-			counts.map((count, i) => Math.max(0, observed[i]! + noiseVariance) * log(count + background) - count),
-		);
+		sumOf(counts.map((count, i) => Math.max(0, observed[i]!) * log(count + BACKGROUND) - count));
 
-	return listPlausibleCounts(sums[last]!, noiseVariance).flatMap((start) => {
+	return listPlausibleCounts(sums[last]!).flatMap((start) => {
 		const slopes = [
-			...listPlausibleCounts(sums[last - 1]!, noiseVariance).flatMap((before) =>
+			...listPlausibleCounts(sums[last - 1]!).flatMap((before) =>
 				continueSlope(start.count / before.count, before.weight),
 			),
 			...(isSkewed ? listHiddenSlopes() : []),
@@ -123,9 +116,9 @@ function listHiddenSlopes(): Slope[] {
 	);
 }
 
-function listPlausibleCounts(measured: number, noiseVariance: number): { count: number; weight: number }[] {
-	const count = Math.max(measured, 1, Math.sqrt(noiseVariance));
-	const relativeError = Math.sqrt((count + noiseVariance) / squared(count) + squared(MODEL_ERROR));
+function listPlausibleCounts(measured: number): { count: number; weight: number }[] {
+	const count = Math.max(measured, 1);
+	const relativeError = Math.sqrt(1 / count + squared(MODEL_ERROR));
 	return NORMAL_POINTS.map(({ deviations, weight }) => ({
 		count: count * exp(deviations * relativeError),
 		weight,
@@ -167,5 +160,5 @@ export function sumOverTails(
 		}
 		return totals.at(-1)!.total;
 	};
-	return { median: findQuantile(0.5), low: findQuantile(0.025), high: findQuantile(highQuantile) };
+	return { median: findQuantile(0.5), high: findQuantile(highQuantile) };
 }

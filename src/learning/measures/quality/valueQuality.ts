@@ -1,20 +1,20 @@
 /**
- * Derives a regression's quality from an exact or noisy tally. The intervals cover the noise, the sampling error and the
- * uncertainty about the largest errors and labels (sizeTail.ts).
+ * Derives a regression's quality from an exact or noisy tally. The intervals cover the noise and the sampling error.
+ * The noise can hide a few errors of any size, so the measures of a noisy tally are those of capped records.
  */
 
 import { sumOf } from "#src/statistics/sumOf.ts";
 import { dot, squared } from "../arithmetic.ts";
 import type { Estimated } from "../shares.ts";
 import { estimateSignedSum, findSkew } from "./errorSigns.ts";
-import { decidesR2, estimateR2, findOpposedSampling, gainOverMean } from "./explainedVariance.ts";
+import { estimateR2, findOpposedSampling, gainOverMean } from "./explainedVariance.ts";
 import { faintTail } from "./faintTail.ts";
 import { SIZE_KNOTS } from "./knots.ts";
 import { type QualityTally, SIZE_SUMS } from "./qualityTally.ts";
 import type { Noisy, NoisySums } from "./scoreHistogram.ts";
 import {
 	addSums,
-	estimateSizeSums,
+	chooseCap,
 	findHighestKnot,
 	findReaches,
 	findSamplingVariance,
@@ -22,6 +22,8 @@ import {
 	type SizeSum,
 	type SizeSums,
 	subtractSums,
+	sumCappedSizes,
+	sumExactSizes,
 } from "./sizeSums.ts";
 import type { TailLimits } from "./sizeTail.ts";
 
@@ -31,20 +33,23 @@ export interface ValueQuality {
 	/** The standard error of it that is due to noise. */
 	readonly errorNoise: number;
 	readonly meanSquaredError: Estimated;
-	/** Whether records that the noise hides decide the sums of squares. */
-	readonly isTailDecisive: boolean;
-	/** Absent if the tail is decisive, or if the labels' variance does not stand out from the noise. */
+	/** Absent with an `extremeError`, or if the labels' variance does not stand out from the noise. */
 	readonly r2: Estimated | undefined;
-	/** The size of errors far beyond all others, if some seem to exist and would lower a positive R² by a third or more. */
-	readonly extremeError: number | undefined;
-	/** The mean absolute error of predicting a constant near the median label. */
-	readonly baselineError: number | undefined;
 	/** The mean of the prediction less the label. */
 	readonly bias: Estimated;
-	/** The mean label less the centre. */
-	readonly labelOffset: Estimated | undefined;
-	/** The sum of the two. */
-	readonly predictionOffset: Estimated | undefined;
+	/**
+	 * With noise, each error counts as at most this. In R², the squared error that a record saves over the centre counts as
+	 * at most the square of `gainCap`. The smaller cap applies to a loss, and the larger to a label's distance from the centre.
+	 */
+	readonly errorCap?: number;
+	readonly gainCap?: number;
+	/** With noise, the size of errors far beyond the cap, if some seem to exist and would lower a positive R² by a third or more. */
+	readonly extremeError?: number | undefined;
+	/** Without noise, the mean absolute error of predicting a constant near the median label. */
+	readonly baselineError?: number;
+	/** Without noise, the mean label and the mean prediction, less the centre. */
+	readonly labelOffset?: Estimated;
+	readonly predictionOffset?: Estimated;
 }
 
 /** The sections of a regression's tally. */
@@ -56,22 +61,24 @@ interface SizeHistograms {
 	readonly savings: Sides<NoisySums>;
 }
 
+/** The sums from which every measure follows. */
+interface ValueSums {
+	readonly errors: SizeSums;
+	readonly bias: SizeSum;
+	readonly gains: Sides<SizeSums>;
+	readonly labels: Sides<SizeSums>;
+}
+
 /**
  * The standard deviations of noise by which outliers must show, from the nearest size that matters outward. Set by
  * simulation, so that noise alone passes about once in twelve runs.
  */
-const SHOWS = { wild: [2, 2.2, 2.5, 2.8, 3.2, 3.7], missed: [2.8, 3, 3.3, 3.7], predicted: [2.8, 3, 3.3] };
-/** Outliers that only just show number at most this many standard deviations of the noise. */
-const OUTLIER_DEVIATIONS = 5;
-/**
- * A group of records can hide in a histogram's noise. Its means are given only if the records are this many standard
- * deviations of that noise, so that such a group is small.
- */
-const MIN_RECORD_DEVIATIONS = { errors: 30, usual: 50, skewedLabels: 100 };
+const SHOWS = { wild: [2, 2.2, 2.5, 2.8, 3.2, 3.7], missed: [2.8, 3, 3.3, 3.7] };
+/** With fewer records than this many standard deviations of the noise, even capped errors are mostly noise. */
+const MIN_RECORD_DEVIATIONS = 30;
 /** The mean of n skewed values is not quite normal. Its standard error is raised by this share, divided by sqrt(n). */
 const SKEW_ALLOWANCE = 1.5;
-/** A constant must beat the centre by this many standard deviations of noise, because the lowest of many noisy values is too low. */
-const LUCK_DEVIATIONS = 2;
+
 /** Returns the number of records. @param noiseVariance as for {@link QualityTally.parts} */
 export function countValueRecords(tally: QualityTally, noiseVariance: number): Noisy {
 	const errors = tally.parts("errors", SIZE_SUMS, noiseVariance)[0]!;
@@ -87,56 +94,71 @@ export function estimateValueQuality(tally: QualityTally, noiseVariance: number)
 	const { width } = tally.shape;
 	const records = countValueRecords(tally, noiseVariance);
 	const sizes = readSizes(tally, noiseVariance);
-	const isResolved = (histogram: NoisySums, deviations = MIN_RECORD_DEVIATIONS.usual) =>
-		records.value > deviations * Math.sqrt(histogram.noiseVariance);
 	const highestError = findHighestKnot(sizes.errors);
-	if (highestError === undefined || !isResolved(sizes.errors, MIN_RECORD_DEVIATIONS.errors)) return undefined;
+	const isResolved = records.value > MIN_RECORD_DEVIATIONS * Math.sqrt(sizes.errors.noiseVariance);
+	if (highestError === undefined || !isResolved) return undefined;
 
-	const skew = findSkew(sizes.signs, highestError, records.value);
-	const isSkewed = skew !== undefined;
-	const errors = estimateSizeSums(sizes.errors, highestError, { isSkewed });
-	const bias = estimateSignedSum(sizes.errors, sizes.signs, errors, skew);
-	// A label lies about as far from the centre as the larger of its error and the root of its gain.
-	const labelKnot = Math.max(highestError, findHighestKnot(sizes.gains[1]) ?? 0);
-	const labels = estimateSides(sizes.labels, labelKnot, [{ isSkewed }, { isSkewed }]);
+	const sum = noiseVariance === 0 ? sumExactly : sumCapped;
+	const { errors, bias, gains, labels } = sum(sizes, highestError, records.value);
 	const offset = subtractSums(labels[1].first, labels[0].first);
-	// A record loses no more than its error, and gains no more than its label's distance from the centre.
-	const limits: Sides<TailLimits> = [
-		{ maxKnot: errors.lastKnot + 1 },
-		{
-			maxKnot:
-				Math.max(labelKnot, labels[0].lastKnot, labels[1].lastKnot) + (isSkewed ? SIZE_KNOTS.length : 2),
-		},
-	];
-	const [losses, gains] = estimateSides(sizes.gains, highestError, limits);
-	const gained = gainOverMean(subtractSums(gains.second, losses.second), offset, records);
-
-	const total = gained.value + errors.second.value;
-	const extremeSize = findExtremeSize(sizes, errors.lastKnot, total);
-	const outliers = OUTLIER_DEVIATIONS * Math.sqrt(sizes.errors.noiseVariance) * (extremeSize ?? 0);
-	const averageSigned = (terms: SizeSum) => estimateMean(widen(terms, outliers, outliers), records, width);
-	const absolute = estimateMean(widen(errors.first, 0, outliers), records, width);
-	const squares = widen(errors.second, 0, outliers * (extremeSize ?? 0));
-
-	const isTailDecisive =
-		noiseVariance > 0 &&
-		(extremeSize !== undefined ||
-			hasExtremeGains(sizes, gains.lastKnot, total) ||
-			decidesR2(gained, errors.second, isSkewed));
+	const gained = gainOverMean(subtractSums(gains[1].second, gains[0].second), offset, records);
 	const covariance = findOpposedSampling(gained, errors.second, labels, records.value);
-	const hasMeanLabel = isResolved(sizes.labels[0], isSkewed ? MIN_RECORD_DEVIATIONS.skewedLabels : undefined);
-	const saved = estimateSavings(sizes, labels, highestError, records.value);
-	return {
+	const absolute = estimateMean(errors.first, records, width);
+	const quality = {
 		meanAbsoluteError: keepPositive(absolute),
 		errorNoise: absolute.noise,
-		meanSquaredError: keepPositive(estimateMean(squares, records, squared(width))),
-		isTailDecisive,
-		r2: isTailDecisive ? undefined : estimateR2(gained, errors.second, covariance, records),
-		extremeError: extremeSize && width * extremeSize,
-		baselineError: isResolved(sizes.savings[0]) ? Math.max(0, absolute.value + width * saved) : undefined,
-		bias: averageSigned(bias),
-		labelOffset: hasMeanLabel ? averageSigned(offset) : undefined,
-		predictionOffset: hasMeanLabel ? averageSigned(addSums(offset, bias)) : undefined,
+		meanSquaredError: keepPositive(estimateMean(errors.second, records, squared(width))),
+		r2: estimateR2(gained, errors.second, covariance, records),
+		bias: estimateMean(bias, records, width),
+	};
+	if (noiseVariance === 0)
+		return {
+			...quality,
+			baselineError: (width * sumBaselineErrors(sizes.labels, records.value)) / records.value,
+			labelOffset: estimateMean(offset, records, width),
+			predictionOffset: estimateMean(addSums(offset, bias), records, width),
+		};
+
+	const extremeSize = findExtremeSize(sizes, highestError, gained.value + errors.second.value);
+	return {
+		...quality,
+		errorCap: width * SIZE_KNOTS[errors.lastKnot]!,
+		gainCap: width * SIZE_KNOTS[gains[1].lastKnot]!,
+		...(extremeSize !== undefined && { r2: undefined, extremeError: width * extremeSize }),
+	};
+}
+
+function sumCapped(sizes: SizeHistograms, highestError: number, records: number): ValueSums {
+	const errorCap = chooseCap([sizes.errors], highestError, records);
+	const gainCap = chooseCap(sizes.gains, findHighestOfSides(sizes.gains) || highestError, records);
+	const labelCap = Math.max(errorCap, gainCap);
+	const errors = sumCappedSizes(sizes.errors, errorCap);
+	return {
+		errors,
+		bias: { ...sumCappedSizes(sizes.signs, errorCap, true).first, squares: errors.first.squares },
+		gains: [
+			sumCappedSizes(sizes.gains[0], Math.min(errorCap, gainCap)),
+			sumCappedSizes(sizes.gains[1], gainCap),
+		],
+		labels: [sumCappedSizes(sizes.labels[0], labelCap), sumCappedSizes(sizes.labels[1], labelCap)],
+	};
+}
+
+function sumExactly(sizes: SizeHistograms, highestError: number, records: number): ValueSums {
+	const skew = findSkew(sizes.signs, highestError, records);
+	const isSkewed = skew !== undefined;
+	const errors = sumExactSizes(sizes.errors, highestError, { isSkewed });
+	// A label lies about as far from the centre as the larger of its error and the root of its gain.
+	const labelKnot = Math.max(highestError, findHighestKnot(sizes.gains[1]) ?? 0);
+	const labels = sumExactSides(sizes.labels, labelKnot, [{ isSkewed }, { isSkewed }]);
+	// A record loses no more than its error, and gains no more than its label's distance from the centre.
+	const maxGain =
+		Math.max(labelKnot, labels[0].lastKnot, labels[1].lastKnot) + (isSkewed ? SIZE_KNOTS.length : 2);
+	return {
+		errors,
+		bias: estimateSignedSum(sizes.errors, sizes.signs, errors, skew),
+		gains: sumExactSides(sizes.gains, highestError, [{ maxKnot: errors.lastKnot + 1 }, { maxKnot: maxGain }]),
+		labels,
 	};
 }
 
@@ -152,18 +174,18 @@ function readSizes(tally: QualityTally, noiseVariance: number): SizeHistograms {
 	};
 }
 
-/** A side with too few records to show is counted as far as the other side, or else as far as `usualKnot`. */
-function estimateSides(
-	histograms: Sides<NoisySums>,
-	usualKnot: number,
-	limits: Sides<TailLimits> = [{}, {}],
-): Sides<SizeSums> {
-	const knot = Math.max(...histograms.map((side) => findHighestKnot(side) ?? 0)) || usualKnot;
-	return [estimateSizeSums(histograms[0], knot, limits[0]), estimateSizeSums(histograms[1], knot, limits[1])];
+function findHighestOfSides(histograms: Sides<NoisySums>): number {
+	return Math.max(...histograms.map((side) => findHighestKnot(side) ?? 0));
 }
 
-function widen(terms: SizeSum, tailBelow: number, tailAbove: number): SizeSum {
-	return addSums(terms, { value: 0, noiseVariance: 0, squares: 0, tailBelow, tailAbove });
+/** A side with too few records is counted as far as the other side, or else as far as `usualKnot`. */
+function sumExactSides(
+	histograms: Sides<NoisySums>,
+	usualKnot: number,
+	limits: Sides<TailLimits>,
+): Sides<SizeSums> {
+	const knot = findHighestOfSides(histograms) || usualKnot;
+	return [sumExactSizes(histograms[0], knot, limits[0]), sumExactSizes(histograms[1], knot, limits[1])];
 }
 
 /** Returns the size of the errors that show faintly far beyond the last measured knot, if they matter to R². */
@@ -172,24 +194,12 @@ function findExtremeSize(
 	lastKnot: number,
 	total: number,
 ): number | undefined {
-	if (errors.noiseVariance === 0) return undefined;
 	const sides = [signs, { ...signs, sums: signs.sums.map((count) => -count) }];
 	const tail = { minSize: 4 * SIZE_KNOTS[lastKnot]!, minSquares: total / 2 };
 	// An extreme label that the model missed is no loss against the centre.
 	const wild = sides.map((side) => [errors, losses, costs, side]);
 	const missed = sides.map((side) => [errors, side]);
 	return faintTail(wild, tail, SHOWS.wild) ?? faintTail(missed, tail, SHOWS.missed);
-}
-
-/** Whether a few extreme labels that the model predicts well show faintly, and would raise R² by much. */
-function hasExtremeGains(
-	{ gains, savings, labels }: SizeHistograms,
-	lastKnot: number,
-	total: number,
-): boolean {
-	const witnesses = labels.map((side) => [gains[1], savings[1], side]);
-	const tail = { minSize: 4 * SIZE_KNOTS[Math.max(1, lastKnot)]!, minSquares: total / 2 };
-	return faintTail(witnesses, tail, SHOWS.predicted) !== undefined;
 }
 
 /** Returns a mean in the given unit, and the standard error of its noise. */
@@ -211,31 +221,15 @@ function keepPositive({ value, interval: [low, high] }: Estimated): Estimated {
 }
 
 /**
- * Returns the mean absolute error that the model saves over a constant near the median label. Large labels add about as much
- * to the errors of both, so the difference is known better than either.
+ * Returns the sum of the absolute errors of the best constant that lies a knot away from the centre. Moving a constant by c
+ * to one side adds c to every distance, and then takes twice min(size, c) from those on that side.
  */
-function estimateSavings(
-	sizes: SizeHistograms,
-	labels: Sides<SizeSums>,
-	usualKnot: number,
-	records: number,
-): number {
-	const [lost, saved] = estimateSides(sizes.savings, usualKnot);
-	return (saved.first.value - lost.first.value + findBestShift(sizes.labels, labels, records)) / records;
-}
-
-/**
- * Returns by how much the best constant that lies a knot away from the centre changes the sum of absolute errors. Moving a
- * constant by c to one side adds c to every distance, and then takes twice min(size, c) from those on that side.
- */
-function findBestShift(histograms: Sides<NoisySums>, sides: Sides<SizeSums>, records: number): number {
-	const changes = histograms.flatMap(({ sums, noiseVariance }, side) => {
-		const knots = SIZE_KNOTS.slice(0, noiseVariance === 0 ? undefined : sides[side]!.lastKnot + 4);
-		return knots.map((shift) => {
-			const terms = knots.map((size) => 2 * Math.min(size, shift));
-			const change = records * shift - dot(terms, sums);
-			return change + LUCK_DEVIATIONS * Math.sqrt(noiseVariance * dot(terms, terms)) < 0 ? change : 0;
-		});
-	});
-	return Math.min(...changes);
+function sumBaselineErrors(labels: Sides<NoisySums>, records: number): number {
+	const changes = labels.flatMap(({ sums }) =>
+		SIZE_KNOTS.map((shift) => {
+			const terms = SIZE_KNOTS.map((size) => 2 * Math.min(size, shift));
+			return records * shift - dot(terms, sums);
+		}),
+	);
+	return Math.max(0, sumOf(labels.map(({ sums }) => dot(SIZE_KNOTS, sums))) + Math.min(...changes));
 }

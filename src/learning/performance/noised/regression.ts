@@ -1,7 +1,6 @@
 /**
  * A regression's performance from three noised passes. Two locate the predictions and the errors. The third has the
- * histograms of a training's final evaluation, whose estimators allow for a tail of errors that the noise hides, and a table
- * of predictions by errors for the calibration.
+ * histograms of a training's final evaluation, and a table of predictions by errors for the calibration. Both cap the errors.
  */
 
 import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
@@ -9,12 +8,16 @@ import { clamp } from "#src/statistics/clamp.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import { placeAmong } from "../../measures/quality/knots.ts";
 import { QualityTally } from "../../measures/quality/qualityTally.ts";
-import { countValueRecords, estimateValueQuality } from "../../measures/quality/valueQuality.ts";
+import {
+	countValueRecords,
+	estimateValueQuality,
+	type ValueQuality,
+} from "../../measures/quality/valueQuality.ts";
 import { type Estimated, Z_95 } from "../../measures/shares.ts";
 import { sortDistinct } from "../binFinder.ts";
 import type { Row } from "../passes.ts";
 import { measureRegression } from "../regression.ts";
-import type { Estimate, Measures } from "../report.ts";
+import type { Estimate } from "../report.ts";
 import { type Axis, BinnedTable, countLineSums, OTHER_SPREADS, openAxis, SPREAD, thinEdges } from "./axis.ts";
 import { MAX_CURVE_EDGES, type SizedPerformance } from "./classification.ts";
 import { limitRegression } from "./limits.ts";
@@ -55,14 +58,25 @@ export function* measureNoisedRegression(): NoisedStatistic<SizedPerformance | u
 	const clipped = clamp(errors.noise / sumOf(errors.counts), CLIPPED_SHARE.least, CLIPPED_SHARE.most);
 	const errorSize = findQuantile(errors, 1 - clipped);
 	const range = findQuantile(predictions, 0.9) - findQuantile(predictions, 0.1);
-	const [{ records, measures }, { calibrationSlope, calibration }] = yield* shareBudget(
+	const centre = findQuantile(predictions, 0.5);
+	const [{ records, quality }, { calibrationSlope, calibration }] = yield* shareBudget(
 		[
-			measureErrors(HEADROOM * Math.max(errorSize, range / 4), findQuantile(predictions, 0.5)),
+			measureErrors(HEADROOM * Math.max(errorSize, range / 4), centre),
 			measureCalibration(placeBins(predictions), errorSize),
 		],
 		[0.7, 0.3],
 	);
-	return { records, measures: { ...measures, calibrationSlope }, calibration };
+	if (quality === undefined) return { records, measures: {} };
+
+	const measures = {
+		r2: toEstimate(quality.r2),
+		calibrationIntercept: toEstimate(quality.bias, (bias) => -bias),
+		calibrationSlope,
+		meanAbsoluteError: toEstimate(quality.meanAbsoluteError),
+		rootMeanSquaredError: toEstimate(quality.meanSquaredError, Math.sqrt),
+	};
+	const caps = { errorCap: quality.errorCap!, gainCap: quality.gainCap!, centre, calibrationCap: errorSize };
+	return { records, measures, calibration, caps };
 }
 
 function createTally(width: number): QualityTally {
@@ -73,7 +87,7 @@ function createTally(width: number): QualityTally {
 function* measureErrors(
 	width: number,
 	centre: number,
-): NoisedStatistic<{ records: number; measures: Measures }> {
+): NoisedStatistic<{ records: number; quality: ValueQuality | undefined }> {
 	const tally = createTally(width);
 	const norm = Math.sqrt(tally.squaredNorm);
 	const factors = tally
@@ -94,20 +108,7 @@ function* measureErrors(
 	tally.sums.set(totals.map((total) => total * norm));
 	const noiseVariance = tally.squaredNorm * noise * noise;
 	const records = Math.max(0, Math.round(countValueRecords(tally, noiseVariance).value));
-	const quality = estimateValueQuality(tally, noiseVariance);
-	if (quality === undefined) return { records, measures: {} };
-
-	const measures = {
-		r2: toEstimate(quality.r2),
-		calibrationIntercept: toEstimate(quality.bias, (bias) => -bias),
-		meanPredicted: toEstimate(quality.predictionOffset, (offset) => centre + offset),
-		meanObserved: toEstimate(quality.labelOffset, (offset) => centre + offset),
-		meanAbsoluteError: toEstimate(quality.meanAbsoluteError),
-		rootMeanSquaredError: quality.isTailDecisive
-			? undefined
-			: toEstimate(quality.meanSquaredError, Math.sqrt),
-	};
-	return { records, measures };
+	return { records, quality: estimateValueQuality(tally, noiseVariance) };
 }
 
 /**

@@ -1,5 +1,5 @@
 /** The result of a pooled evaluation: a `CountedPerformance` without its small cells. */
-import type { CountedPerformance, HorizonPerformance, Measures } from "../report.ts";
+import type { Caps, CountedPerformance, HorizonPerformance, Measures } from "../report.ts";
 
 /** What was left out or merged because of small cells. */
 export interface Withheld {
@@ -53,6 +53,7 @@ export interface SitePerformance {
 	readonly records?: number;
 	readonly events?: number;
 	readonly measures: Measures;
+	readonly caps?: Caps;
 	/** The horizons at which the site has enough rows with and without an event. */
 	readonly horizons?: { readonly time: number; readonly measures: Measures }[];
 }

@@ -30,8 +30,6 @@ const OF_NUMBERS: Measure[] = [
 	"r2",
 	"calibrationIntercept",
 	"calibrationSlope",
-	"meanPredicted",
-	"meanObserved",
 	"meanAbsoluteError",
 	"rootMeanSquaredError",
 ];
@@ -67,12 +65,13 @@ export function buildNoisedResult(
 
 function describeSite(site: string, own: CountedPerformance | undefined): SiteFigures {
 	if (own === undefined) return { site, isTooSmall: true };
-	const { records, events, measures, horizons } = own;
+	const { records, events, measures, horizons, caps } = own;
 	return {
 		site,
 		records,
 		...(events !== undefined && { events }),
 		measures,
+		...(caps && { caps }),
 		...(horizons && { horizons: horizons.map(({ time, measures: atTime }) => ({ time, measures: atTime })) }),
 	};
 }

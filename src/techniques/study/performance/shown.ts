@@ -2,7 +2,8 @@
 import { RANKS_ONLY } from "#src/jobs/results/performance/notes.ts";
 import type { ShownPart, ShownPerformance } from "#src/jobs/results/performance/shown.ts";
 import { describeWithheld } from "#src/learning/performance/pooled/withheldText.ts";
-import type { Measures } from "#src/learning/performance/report.ts";
+import type { Caps, Measures } from "#src/learning/performance/report.ts";
+import { capText, describeCaps, threeDigits } from "../../training/evaluation/metricText.ts";
 import type { Context, SmallCells } from "../contract/presentation.ts";
 import type { Rules } from "../contract/printedCounts.ts";
 import { SITE, SITE_SEPARATOR } from "../formula/columns.ts";
@@ -92,12 +93,14 @@ export function showPerformance(result: ModelPerformance, context: Context): Sho
 		decisionCurve,
 		classes,
 		horizons,
+		capText: result.caps && capText(result.caps),
 		groups: groups?.map((group) => showPart(nameGroup(group, by!, context), group)),
 		sites: bySite?.map((site) => showSite(site, result, context)),
 		isNoised: isPrivate,
 		weights: setting.hasPersons ? (result.weightedBy ?? "persons") : undefined,
 		notes: [
 			...(result.ranksOnly ? [RANKS_ONLY] : []),
+			...(result.caps ? explainCaps(result.caps) : []),
 			...describeWithheld(result.suppressed, setting.smallestCell),
 			...describeGroupsWithheld(result, context),
 			...(hidesSiteCounts
@@ -114,6 +117,13 @@ export function showPerformance(result: ModelPerformance, context: Context): Sho
 	};
 }
 
+function explainCaps({ errorCap, gainCap, calibrationCap }: Caps): string[] {
+	return [
+		describeCaps(errorCap, gainCap),
+		`In the calibration slope and curve, each error counts as at most ${threeDigits(calibrationCap)}.`,
+	];
+}
+
 /** Such as `Sex = Female`, `Stage = III or IV`, or `Sex = Female or missing`, as for a file. */
 export function nameGroup({ levels, hasUngrouped }: GroupFigures, by: string, context: Context): string {
 	const names = [
@@ -125,13 +135,13 @@ export function nameGroup({ levels, hasUngrouped }: GroupFigures, by: string, co
 
 function showPart(
 	name: string,
-	part: Pick<Partial<Figures>, "records" | "events"> & {
+	part: Pick<Partial<Figures>, "records" | "events" | "caps"> & {
 		measures: Measures;
 		horizons?: ShownPart["horizons"];
 	},
 ): ShownPart {
-	const { records, events, measures, horizons } = part;
-	return { name, records, events, measures, horizons };
+	const { records, events, measures, horizons, caps } = part;
+	return { name: `${name}${capText(caps ?? {})}`, records, events, measures, horizons };
 }
 
 function showSite(site: SiteFigures, { horizons = [] }: ModelPerformance, context: Context): ShownPart {

@@ -90,7 +90,7 @@ export function additiveStatistic(job: AdditiveJob, state: AdditiveState, round:
 
 /**
  * Returns the state after a round.
- * @throws AlthingError `learning.not_finite`
+ * @throws AlthingError `learning.not_finite`, `training.constant_label`
  */
 export function afterAdditiveRound(
 	job: AdditiveJob,
@@ -125,10 +125,14 @@ function roundOf(job: AdditiveJob, before: AdditiveState, round: number): PhaseR
 }
 
 /** Ends the phases before that of a round. The state lags behind if the last round of a phase was void. */
-function inPhaseOf({ terms, schedule }: AdditivePlan, before: AdditiveState, round: number): AdditiveState {
+function inPhaseOf(
+	{ terms, schedule, spec }: AdditiveJob,
+	before: AdditiveState,
+	round: number,
+): AdditiveState {
 	let state = before;
 	for (let at = PHASES.indexOf(state.phase); at < PHASES.indexOf(phaseOf(schedule, round)); at++) {
-		const changes = findRules(terms, state.phase).end?.(terms, state);
+		const changes = findRules(terms, state.phase).end?.(terms, state, spec);
 		state = { ...state, ...changes, phase: PHASES[at + 1]!, sums: 0, pooled: NO_VALUES };
 	}
 	return state;

@@ -88,7 +88,7 @@ export interface AdditivePlan {
 
 /** What a phase knows in a round. */
 export interface PhaseRound extends AdditivePlan {
-	readonly spec: Pick<ResolvedJobSpec, "training" | "privacy">;
+	readonly spec: Pick<ResolvedJobSpec, "training" | "privacy" | "data">;
 	readonly state: AdditiveState;
 	/** The rounds of this phase after this one. */
 	readonly remaining: number;
@@ -106,7 +106,7 @@ export interface PhaseRules {
 	/** Returns what a round's means change. By default, they are pooled. */
 	step?(round: PhaseRound, means: UnitMeans): Partial<AdditiveState>;
 	/** Returns what the end of the phase changes. It may have had no sum. */
-	end?(terms: Terms, state: AdditiveState): Partial<AdditiveState>;
+	end?(terms: Terms, state: AdditiveState, spec: PhaseRound["spec"]): Partial<AdditiveState>;
 }
 
 /** A row's coordinates are its whitened terms, its interactions and the bias. */

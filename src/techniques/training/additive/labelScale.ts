@@ -2,6 +2,8 @@
  * Finds the scale of a numeric label from a histogram of its distances from the median. The quantiles alone would miss it
  * where most labels are equal, as with costs that are usually zero.
  */
+import { AlthingError } from "#crypto/error.ts";
+import type { DatasetSchema } from "#src/data/schema.ts";
 import { COUNT_UNIT, STATISTICS_NORM } from "../automatic/measuring.ts";
 import { KNOTS } from "../job/additiveChoice.ts";
 import { type AdditiveState, type PhaseRules, pooledNoise } from "./additiveState.ts";
@@ -21,6 +23,12 @@ const STRAY_DEVIATIONS = 3;
 const SPREAD_IN_SCALES = 3.5;
 /** Labels within this many scales of the median count as equal to it. */
 const TIE = 0.1;
+/** Labels from a continuous distribution put at most this share of the rows in one bin. */
+const CONTINUOUS_SHARE = 2 / 3;
+/** An outer quantile finds the labels that differ only if they are this many times the share beyond it. */
+const FOUND_SHARES = 1.5;
+/** From this bin on, equal distances are the error of the median, and not those of two values on either side of it. */
+const FIRST_EQUAL_BIN = 6;
 
 function medianOf({ quantiles }: AdditiveState): number {
 	return quantiles[quantiles.length - KNOTS + (KNOTS >> 1)]!;
@@ -51,6 +59,28 @@ function measureSpread(terms: Terms, state: AdditiveState): number {
 	return highest - lowest;
 }
 
+/**
+ * The descent moves a prediction by a few scales at most. If most labels are equal, and neither a bin nor a quantile finds
+ * the others, every prediction would be that label. The job then ends before it spends the rest of its budget.
+ * @param seen the root of the mean squared distance, over the bins that stand out
+ */
+function isConstant(terms: Terms, state: AdditiveState, seen: number): boolean {
+	const least = Math.max(
+		STATISTICS_NORM * CONTINUOUS_SHARE + 2 * pooledNoise(state),
+		STATISTICS_NORM * (1 - FOUND_SHARES * findLabelOuterShare(terms, state.noise)),
+	);
+	const equal = state.pooled.subarray(1, 1 + BINS).findIndex((share) => share > least);
+	return equal >= FIRST_EQUAL_BIN && seen <= reachesOf(terms)[equal]!;
+}
+
+function refuseConstant(label: DatasetSchema["label"]): AlthingError {
+	const { column } = label as { readonly column: string };
+	return new AlthingError(
+		"training.constant_label",
+		`Nearly all values of the label "${column}" are equal, and the privacy noise hides the others, so the model would predict a constant. Use more records or a larger epsilon. Or use --derive to compute a yes-or-no label that says whether the value is the usual one.`,
+	);
+}
+
 export const labelPhase: PhaseRules = {
 	counts: true,
 	length: () => 1 + BINS,
@@ -66,7 +96,7 @@ export const labelPhase: PhaseRules = {
 		};
 	},
 
-	end(terms, state) {
+	end(terms, state, spec) {
 		if (terms.label === undefined) return {};
 
 		const { pooled } = state;
@@ -87,6 +117,9 @@ export const labelPhase: PhaseRules = {
 
 		const ofQuantiles = measureSpread(terms, state) / SPREAD_IN_SCALES;
 		const scale = Math.max(Math.sqrt(squares), ofQuantiles, ofFullest, reaches.at(-1)!);
+		if (scale <= reaches[FIRST_EQUAL_BIN]! && isConstant(terms, state, Math.sqrt(squares)))
+			throw refuseConstant(spec.data.description.label);
+
 		const tied = reaches.reduce(
 			(sum, reach, bin) => sum + (reach <= TIE * scale ? (pooled[1 + bin] ?? 0) : 0),
 			0,

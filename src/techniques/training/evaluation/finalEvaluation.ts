@@ -113,12 +113,12 @@ type Described = { readonly data: { readonly description: DatasetSchema } };
 export function qualityShapeOf(
 	spec: Parameters<typeof hasFullMetrics>[0] & Described,
 ): QualityShape | undefined {
-	const { label, person } = spec.data.description;
+	const { label } = spec.data.description;
 	if (!hasFullMetrics(spec) || label.kind === "none") return undefined;
 
 	const isExact = spec.privacy.mechanism === "none";
-	// A person's rows resemble each other, so intervals that counted rows would be too narrow even without noise.
-	const isByPerson = isExact ? person !== undefined : spec.privacy.unit === "person";
+	// The metrics count what the fit counts.
+	const isByPerson = !isExact && spec.privacy.unit === "person";
 	const unit = isByPerson && { isByPerson };
 	if (label.kind === "survival")
 		return { classes: 0, width: 1, survival: isExact ? "exact" : "noised", ...unit };
@@ -311,9 +311,14 @@ export function releasedMetrics(
 	const tally = createTally(quality);
 	tally.sums.set(fromWide(opened.sum).map((sum) => sum / scale));
 	const noiseVariance = (opened.survivors * sigmaLocal * sigmaLocal) / (scale * scale);
-	if (tally instanceof SurvivalTally)
-		return buildSurvivalMetrics(tally, centre as SurvivalGrid, noiseVariance, quality.isByPerson);
-	return qualityMetrics(tally, noiseVariance, unit?.factor ?? 1, centre as number | undefined);
+	const metrics =
+		tally instanceof SurvivalTally
+			? buildSurvivalMetrics(tally, centre as SurvivalGrid, noiseVariance, quality.isByPerson)
+			: qualityMetrics(tally, noiseVariance, unit?.factor ?? 1, centre as number | undefined);
+	if (sigmaLocal > 0 || description.person === undefined) return metrics;
+	// A person's rows resemble each other, so intervals that count rows would be too narrow.
+	const values = Object.entries(metrics).filter(([name]) => !/(Low|High|^coversSampling)$/.test(name));
+	return Object.fromEntries(values);
 }
 
 /**

@@ -56,7 +56,7 @@ export interface ShownMetrics {
 	readonly r2?: number | undefined;
 	readonly r2Interval?: Interval | undefined;
 	readonly baselineError?: number | undefined;
-	/** Present if a regression's metrics are those of capped records, as version 0.4.0 measures them with noise. */
+	/** Present if a regression's metrics are those of capped records. */
 	readonly errorCap?: number | undefined;
 	readonly gainCap?: number | undefined;
 	readonly extremeError?: number | undefined;
@@ -75,8 +75,8 @@ const LOSS_FIELDS = /^evaluationLoss/;
 const SCORE_FIELDS =
 	/^(accuracy|mean|auc|majorityAccuracy|baseline|observedRate|roc|calibration|r2|bias|extremeError|namedMetrics)/;
 
-/** Caps on the errors distort these by an unknown amount. */
-const DISTORTED_FIELDS = /^(r2|bias|meanPrediction|meanLabel|baselineError|extremeError|evaluationLoss)/;
+/** The intervals that version 0.4.0 gave these do not allow for the records beyond its caps. */
+const DISTORTED_FIELDS = /^(r2|bias|meanPrediction|meanLabel|baselineError|extremeError)/;
 const RANKING_FIELDS = /^(auc|roc)/;
 /** An AUC whose interval reaches beyond both of these says nothing. */
 const EMPTY_AUC = { low: 0.2, high: 0.9 };
@@ -86,11 +86,11 @@ const EMPTY_AUC = { low: 0.2, high: 0.9 };
  * programs rely on the fields.
  */
 export function informative<Metrics extends ShownMetrics>(metrics: Metrics): Metrics {
-	const { tooNoisy, lossTooNoisy, errorCap, aucInterval } = metrics;
+	const { tooNoisy, lossTooNoisy, errorCap, coversSampling, aucInterval } = metrics;
 	const hidden = [
-		(tooNoisy || lossTooNoisy) && LOSS_FIELDS,
+		(tooNoisy || lossTooNoisy || errorCap !== undefined) && LOSS_FIELDS,
 		tooNoisy && SCORE_FIELDS,
-		errorCap !== undefined && DISTORTED_FIELDS,
+		errorCap !== undefined && !coversSampling && DISTORTED_FIELDS,
 		aucInterval && aucInterval[0] < EMPTY_AUC.low && aucInterval[1] > EMPTY_AUC.high && RANKING_FIELDS,
 	].filter((fields) => fields instanceof RegExp);
 	if (hidden.length === 0) return metrics;
@@ -130,8 +130,13 @@ function barePercent(percent: number): string {
 }
 
 /** `, errors capped at 64`, to follow a regression's measure. Empty if nothing is capped. */
-export function capText({ errorCap }: ShownMetrics): string {
+export function capText({ errorCap }: Pick<ShownMetrics, "errorCap">): string {
 	return errorCap === undefined ? "" : `, errors capped at ${threeDigits(errorCap)}`;
+}
+
+/** Says what a regression's metrics with noise measure. */
+export function describeCaps(errorCap: number, gainCap: number): string {
+	return `The noise can hide a few records with errors of any size, so each error counts as at most ${threeDigits(errorCap)}. In R², the squared error that a record saves over a typical label counts as at most ${threeDigits(gainCap)}². The metrics without these caps can be very different.`;
 }
 
 export function threeDigits(value: number): string {
@@ -204,7 +209,7 @@ export function scoreText(metrics: ShownMetrics): string | undefined {
 		return `concordance ${formatAuc(metrics.concordance, metrics.concordanceInterval)}`;
 	const { auc, aucInterval, r2, r2Interval, meanError } = informative(metrics);
 	if (meanError !== undefined)
-		return `off by ${errorText(metrics)}${r2 === undefined ? capText(metrics) : `  R² ${estimateText(r2, r2Interval)}`}`;
+		return `off by ${errorText(metrics)}${r2 === undefined ? "" : `  R² ${estimateText(r2, r2Interval)}`}${capText(metrics)}`;
 
 	const accuracy = accuracyText(metrics);
 	const parts = [

@@ -125,9 +125,10 @@ function valueMetrics(
 		...withBounds("error", quality.meanAbsoluteError),
 		...(noiseVariance > 0 && { errorMargin: quality.errorNoise }),
 		...lossMetrics(loss, noiseVariance > 0),
-		...(quality.isTailDecisive && { lossTooNoisy: 1 }),
 		...withBounds("r2", quality.r2),
 		baselineError,
+		errorCap: quality.errorCap,
+		gainCap: quality.gainCap,
 		extremeError: quality.extremeError,
 		...withBounds("bias", quality.bias),
 		...(centre !== undefined && {

@@ -6,11 +6,13 @@ import {
 	accuracyText,
 	basicIntervalNote,
 	capText,
+	describeCaps,
 	errorText,
 	estimateText,
 	formatAuc,
 	formatBaseline,
 	formatRange,
+	hasInterval,
 	hasRareOutcome,
 	informative,
 	lossText,
@@ -61,7 +63,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 	const rounded = (value: number | undefined) => (value === undefined ? undefined : formatBaseline(value));
 	if (metrics.meanError !== undefined)
 		return [
-			...row("R²", estimateText(r2, r2Interval), "0", "the mean label"),
+			...row(`R²${capText(metrics)}`, estimateText(r2, r2Interval), "0", "the mean label"),
 			...row(
 				`mean absolute error${capText(metrics)}`,
 				errorText(metrics),
@@ -70,7 +72,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 			),
 			...(metrics.meanLabel === undefined
 				? row(
-						"mean of prediction minus label",
+						`mean of prediction minus label${capText(metrics)}`,
 						estimateText(metrics.bias, metrics.biasInterval),
 						"0",
 						"no bias",
@@ -171,6 +173,8 @@ export function intervalNote(
 		informative(metrics);
 	if (testRecords === undefined) return basicIntervalNote(metrics, hasNoise);
 	const ofSurvival = metrics.concordanceInterval ?? metrics.riskHorizon;
+	if (!hasNoise && !hasInterval(metrics))
+		return `Every row counts equally, as in the fit. There are no intervals, because a person's rows are not independent. ${EVALUATE}`;
 	if ((accuracyInterval ?? meanErrorInterval ?? ofSurvival) === undefined) return "";
 
 	const tested = `test ${countsPersons || unit === "person" ? "persons" : "records"}`;
@@ -202,10 +206,13 @@ function explainHidden(metrics: ShownMetrics, label: ShownLabel | undefined): st
 }
 
 /** Says how the metrics of a regression with noise treat its largest errors. */
-function describeTail({ meanError, errorCap }: ShownMetrics): string {
+function describeTail({ meanError, errorCap, gainCap, coversSampling }: ShownMetrics): string {
 	if (meanError === undefined) return "";
-	if (errorCap !== undefined) return ` Each error is capped at ${threeDigits(errorCap)}.`;
-	return " The noise hides the few largest errors, so they are estimated from the remaining errors. A few outliers far beyond all other errors can go unnoticed.";
+	// Version 0.5.0 did not cap the errors.
+	if (errorCap === undefined)
+		return " The noise hides the few largest errors, so they are estimated from the remaining errors. A few outliers far beyond all other errors can go unnoticed.";
+	if (!coversSampling) return ` Each error is capped at ${threeDigits(errorCap)}.`;
+	return ` ${describeCaps(errorCap, gainCap!)}`;
 }
 
 const EVALUATE =
@@ -232,6 +239,7 @@ const MAX_BIAS = 0.25;
 export function verdictsOn(given: ShownMetrics, label?: ShownLabel, hasNoise = true): string[] {
 	const metrics = informative(given);
 	if (metrics.testRecords === undefined || metrics.tooNoisy) return [];
+	if (!hasNoise && !hasInterval(metrics)) return [];
 	const advice = hasNoise ? ADVICE.noisy : ADVICE.exact;
 	const verdicts =
 		metrics.meanError === undefined
@@ -300,7 +308,10 @@ function regressionVerdict(metrics: ShownMetrics, advice: string): string | unde
 	const { r2, r2Interval, errorCap, extremeError } = metrics;
 	if (r2Interval !== undefined) {
 		const standing = standingOf(r2Interval, 0, USEFUL_LEAD.r2);
-		const [rival, figure] = ["predicting the mean label", `R² ${estimateText(r2, r2Interval)}`];
+		const [rival, figure] = [
+			"predicting the mean label",
+			`R² ${estimateText(r2, r2Interval)}${capText(metrics)}`,
+		];
 		if (metrics.meanErrorMargin !== undefined && (standing === "no better" || standing === "barely better"))
 			return `On typical records, the model gains little or nothing over ${rival}: ${figure}. Because of the privacy noise, it is not known how well the model predicts rare extreme labels. ${advice}`;
 		return verdict(standing, rival, figure, advice);
@@ -310,12 +321,13 @@ function regressionVerdict(metrics: ShownMetrics, advice: string): string | unde
 	return `R² is not shown, because ${explainMissingR2(metrics)}.${comparison} ${EVALUATE}`;
 }
 
-function explainMissingR2({ errorCap, extremeError, lossTooNoisy }: ShownMetrics): string {
-	if (errorCap !== undefined)
+function explainMissingR2({ errorCap, coversSampling, extremeError, lossTooNoisy }: ShownMetrics): string {
+	if (errorCap !== undefined && !coversSampling)
 		return "this job measured it as version 0.4.0 does, which overstates it for a skewed label";
 	if (extremeError !== undefined)
 		return `a few predictions seem to be off by about ${Number(extremeError.toPrecision(1))}, although noise can also look like this`;
-	if (lossTooNoisy) return "it depends on the few largest errors and labels, which the noise hides";
+	if (lossTooNoisy && errorCap === undefined)
+		return "it depends on the few largest errors and labels, which the noise hides";
 	return "the labels vary too little to be distinguished from the noise or from a constant";
 }
 
@@ -326,8 +338,9 @@ function compareErrors({ meanError = 0, baselineError }: ShownMetrics): string {
 	return " The mean absolute error is not below its baseline. That does not rule out a useful model, because this model predicts the mean and the baseline predicts the median.";
 }
 
-function biasVerdict({ bias, biasInterval, meanError }: ShownMetrics): string | undefined {
-	if (biasInterval === undefined) return undefined;
+/** The errors beyond a cap may offset any bias of the others, as they do for a label that is usually zero. */
+function biasVerdict({ bias, biasInterval, meanError, errorCap }: ShownMetrics): string | undefined {
+	if (biasInterval === undefined || errorCap !== undefined) return undefined;
 	if (Math.max(biasInterval[0], -biasInterval[1]) <= MAX_BIAS * meanError!) return undefined;
 	const size: Interval = bias! > 0 ? biasInterval : [-biasInterval[1], -biasInterval[0]];
 	return `The model's predictions are too ${bias! > 0 ? "high" : "low"}, by ${estimateText(Math.abs(bias!), size)} on average.`;

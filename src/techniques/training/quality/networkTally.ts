@@ -32,9 +32,7 @@ export async function networkTally(
 ): Promise<CellSum> {
 	const { spec, plan, trainer } = site;
 	const shape = plan.final!.quality!;
-	const inUnit = inUnitOf(spec, site.data);
-	const { train } = inUnit;
-	const { heldOut } = shape.isByPerson ? site.data : inUnit;
+	const { train, heldOut } = inUnitOf(spec, site.data);
 	const shared = globalModels(plan, withNetwork(plan, state))[0]!;
 	// Only a personal model may depend on the training set.
 	const parameters =
@@ -63,11 +61,7 @@ export async function networkTally(
 		heldOut.labels.subarray(0, heldOut.rows),
 		(label) => factor * label + offset,
 	);
-	const sum = startQualitySum(
-		shape,
-		centre,
-		shape.isByPerson ?? ("unit" in spec.privacy && spec.privacy.unit === "person"),
-	);
+	const sum = startQualitySum(shape, centre, shape.isByPerson === true);
 	sum.add({ rows: heldOut.rows, personStarts: heldOut.personStarts, fields: { outputs, labels } });
 	return sum.result();
 }

@@ -2,7 +2,6 @@
  * A participant's exact sums for one round, collected in memory or block by block. They never leave the node.
  */
 
-import { MAX_ROWS_PER_PERSON } from "#src/jobs/keys/personLimits.ts";
 import { reportsLosses } from "#src/jobs/keys/selectionChoice.ts";
 import { type QualityShape, QualityTally } from "#src/learning/measures/quality/qualityTally.ts";
 import { VALUE_STEPS } from "#src/privacy/kernel/cells.ts";
@@ -23,8 +22,7 @@ export class RoundSums {
 	readonly needsTraining: boolean;
 	/** Whether the round uses the test set. */
 	readonly needsHeldOut: boolean;
-	/** Present if the test set must be grouped by person. */
-	readonly testPersons: PersonRows | undefined;
+	readonly #person: PersonRows | undefined;
 	readonly #state: TreeState;
 	readonly #step: Step;
 	readonly #histograms: Float64Array;
@@ -39,7 +37,7 @@ export class RoundSums {
 		this.needsHeldOut = !this.needsTraining || evaluates(training, round) || reportsLosses(selection);
 		const quality = this.needsTraining ? undefined : qualityShapeOf(table.spec);
 		this.#quality = quality;
-		this.testPersons = table.person ?? (quality?.isByPerson && { rowsPerPerson: MAX_ROWS_PER_PERSON });
+		this.#person = table.person;
 		this.#figures = quality ? new QualityTally(quality).sums : new Float64Array(METRIC_COUNT);
 		this.#state = state;
 		this.#step = stepOf(table, state);
@@ -56,11 +54,7 @@ export class RoundSums {
 
 	addHeldOut(examples: Examples): void {
 		if (this.#quality !== undefined) {
-			const { predictions, personStarts, centre } = examples.predicted(
-				this.#step,
-				this.#state,
-				this.testPersons,
-			);
+			const { predictions, personStarts, centre } = examples.predicted(this.#step, this.#state, this.#person);
 			const sum = startQualitySum(this.#quality, centre, personStarts !== undefined);
 			sum.add({ rows: predictions.labels.length, personStarts, fields: predictions });
 			for (const [i, total] of sum.result().totals.entries()) this.#figures[i]! += total / VALUE_STEPS;

@@ -106,7 +106,7 @@ const COLUMNS = {
 	},
 	item: { kind: "number", bounds: [-10, 5000], codes: true, missing: 1, missingValues: [-99] },
 	size: { kind: "number", bounds: [-1e12, 1e12], spacing: "logarithmic", missing: 3, missingValues: [-99] },
-	wide: { kind: "number", bounds: [-1e12, 1e12], spacing: "logarithmic", codes: true, missing: 0 },
+	wide: { kind: "number", bounds: [-1e12, 1e12], spacing: "logarithmic", codes: "nearest", missing: 0 },
 };
 const CELLS = {
 	at: TIMES,

@@ -12,7 +12,7 @@ const pick = (...names: string[]) =>
 	names.map((name) => NOISED_POPULATIONS.find((one) => one.name === name)!);
 const EACH_TASK = pick("10% events, overfitted", "points", "three classes", "normal errors", "50% censored");
 
-it.each(pick("10% events, overfitted", "normal errors", "85% censored"))(
+it.each(pick("10% events, overfitted", "normal errors", "outliers", "85% censored"))(
 	"covers the truth where the noise exceeds the sampling error: $name",
 	(described) => {
 		const draws = createDraws(1);
@@ -21,7 +21,7 @@ it.each(pick("10% events, overfitted", "normal errors", "85% censored"))(
 		const judged = Array.from({ length: 30 }, () =>
 			judge(validateWithNoise(sampleRows(population, 1500, draws), described.question, 0.3, draws)),
 		).flat();
-		expect(judged.length).toBeGreaterThan(150);
+		expect(judged.length).toBeGreaterThan(described.question.task === "regression" ? 120 : 150);
 		expect(findCoverage(judged)).toBeGreaterThan(0.9);
 		// The intervals are not simply too wide.
 		const errors = judged.map(({ value, truth, standardError }) => Math.abs(value - truth) / standardError);
@@ -48,7 +48,7 @@ it.each(EACH_TASK)("agrees with the exact figures if the noise is slight: $name"
 	const found = validateWithNoise(rows, described.question, 20, draws)!;
 	const judged = createJudge(rows, described.question)(found);
 	expect(Math.abs(found.records - 4000)).toBeLessThan(10);
-	expect(judged.length).toBeGreaterThanOrEqual(7);
+	expect(judged.length).toBeGreaterThanOrEqual(described.question.task === "regression" ? 5 : 7);
 	for (const { figure, value, truth, standardError } of judged)
 		expect(Math.abs(value - truth), figure).toBeLessThan(0.7 * standardError);
 });

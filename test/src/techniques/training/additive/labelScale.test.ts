@@ -13,7 +13,7 @@ function measureScale(top?: number): number {
 	const state = fitted(job, batchOf(job, rows), { isVoid: (round) => round > lastRound }).states.at(-1)!;
 
 	const quantiles = top === undefined ? state.quantiles : state.quantiles.with(-1, (2 * top) / BOUND - 1);
-	return (labelPhase.end!(job.terms, { ...state, quantiles }).label!.scale * BOUND) / 2;
+	return (labelPhase.end!(job.terms, { ...state, quantiles }, job.spec).label!.scale * BOUND) / 2;
 }
 
 it("limits a quantile that noise has sent far beyond the labels", () => {

@@ -1,4 +1,5 @@
 import { beforeEach, expect, it } from "vitest";
+import { computeCappedTruth, type Truth } from "#bench/metrics/truth.ts";
 import { measure } from "#src/analysis/measures.ts";
 import { metricsText, percentText, scoreText } from "#src/techniques/training/evaluation/metricText.ts";
 import {
@@ -33,6 +34,11 @@ const claims: Draw = () => {
 	const logCost = 5 + 2.2 * Number(random() < 0.25) + 0.5 * random();
 	return [Math.exp(logCost + 0.78), Math.exp(logCost + 1.25 * normal())];
 };
+const outliers: Draw = () => {
+	const signal = 2.5 * normal();
+	return [signal, signal + normal() + 30 * Number(random() < 0.006)];
+};
+const rareCosts: Draw = () => [0.01, Number(random() < 0.027) * Math.exp(8 + 0.5 * normal())];
 const skewed: Draw = () => {
 	const signal = 0.9 * normal();
 	return [Math.exp(signal + 0.045) - 1, Math.exp(signal + 0.3 * normal()) - 1];
@@ -57,55 +63,65 @@ it.each([
 	["ordinary records", 1000, ordinary],
 	["a skewed label", 1000, skewed],
 	["a log-normal cost", 1200, claims],
+	["a few outliers", 1000, outliers],
+	["a prediction of zero for rare costs", 500, rareCosts],
 ])("covers a regression's measures on new records: %s", { tags: "slow" }, (_, rows, draw) => {
-	const population = drawn(0, 200_000, draw);
-	const [meanPrediction, meanLabel] = [mean(population.outputs), mean(population.labels)];
-	const { r2, meanAbsoluteError } = measure(population);
-	const truths = {
-		r2: r2!,
-		meanError: meanAbsoluteError!,
-		bias: meanPrediction - meanLabel,
-		meanPrediction,
-		meanLabel,
-	};
-	const runs = Array.from({ length: 80 }, () =>
-		shown(drawn(0, rows, draw), { width: 2 ** 17 * (meanLabel > 100 ? 1 : 1 / 64) }),
-	);
-	for (const name of Object.keys(truths) as (keyof typeof truths)[]) {
-		const misses = runs.filter((run) => {
-			const [low = -Infinity, high = Infinity] = run[`${name}Interval`] ?? [];
-			return truths[name] < low || high < truths[name];
+	const population = drawn(0, 100_000, draw);
+	const starts = Uint32Array.from({ length: population.labels.length + 1 }, (_, row) => row);
+	const width = mean(population.labels) > 50 ? 2 ** 17 : 2 ** 11;
+	const truths = new Map<string, Truth>();
+	const runs = Array.from({ length: 80 }, () => {
+		const run = shown(drawn(0, rows, draw), { width });
+		const caps = { errorCap: run.errorCap!, gainCap: run.gainCap!, centre: 0 };
+		const truth = truths.getOrInsertComputed(JSON.stringify(caps), () =>
+			computeCappedTruth(population, starts, caps),
+		);
+		return { run, truth };
+	});
+	const names = { r2: "R²", meanError: "mean absolute error", bias: "bias" } as const;
+	for (const [field, name] of Object.entries(names)) {
+		const misses = runs.filter(({ run, truth }) => {
+			const [low = -Infinity, high = Infinity] = run[`${field as keyof typeof names}Interval`] ?? [];
+			return truth[name]! < low || high < truth[name]!;
 		});
 		expect(misses.length, name).toBeLessThanOrEqual(8);
 	}
-	expect(runs.every(({ meanError }) => meanError !== undefined)).toBe(true);
+	expect(runs.every(({ run }) => run.meanError !== undefined)).toBe(true);
 });
 
-it("shows no R² that the tail decides, and leads with the absolute error beside its baseline", () => {
-	const population = drawn(0, 100_000, claims);
-	const median = population.labels.toSorted((a, b) => a - b)[50_000]!;
-	const baseline = mean(population.labels.map((label) => Math.abs(label - median)));
-	const runs = Array.from({ length: 20 }, () =>
-		shown(drawn(0, 1200, claims), { width: 2 ** 17, centre: 1400 }),
-	);
-	for (const run of runs) {
-		expect(qualityRows(run)[0]).toMatchObject({
-			measure: "mean absolute error",
-			baseline: expect.any(String),
-		});
-		expect(verdictsOn(run)[0]).toMatch(
-			/^R² is not shown, because (it depends on the few largest|a few predictions)/,
-		);
+it.each([
+	["a few outliers", 1000, outliers],
+	["rare costs", 500, rareCosts],
+])("names the cap beside every figure with noise, and warns of no bias: %s", (_, rows, draw) => {
+	for (let run = 0; run < 10; run++) {
+		const metrics = shown(drawn(0, rows, draw), { width: 20_000 });
+		const cap = `errors capped at ${Number(metrics.errorCap!.toPrecision(3))}`;
+		expect(qualityRows(metrics).length).toBeGreaterThanOrEqual(2);
+		for (const { measure } of qualityRows(metrics)) expect(measure).toContain(cap);
+		expect(scoreText(metrics)).toContain(cap);
+		expect(says(metrics, /too (low|high)/)).toBe(false);
 	}
-	expect(mean(runs.map((run) => run.baselineError!)) / baseline).toBeCloseTo(1, 0.5);
+});
+
+it("raises the cap with the number of records, until it hides nothing", () => {
+	const [few, many] = [1000, 200_000].map((rows) => shown(drawn(0, rows, outliers), { width: 64 }));
+	expect(few!.errorCap).toBeLessThanOrEqual(8);
+	expect(many!.errorCap).toBeGreaterThanOrEqual(32);
+	expect(many!.r2).toBeCloseTo(measure(drawn(0, 200_000, outliers)).r2!, 1);
+});
+
+it("gives the absolute error's baseline without noise", () => {
+	const population = drawn(0, 20_000, claims);
+	const median = population.labels.toSorted((a, b) => a - b)[10_000]!;
+	const baseline = mean(population.labels.map((label) => Math.abs(label - median)));
+	const { baselineError } = shown(population, { width: 2 ** 20, centre: 1400, multiplier: 0 });
+	expect(baselineError! / baseline).toBeCloseTo(1, 1);
 });
 
 it("keeps a mean within the label's bounds", () => {
-	const nearZero = drawn(0, 2000, () => [0.001, 0.002 * random()]);
-	for (let run = 0; run < 10; run++) {
-		const metrics = shown(nearZero, { width: 100, lowestLabel: 0, centre: 10 });
-		expect([metrics.meanLabelInterval![0], metrics.meanPredictionInterval![0]]).toEqual([0, 0]);
-	}
+	const nearZero = drawn(0, 200, () => [0, Number(random() < 0.005)]);
+	const metrics = shown(nearZero, { width: 100, lowestLabel: 0, centre: 10, multiplier: 0 });
+	expect([metrics.meanLabelInterval![0], metrics.meanPredictionInterval![0]]).toEqual([0, 0]);
 });
 
 it("covers the R² of an overconfident model", { tags: "slow" }, () => {
@@ -135,7 +151,11 @@ it("shows only the capped error of a regression that version 0.4.0 measured with
 	expect(scoreText(released)).toMatch(/^off by [^R]*errors capped at 4$/);
 	expect(intervalNote(released, { hasNoise: true })).toMatch(/Each error is capped at 4\.$/);
 	expect(verdictsOn(released)).toEqual([expect.stringContaining("as version 0.4.0 does")]);
-	expect(measures(current)).toEqual(["R²", "mean absolute error", "mean prediction"]);
+	expect(measures(current)).toEqual(
+		["R²", "mean absolute error", "mean of prediction minus label"].map(
+			(name) => `${name}, errors capped at ${current.errorCap}`,
+		),
+	);
 	expect(verdictsOn(current)[0]).toMatch(/^On typical records/);
 	expect(verdictsOn(shown(useless, { width: 16, multiplier: 0 }))[0]).toMatch(
 		/no better than predicting the mean/,
