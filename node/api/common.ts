@@ -12,7 +12,6 @@ import { roles } from "./roles.ts";
 
 export const role = z.enum(roles);
 
-/** The name of a federation, dataset or token. It is safe to use in file names. */
 export const personChoice = z
 	.union([z.string().min(1), z.literal(false)])
 	.optional()
@@ -20,6 +19,7 @@ export const personChoice = z
 		"The column that identifies persons, or false to protect single rows. By default, a column that is named like a person's identifier",
 	);
 
+/** The name of a federation, dataset or token. It is safe to use in file names. */
 export const shortName = z
 	.string()
 	.regex(
@@ -28,6 +28,8 @@ export const shortName = z
 	);
 
 export const peerId = z.string().min(1).max(128);
+
+export const absolutePath = z.string().max(4096).startsWith("/", "must be an absolute path");
 
 export const time = z.iso.datetime();
 

@@ -19,7 +19,7 @@ import { DEFAULT_PAYLOAD_MIB } from "./payloads.ts";
 import { rayConfig } from "./ray.ts";
 import { remoteSources } from "./remoteSources.ts";
 import { UNWRITTEN_TECHNIQUES } from "./techniques.ts";
-import { trainersConfig } from "./trainers.ts";
+import { tlsFiles, trainersConfig } from "./trainers.ts";
 
 const multiaddr = z
 	.string()
@@ -144,12 +144,9 @@ const network = z
 	})
 	.describe("Connections to other organizations.");
 
-const tls = z
-	.strictObject({
-		certificate: z.string().min(1).describe("PEM file with the certificate chain."),
-		key: z.string().min(1).describe("PEM file with the private key."),
-	})
-	.describe("TLS for the admin RPC over HTTP. Required unless `host` is a loopback address.");
+const tls = tlsFiles.describe(
+	"TLS for the admin RPC over HTTP. Required unless `host` is a loopback address.",
+);
 
 const http = z
 	.strictObject({

@@ -1,14 +1,14 @@
 /** The `trainers` section of node.yaml. */
 import { z } from "zod";
 
-const tls = z
-	.strictObject({
-		certificate: z.string().min(1).describe("PEM file with the certificate chain."),
-		key: z.string().min(1).describe("PEM file with the private key."),
-	})
-	.describe(
-		"A TLS certificate from your own certificate authority. By default, the node generates a certificate, which is pinned in each trainer's credentials.",
-	);
+export const tlsFiles = z.strictObject({
+	certificate: z.string().min(1).describe("PEM file with the certificate chain."),
+	key: z.string().min(1).describe("PEM file with the private key."),
+});
+
+const tls = tlsFiles.describe(
+	"A TLS certificate from your own certificate authority. By default, the node generates a certificate, which is pinned in each trainer's credentials.",
+);
 
 export const trainersConfig = z.strictObject({
 	listen: z

@@ -1,7 +1,7 @@
 /** The deliveries of a dataset that grows. */
 import { z } from "zod";
 import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
-import { count, jsonObject, shortName, time } from "../common.ts";
+import { absolutePath, count, jsonObject, shortName, time } from "../common.ts";
 import { summary } from "./summary.ts";
 
 const numbers = { first: z.int().min(1), last: z.int().min(1) };
@@ -52,7 +52,7 @@ export const extension = z.strictObject({
 	/** Streams the files regardless of their size. This and the following fields are the same as in `data.add`. */
 	stream: z.boolean().optional(),
 	accept: z.boolean().optional(),
-	credentials: z.string().max(4096).startsWith("/", "must be an absolute path").optional(),
+	credentials: absolutePath.optional(),
 	sheet: z.string().min(1).max(256).optional(),
 	...statedFormatsSchema.shape,
 });

@@ -1,13 +1,13 @@
 /** The parameters and the result of `data.draft`. */
 import { z } from "zod";
 import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
-import { jsonObject, personChoice, shortName } from "../common.ts";
+import { absolutePath, jsonObject, personChoice, shortName } from "../common.ts";
 
 const column = z.string().min(1);
 const texts = z.array(z.string().min(1)).max(10_000).optional();
 
 export const draftRequest = z.strictObject({
-	path: z.string().max(4096).startsWith("/", "must be an absolute path"),
+	path: absolutePath,
 	sheet: z.string().min(1).max(256).optional(),
 	headerLine: z.int().min(1).optional(),
 	...statedFormatsSchema.shape,

@@ -1,7 +1,7 @@
 /** How a member's file differs from a job's schema, and the mapping that would read it. Both stay on the member's node. */
 import { z } from "zod";
 import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
-import { jsonObject, shortName } from "../common.ts";
+import { absolutePath, jsonObject, shortName } from "../common.ts";
 
 const range = z.object({ low: z.number(), median: z.number(), high: z.number() });
 
@@ -102,7 +102,7 @@ export const fitChoiceKeys = {
 
 export const matchRequest = z
 	.strictObject({
-		path: z.string().max(4096).startsWith("/", "must be an absolute path"),
+		path: absolutePath,
 		job: z.string().min(4).max(128).optional().describe("The job to compare the file with"),
 		again: shortName.optional().describe("Instead of a job, a training to repeat, as in train.start"),
 		model: z

@@ -1,14 +1,12 @@
 /** Forecasts of a model's quality, and their comparison with the actual result. */
 import { z } from "zod";
+import { absolutePath } from "../common.ts";
 
 /** [lower, upper] */
 const interval = z.array(z.number()).length(2);
 
 export const forecastKeys = {
-	standIn: z
-		.string()
-		.max(4096)
-		.startsWith("/", "must be an absolute path")
+	standIn: absolutePath
 		.optional()
 		.describe(
 			"A file of public records that resemble the job's data, to base the forecast on. Requires the admin role",

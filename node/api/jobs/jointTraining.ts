@@ -6,7 +6,7 @@ import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
 import { MAX_ROWS_PER_PERSON } from "#src/jobs/keys/personLimits.ts";
 import { MODEL_KINDS } from "#src/learning/modelKinds.ts";
 import type { CallContext } from "../call.ts";
-import { acceptChoice, jsonObject, personChoice, shortName } from "../common.ts";
+import { absolutePath, acceptChoice, jsonObject, personChoice, shortName } from "../common.ts";
 import { deliveryRange, extended } from "../data/deliveries.ts";
 import { fileFit, fitChoiceKeys } from "./fileFit.ts";
 import { modelFormats } from "./modelFormats.ts";
@@ -21,7 +21,7 @@ const job = z
 	.describe("The ID of the training job, or of the job that measures the columns for it");
 
 const fileKeys = {
-	path: z.string().max(4096).startsWith("/", "must be an absolute path"),
+	path: absolutePath,
 	sheet: z.string().min(1).max(256).optional(),
 	...statedFormatsSchema.shape,
 };

@@ -1,14 +1,14 @@
 /** Parameters and results of the single steps of a training on a file. trainings.ts has the whole. */
 import { z } from "zod";
 import { encodingSchema, layoutSchema } from "#src/data/features/columnFormat.ts";
-import { jsonObject, shortName } from "../common.ts";
+import { absolutePath, jsonObject, shortName } from "../common.ts";
 
 export const trainOpenRequest = z.strictObject({
 	dataset: shortName,
 	/** A file that is not registered yet. Without it, `dataset` names a registered dataset. */
 	file: z
 		.strictObject({
-			path: z.string().max(4096).startsWith("/", "must be an absolute path"),
+			path: absolutePath,
 			/** The names of all columns in the file. */
 			header: z.array(z.string().min(1)).min(1),
 			/** The label column. Absent if the label is derived. */

@@ -8,7 +8,7 @@ import { imageColumn, textColumn } from "#src/data/features/embeddedColumns.ts";
 import { rowsPerPerson, sitesPerPerson } from "#src/jobs/keys/privacyUnit.ts";
 import { MODEL_KINDS } from "#src/learning/modelKinds.ts";
 import type { CallContext } from "../call.ts";
-import { acceptChoice, count, jsonObject, personChoice, shortName } from "../common.ts";
+import { absolutePath, acceptChoice, count, jsonObject, personChoice, shortName } from "../common.ts";
 import { fileFormat } from "../data/fileFormat.ts";
 import type { DraftRequest, SchemaDraft } from "../data/schemaDraft.ts";
 import { type FileFit, fitChoiceKeys, type MatchRequest } from "./fileFit.ts";
@@ -96,7 +96,7 @@ export const trainPlanRequest = z.strictObject({
 });
 
 const trainingFile = z.strictObject({
-	path: z.string().max(4096).startsWith("/", "must be an absolute path"),
+	path: absolutePath,
 	/** The name from which a new dataset's name is derived, instead of the file name. */
 	name: z.string().max(4096).optional(),
 	/** A catalog name or a schema. Without it, part of epsilon is spent on inferring a schema from the file. */

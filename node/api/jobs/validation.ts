@@ -4,7 +4,7 @@ import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
 import { expressionKey, horizonsKey } from "#src/data/features/derivationKeys.ts";
 import { groupsSchema } from "#src/techniques/evaluation/groups.ts";
 import { columnName } from "#src/techniques/queries/spec.ts";
-import { acceptChoice, count, jsonObject } from "../common.ts";
+import { absolutePath, acceptChoice, count, jsonObject } from "../common.ts";
 import { analysisChoice } from "./models.ts";
 import { OWN_MODEL } from "./ownModel.ts";
 import { comparison, performanceReport } from "./performance.ts";
@@ -13,10 +13,7 @@ const MAX_THRESHOLDS = 32;
 
 export const validationRequest = z.strictObject({
 	job: z.string().min(4).max(128),
-	path: z
-		.string()
-		.max(4096)
-		.startsWith("/", "must be an absolute path")
+	path: absolutePath
 		.optional()
 		.describe(
 			"A file or folder with the model's columns and its label. Only an admin may use this parameter",

@@ -10,7 +10,7 @@ import {
 	REHEARSAL_FEDERATION,
 	rehearsalSchemaRefusal,
 } from "#src/data/rehearsalSchema.ts";
-import { jsonObject, shortName } from "../../api/common.ts";
+import { absolutePath, jsonObject, shortName } from "../../api/common.ts";
 import { dataset, datasetDetail } from "../../api/data/datasets.ts";
 import { extended, extension } from "../../api/data/deliveries.ts";
 import { describeHeldRecords } from "../../api/data/heldSchema.ts";
@@ -57,7 +57,7 @@ export const dataMethods = [
 			/** The PostgreSQL table or view, qualified with its schema unless that is `public`. */
 			table: z.string().min(1).max(256).optional(),
 			/** The absolute path of a credentials file that only the daemon's user can read. */
-			credentials: z.string().max(4096).startsWith("/", "must be an absolute path").optional(),
+			credentials: absolutePath.optional(),
 			/** The decimal mark for all columns. */
 			decimal: statedFormatsSchema.shape.decimal,
 			/**

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { toHex } from "#crypto/encoding/cbor.ts";
 import { sha256 } from "#crypto/primitives/hash.ts";
 import { horizonsKey } from "#src/data/features/derivationKeys.ts";
+import { absolutePath } from "../../api/common.ts";
 import { appendAnalysis } from "../../api/jobs/fitNames.ts";
 import {
 	analysisChoice as analysis,
@@ -105,7 +106,7 @@ export const modelMethods = [
 		// Admin only, because the caller chooses a path that the daemon reads.
 		roles: [],
 		params: z.strictObject({
-			path: z.string().max(4096).startsWith("/", "must be an absolute path"),
+			path: absolutePath,
 		}),
 		result: importedModel,
 		errors: [

@@ -1,6 +1,6 @@
 /** The `trainer.*` methods: custom trainers. */
 import { z } from "zod";
-import { shortName } from "../../api/common.ts";
+import { absolutePath, shortName } from "../../api/common.ts";
 import { MAX_TOKEN_DAYS } from "../../api/endingSoon.ts";
 import { STARTING_CALL_MS } from "../../api/jobs/slowStarts.ts";
 import { trainerCredentials, trainerView } from "../../api/jobs/trainers.ts";
@@ -27,12 +27,12 @@ export const trainerMethods = [
 		needsToken: true,
 		params: z.strictObject({
 			name: shortName,
-			folder: z.string().max(4096).startsWith("/", "must be an absolute path"),
+			folder: absolutePath,
 			/** The command and working directory with which the node starts the process when a job needs it. */
 			start: z
 				.strictObject({
 					command: z.array(z.string().max(4096)).min(1).max(256),
-					directory: z.string().max(4096).startsWith("/", "must be an absolute path"),
+					directory: absolutePath,
 				})
 				.optional(),
 		}),
