@@ -2,11 +2,11 @@
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { disclosureOf } from "../../src/catalog/techniques.ts";
 import { mayDisclose } from "../../src/jobs/disclose.ts";
+import { heldOutMetrics } from "../../src/techniques/training/evaluation/heldOutMetrics.ts";
 import type { CallContext } from "../api/call.ts";
 import { type CurveRound, type CurveService, type JobCurve, siteFigures } from "../api/jobs/curves.ts";
 import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
-import { heldOutMetrics } from "../api/jobs/metrics.ts";
 import { joinedScalars, MAX_TAG_BYTES, MAX_TAGS } from "./scalars.ts";
 import { MAX_JOBS, MAX_ROUNDS, type SiteCurves, type SiteRound } from "./siteCurves.ts";
 

@@ -1,7 +1,7 @@
 /** Converts a round's metrics to their RPC field names. */
 import { MAX_CALIBRATION_POINTS, ROC_RATES } from "../../src/learning/measures/quality/scoreCurves.ts";
+import type { HeldOutMetrics } from "../../src/techniques/training/evaluation/heldOutMetrics.ts";
 import { listMarkedMetrics, namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
-import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 
 /** `RoundMetrics`, as they are certified and stored. */
 type Metrics = Readonly<Record<string, number | undefined>>;

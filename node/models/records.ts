@@ -3,8 +3,8 @@
 import { z } from "zod";
 import { statedFormatsSchema } from "../../src/data/features/columnFormat.ts";
 import { boundsSchema } from "../../src/data/features/featureColumns.ts";
+import type { HeldOutMetrics } from "../../src/techniques/training/evaluation/heldOutMetrics.ts";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
-import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 import type { Model } from "../store/index.ts";
 import { evaluationView } from "./evaluationView.ts";
 import { type MeasuredJob, selectStoredMetrics } from "./storedMetrics.ts";

@@ -1,8 +1,8 @@
 /** A training job's curve: the federation's figures beside those of this organization's own records. */
 import { z } from "zod";
+import { heldOutMetrics } from "#src/techniques/training/evaluation/heldOutMetrics.ts";
 import type { CallContext } from "../call.ts";
 import { count } from "../common.ts";
-import { heldOutMetrics } from "./metrics.ts";
 
 /** JSON has no numbers that are not finite. `Number` and Python's `float` read these names. */
 const scalarValue = z.union([z.number(), z.enum(["NaN", "Infinity", "-Infinity"])]);

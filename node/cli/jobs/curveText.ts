@@ -1,4 +1,6 @@
 /** Formats a job's curve for the terminal: the federation's figures, this organization's, and its script's scalars. */
+
+import type { HeldOutMetrics } from "#src/techniques/training/evaluation/heldOutMetrics.ts";
 import {
 	accuracyText,
 	errorText,
@@ -7,7 +9,6 @@ import {
 } from "#src/techniques/training/evaluation/metricText.ts";
 import type { CurveRound, JobCurve, ScalarValue } from "../../api/jobs/curves.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
-import type { HeldOutMetrics } from "../../api/jobs/metrics.ts";
 import type { Output } from "../common/output.ts";
 import { figure, peoplesRound, printable, shortId, table } from "../common/text.ts";
 

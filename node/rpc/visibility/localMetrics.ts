@@ -1,9 +1,9 @@
 /** Omits the metrics of rounds unless the job's statement lets the caller have them (src/jobs/disclose.ts). */
 
+import { heldOutMetrics } from "#src/techniques/training/evaluation/heldOutMetrics.ts";
 import type { Caller, NodeEvent } from "../../api/call.ts";
 import { JOB_ROUND_EVENT } from "../../api/eventTypes.ts";
 import type { RoundView } from "../../api/jobs/jobs.ts";
-import { heldOutMetrics } from "../../api/jobs/metrics.ts";
 import type { Services } from "../../api/services.ts";
 
 export interface Viewer {

@@ -2,7 +2,6 @@
 import { resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { AlthingError, hasCode } from "#crypto/error.ts";
-import { heldOutMetrics } from "#node/api/jobs/metrics.ts";
 import type { Spent, StartedTraining } from "#node/api/jobs/trainings.ts";
 import type { RpcClient } from "#node/rpc/client.ts";
 import { type DerivationFact, derivationFacts } from "#src/data/derivation/derivationText.ts";
@@ -11,6 +10,7 @@ import { coveredMembers } from "#src/jobs/results/coverage.ts";
 import type { ResultSection } from "#src/jobs/results/presentation.ts";
 import type { ModelCost } from "#src/learning/formats/modelCost.ts";
 import type { AccountUnit } from "#src/privacy/budget/records.ts";
+import { heldOutMetrics } from "#src/techniques/training/evaluation/heldOutMetrics.ts";
 import type { ShownMetrics } from "#src/techniques/training/evaluation/metricText.ts";
 import { labelIn, leadMargin, type ShownLabel } from "#src/techniques/training/evaluation/qualityText.ts";
 import { shortId } from "../../common/text.ts";

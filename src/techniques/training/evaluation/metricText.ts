@@ -9,67 +9,11 @@ import {
 	roundedInterval,
 	roundedValue,
 } from "#src/statistics/presentation/digits.ts";
+import type { HeldOutMetrics } from "./heldOutMetrics.ts";
 
 /** The metrics of a round or a model, as the RPC returns them. */
-export interface ShownMetrics {
-	readonly accuracy?: number | undefined;
-	readonly accuracyInterval?: Interval | undefined;
-	readonly meanError?: number | undefined;
-	readonly meanErrorInterval?: Interval | undefined;
-	/** Present if the mean error has noise. */
-	readonly meanErrorMargin?: number | undefined;
-	readonly evaluationLoss?: number | undefined;
-	readonly evaluationLossInterval?: Interval | undefined;
-	readonly tooNoisy?: boolean | undefined;
-	readonly lossTooNoisy?: boolean | undefined;
-	/** Present if each record's loss counts as 0 to this. */
-	readonly lossCap?: number | undefined;
-	readonly lossAtCap?: boolean | undefined;
-	readonly notFinite?: readonly string[] | undefined;
-	readonly notMeasured?: readonly string[] | undefined;
-	/** Present if the intervals include sampling error. Stored full metrics may lack it, and include that error too. */
-	readonly coversSampling?: boolean | undefined;
-	/** Present if the metrics are full, and their intervals include sampling error. */
-	readonly testRecords?: number | undefined;
-	/** Present if each person counts once, with the mean of their rows. */
-	readonly countsPersons?: boolean | undefined;
-	readonly auc?: number | undefined;
-	readonly aucInterval?: Interval | undefined;
-	readonly concordance?: number | undefined;
-	readonly concordanceInterval?: Interval | undefined;
-	/** For a survival model, the time to which `meanPredicted` and `observedRate` refer. */
-	readonly riskHorizon?: number | undefined;
-	readonly majorityAccuracy?: number | undefined;
-	readonly baselineLoss?: number | undefined;
-	readonly meanPredicted?: number | undefined;
-	readonly meanPredictedInterval?: Interval | undefined;
-	readonly observedRate?: number | undefined;
-	readonly observedRateInterval?: Interval | undefined;
-	readonly calibrationIntercept?: number | undefined;
-	readonly calibrationInterceptInterval?: Interval | undefined;
-	readonly calibrationSlope?: number | undefined;
-	readonly calibrationSlopeInterval?: Interval | undefined;
-	readonly roc?: readonly Interval[] | undefined;
-	readonly calibration?:
-		| readonly { readonly predicted: number; readonly observed: number; readonly interval: Interval }[]
-		| undefined;
-	readonly r2?: number | undefined;
-	readonly r2Interval?: Interval | undefined;
-	readonly baselineError?: number | undefined;
-	/** Present if a regression's metrics are those of capped records. */
-	readonly errorCap?: number | undefined;
-	readonly gainCap?: number | undefined;
-	readonly extremeError?: number | undefined;
-	readonly bias?: number | undefined;
-	readonly biasInterval?: Interval | undefined;
-	readonly meanPrediction?: number | undefined;
-	readonly meanPredictionInterval?: Interval | undefined;
-	readonly meanLabel?: number | undefined;
-	readonly meanLabelInterval?: Interval | undefined;
-	readonly namedMetrics?:
-		| readonly { readonly name: string; readonly value: number; readonly interval?: Interval | undefined }[]
-		| undefined;
-}
+export type ShownMetrics = DeepReadonly<Omit<HeldOutMetrics, "thresholds" | "stoppedEarly">>;
+type DeepReadonly<T> = { readonly [Key in keyof T]: DeepReadonly<T[Key]> };
 
 const LOSS_FIELDS = /^evaluationLoss/;
 const SCORE_FIELDS =

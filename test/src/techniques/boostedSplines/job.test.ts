@@ -1,6 +1,5 @@
 /** Runs whole jobs on this thread, from the files of three sites, and compares their test metrics with direct ones. */
 import { describe, expect, it } from "vitest";
-import { heldOutMetrics } from "#node/api/jobs/metrics.ts";
 import { floorViolation } from "#node/jobs/admission/charterFloor.ts";
 import { evaluationView } from "#node/models/evaluationView.ts";
 import { checkAnyJob } from "#src/catalog/specification.ts";
@@ -14,6 +13,7 @@ import { decodeModel } from "#src/techniques/boostedSplines/model/encoding.ts";
 import { predict } from "#src/techniques/boostedSplines/model/model.ts";
 import { readModels } from "#src/techniques/boostedSplines/rounds/jobState.ts";
 import { decodeTotals, encodeValues } from "#src/techniques/boostedSplines/rounds/ringSums.ts";
+import { heldOutMetrics } from "#src/techniques/training/evaluation/heldOutMetrics.ts";
 import { isOpenTraining } from "#src/techniques/training/job/openTraining.ts";
 import { buildClinicSchema, CLINIC_FEATURES } from "#testnet/simulate/clinicTable.ts";
 import { addInRing } from "../study/harness.ts";

@@ -3,13 +3,13 @@
 import { expect, it } from "vitest";
 import { createDraws, drawRows, NOISED_POPULATIONS } from "#bench/metrics/noisedPopulations.ts";
 import { createJudge, findBias, findCoverage, sampleRows } from "#bench/metrics/noisedTrials.ts";
-import { type HeldOutMetrics, heldOutMetrics } from "#node/api/jobs/metrics.ts";
 import { Z_95 } from "#src/learning/measures/shares.ts";
 
 import { Tally } from "#src/learning/measures/tally.ts";
 import type { ScoredRows } from "#src/learning/performance/localRows.ts";
 import { measureScoreBins } from "#src/learning/performance/noised/releasedTallies.ts";
 import type { Performance } from "#src/learning/performance/report.ts";
+import { type HeldOutMetrics, heldOutMetrics } from "#src/techniques/training/evaluation/heldOutMetrics.ts";
 import { shown } from "#test/src/techniques/training/evaluation/simulatedEvaluation.ts";
 import { measure } from "../measure.ts";
 
