@@ -10,7 +10,7 @@ import type { DataSummary } from "../../src/data/survey/recordSurvey.ts";
 import { deliveriesOf } from "../../src/privacy/budget/deliveries.ts";
 import { actorOf, type CallContext } from "../api/call.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
-import type { DataService, Dataset, DatasetDetail } from "../api/data/datasets.ts";
+import { type DataService, type Dataset, type DatasetDetail, noDataset } from "../api/data/datasets.ts";
 import type { Extended, Extension } from "../api/data/deliveries.ts";
 import { ownsData } from "../api/roles.ts";
 import type { Budgets } from "../budget/budgets.ts";
@@ -231,13 +231,7 @@ export class Datasets implements DataService {
 	/** @throws AlthingError `data.not_found` */
 	require(name: string): RegisteredDataset {
 		const dataset = this.get(name);
-		if (dataset === undefined) {
-			throw new AlthingError(
-				"data.not_found",
-				`There is no dataset named ${name}. List datasets with \`althing data ls\`.`,
-				{ name },
-			);
-		}
+		if (dataset === undefined) throw noDataset(name);
 		return dataset;
 	}
 

@@ -21,6 +21,7 @@ import { type ResolvedJobSpec, resolveJobSpec } from "#src/techniques/training/j
 import type { LocalData } from "#src/techniques/training/local/localData.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import { noDataset } from "../../api/data/datasets.ts";
 import type { PrivacyService } from "../../api/data/privacy.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { RegisteredDataset } from "../../data/datasets.ts";
@@ -320,13 +321,5 @@ function heldBy(trainer: string, name: string): AlthingError {
 		"data.cannot_stream",
 		`Dataset ${name} is held by trainer ${trainer}, and an audit requires records that the node can read. Run \`althing trainer check ${trainer}\` to test the trainer's per-record clipping.`,
 		{ name, trainer },
-	);
-}
-
-function noDataset(name: string): AlthingError {
-	return new AlthingError(
-		"data.not_found",
-		`There is no dataset named ${name}. List datasets with \`althing data ls\`.`,
-		{ name },
 	);
 }

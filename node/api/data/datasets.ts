@@ -1,6 +1,7 @@
 /** Registered datasets. */
 
 import { z } from "zod";
+import { AlthingError } from "#crypto/error.ts";
 import { statedFormatsSchema } from "#src/data/features/columnFormat.ts";
 import { TIME_UNITS } from "#src/data/features/durations.ts";
 import { schemaSourcesSchema } from "#src/data/fieldSources.ts";
@@ -138,4 +139,12 @@ export interface DataService {
 	show(params: { name: string }, context: CallContext): Promise<DatasetDetail>;
 	/** Unregisters the dataset. The file and the record of its spent budget are kept. */
 	remove(params: { name: string }, context: CallContext): Promise<void>;
+}
+
+export function noDataset(name: string): AlthingError {
+	return new AlthingError(
+		"data.not_found",
+		`There is no dataset named ${name}. List datasets with \`althing data ls\`.`,
+		{ name },
+	);
 }

@@ -158,6 +158,31 @@ export const jobPlan = z.object({
 	),
 });
 
+const cohortSecurity = z.object({
+	/** The number of participants in one sum. */
+	participants: count,
+	/**
+	 * In a cohort tree: the number of cohorts, each unmasked separately. The other fields describe the largest
+	 * one.
+	 */
+	cohorts: count.optional(),
+	assumedCorrupt: count,
+	quorum: count,
+	minimumSurvivors: count,
+	/** Whether each participant shares masks with all others, or only with its neighbors on a ring. */
+	graph: z.enum(["complete", "ring"]),
+	/**
+	 * The number of members that hold a share of each participant's secrets. `threshold` of them can
+	 * reconstruct these.
+	 */
+	shareHolders: count,
+	threshold: count,
+	maskedNeighbours: count,
+	/** On a ring: the survivors required in any two windows of half the masked neighbors. */
+	windowSurvivors: count.optional(),
+});
+export type CohortSecurity = z.infer<typeof cohortSecurity>;
+
 export const jobDetail = jobSummary.extend({
 	submittedBy: z.string().optional().describe("Who submitted the job, if it was submitted on this node."),
 	decidedBy: z.string().optional().describe("Who approved or rejected the job here, unless the policy did."),
@@ -281,20 +306,7 @@ export const jobDetail = jobSummary.extend({
 	/**
 	 * The secure aggregation parameters, derived from the participants. Present once the job has started here.
 	 */
-	secureSum: z
-		.object({
-			participants: count,
-			cohorts: count.optional(),
-			assumedCorrupt: count,
-			quorum: count,
-			minimumSurvivors: count,
-			graph: z.enum(["complete", "ring"]),
-			shareHolders: count,
-			threshold: count,
-			maskedNeighbours: count,
-			windowSurvivors: count.optional(),
-		})
-		.optional(),
+	secureSum: cohortSecurity.optional(),
 	ring: z
 		.object({ bits: count, reason: z.string() })
 		.optional()

@@ -12,6 +12,7 @@ import type { EmbeddedEntry } from "#src/data/features/embeddedColumns.ts";
 import { isCodeName, isIdentifierName } from "#src/data/identifierNames.ts";
 import { gaussianEpsilon, gaussianNoiseMultiplier } from "#src/privacy/accounting/gaussian.ts";
 import { decimal } from "#src/privacy/budget/account.ts";
+import type { Guarantee } from "#src/privacy/budget/composition.ts";
 import { sigmaFor } from "#src/privacy/integerNoise.ts";
 import { accountedDelta } from "#src/privacy/slack.ts";
 import { clamp } from "#src/statistics/clamp.ts";
@@ -26,13 +27,8 @@ export type Declaration =
 	| EmbeddedEntry
 	| { readonly kind: "ignored" };
 
-interface Privacy {
-	readonly epsilon: number;
-	readonly delta: number;
-}
-
 /** Its epsilon and delta are the total for all histograms. */
-export interface MeasuringRequest extends Privacy {
+export interface MeasuringRequest extends Guarantee {
 	/** Names of all columns, in the file's order. */
 	readonly header: readonly string[];
 	/** Undefined if the label is derived, so that every column is measured as a feature. */
@@ -120,10 +116,10 @@ export function undeclaredFeatures({
 
 /** Returns the part of a command's epsilon and delta that estimates a schema with this many undeclared features. */
 export function measuringShareOf(
-	command: Privacy & { readonly federation?: boolean | undefined },
+	command: Guarantee & { readonly federation?: boolean | undefined },
 	features: number,
 	publicRows: number,
-): Privacy {
+): Guarantee {
 	const { least, perColumn, largest } = EPSILON_SHARE;
 	const ofSmall = command.federation ? EPSILON_SHARE.ofSmallProposer : EPSILON_SHARE.ofSmall;
 	const delta = decimal(DELTA_SHARE * command.delta);
@@ -166,7 +162,7 @@ export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
  * @param smallestCell values and ranges that fewer records or persons hold are treated as absent
  */
 export function planExactReading(
-	request: Omit<MeasuringRequest, keyof Privacy | "training">,
+	request: Omit<MeasuringRequest, keyof Guarantee | "training">,
 	smallestCell: number,
 ): MeasuringPlan {
 	const epsilon = Number.POSITIVE_INFINITY;

@@ -14,30 +14,7 @@ import { traitsOf } from "#src/catalog/techniques.ts";
 import type { SelectionChoice } from "#src/jobs/keys/selectionChoice.ts";
 import type { Participation } from "#src/jobs/participation.ts";
 import { contributorsOf, invitedOf } from "#src/techniques/training/selection/cohort.ts";
-
-export interface CohortSecurity {
-	/** The number of participants in one sum. */
-	readonly participants: number;
-	/**
-	 * In a cohort tree: the number of cohorts, each unmasked separately. The other fields describe the largest
-	 * one.
-	 */
-	readonly cohorts?: number;
-	readonly assumedCorrupt: number;
-	readonly quorum: number;
-	readonly minimumSurvivors: number;
-	/** Whether each participant shares masks with all others, or only with its neighbors on a ring. */
-	readonly graph: "complete" | "ring";
-	/**
-	 * The number of members that hold a share of each participant's secrets. `threshold` of them can
-	 * reconstruct these.
-	 */
-	readonly shareHolders: number;
-	readonly threshold: number;
-	readonly maskedNeighbours: number;
-	/** On a ring: the survivors required in any two windows of half the masked neighbors. */
-	readonly windowSurvivors?: number;
-}
+import type { CohortSecurity } from "../../api/jobs/jobs.ts";
 
 /** Returns the number of participants invited to a round's first attempt. */
 function selectedOf(choice: SelectionChoice | undefined, participants: number): number {

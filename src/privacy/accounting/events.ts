@@ -196,14 +196,15 @@ export function poissonSampled(samplingProbability: number, event: MechanismEven
  * @throws AlthingError `privacy.bad_event` otherwise
  */
 export function selfComposed(event: PrivacyEvent, count: number): SelfComposedEvent {
-	if (!Number.isSafeInteger(count) || count < 0) {
-		throw new AlthingError(
-			"privacy.bad_event",
-			`The number of compositions must be a nonnegative integer, not ${count}.`,
-			{ count },
-		);
-	}
+	requireCompositions(count);
 	return { kind: "selfComposed", event, count };
+}
+
+/** @throws AlthingError `privacy.bad_event` */
+export function requireCompositions(count: number): void {
+	if (Number.isSafeInteger(count) && count >= 0) return;
+	const message = `The number of compositions must be a nonnegative integer, not ${count}.`;
+	throw new AlthingError("privacy.bad_event", message, { count });
 }
 
 /** Creates the sequential composition of the events. Each mechanism may depend on earlier outputs. */

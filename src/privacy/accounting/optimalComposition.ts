@@ -3,6 +3,7 @@
  * pure epsilon guarantee.
  */
 import { AlthingError } from "#crypto/error.ts";
+import { requireCompositions } from "./events.ts";
 import { logFactorialsTo } from "./rdp/poissonSampling.ts";
 import { requireDelta, requireEpsilon } from "./rdp.ts";
 
@@ -57,13 +58,7 @@ export function optimalCompositionEpsilon(repeated: RepeatedGuarantee, delta: nu
 function responseLosses(repeated: RepeatedGuarantee): { loss: number; mass: number }[] {
 	const { epsilon, count } = repeated;
 	requireGuarantee(repeated);
-	if (!Number.isSafeInteger(count) || count < 0) {
-		throw new AlthingError(
-			"privacy.bad_event",
-			`The number of compositions must be a nonnegative integer, not ${count}.`,
-			{ count },
-		);
-	}
+	requireCompositions(count);
 	const logLie = -epsilon - Math.log1p(Math.exp(-epsilon));
 	const logTruth = -Math.log1p(Math.exp(-epsilon));
 	const logFactorials = logFactorialsTo(count);

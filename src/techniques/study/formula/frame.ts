@@ -3,7 +3,7 @@
 import { selectValues } from "#src/learning/performance/localRows.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
-import { SITE } from "./columns.ts";
+import { type Grouping, SITE } from "./columns.ts";
 import type { Part } from "./contrasts.ts";
 import type { Model } from "./model.ts";
 import type { Frame } from "./types.ts";
@@ -21,7 +21,7 @@ export function frameOf(
 	const start = model.start?.values(table);
 	const offset = model.offset?.values(table) ?? zeros;
 	const weight = weightOf(model, table, rowWeights);
-	const stratum = stratumOf(model, table);
+	const stratum = combineLevels(model.strata, table);
 	const removed = model.removed.map(({ values }) => values(table));
 	const [grouping, errorClusters] = [model.grouping, model.errorClusters].map((name) =>
 		name === undefined ? undefined : name === SITE ? zeros : table.values(name),
@@ -80,15 +80,6 @@ function weightOf(model: Model, table: StudyTable, rowWeights: RowWeights | unde
 	});
 }
 
-/** The first factor's level changes fastest. */
-function stratumOf({ strata }: Model, table: StudyTable): Float64Array {
-	return strata.reduceRight(
-		(later: Float64Array, { levels, values }) =>
-			values(table).map((level, row) => level + levels.length * later[row]!),
-		new Float64Array(table.rows),
-	);
-}
-
 function finiteRows(rows: number, columns: readonly Float64Array[]): Uint32Array {
 	const isFiniteRow = new Uint8Array(rows).fill(1);
 	for (const column of columns)
@@ -132,4 +123,12 @@ export function startsAmong(rows: Uint32Array, starts: Uint32Array): Uint32Array
 		while (before < rows.length && rows[before]! < start) before++;
 		return before;
 	});
+}
+
+/** Returns each row's combination of levels, or NaN. The first factor's level changes fastest. */
+export function combineLevels(factors: readonly Grouping[], table: StudyTable): Float64Array {
+	return factors.reduceRight<Float64Array>(
+		(later, { levels, values }) => values(table).map((level, row) => level + levels.length * later[row]!),
+		new Float64Array(table.rows),
+	);
 }

@@ -5,6 +5,7 @@ import type { RowWeights } from "../contract/analysis.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { binaryOf, columnOf, findColumn, type Grouping, groupsBy } from "../formula/columns.ts";
 import { followUpOf, type TimeFaults } from "../formula/followUp.ts";
+import { combineLevels } from "../formula/frame.ts";
 import { weightsOf } from "../formula/model.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
 import { isBeyond } from "./timeGrid.ts";
@@ -113,12 +114,4 @@ function readStrata({ by, strata: stated }: CurveKeys, setting: StudySetting): S
 
 function countCombinations(factors: readonly Grouping[]): number {
 	return factors.reduce((count, { levels }) => count * levels.length, 1);
-}
-
-/** Returns each row's combination of levels, or NaN. The first factor's level changes fastest. */
-function combineLevels(factors: readonly Grouping[], table: StudyTable): Float64Array {
-	return factors.reduceRight<Float64Array>(
-		(later, { levels, values }) => values(table).map((level, row) => level + levels.length * later[row]!),
-		new Float64Array(table.rows),
-	);
 }
