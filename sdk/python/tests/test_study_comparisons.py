@@ -27,8 +27,8 @@ class TestComparisons(unittest.TestCase):
         fit = quietly(JOB)[0]
         axes = fit.plot_subgroups(ax=Figure().subplots())
         labels = [label.get_text() for label in axes.get_yticklabels()]
-        self.assertRegex(" | ".join(labels), r"Grade \(interaction p 0\.\d+\) \| I \(18/81, arms combined\)")
-        self.assertEqual(labels[0], "All records (94/246 vs 205/440)")
+        self.assertRegex(" | ".join(labels), r"Grade \(interaction p 0\.\d+\) \| I \(18/81\)")
+        self.assertEqual(labels[0], "All records (299/686)")
         self.assertRegex(" | ".join(labels), r"\| age >= 55 \(interaction p .*\) \| no \(")
         self.assertEqual([label.get_fontweight() for label in axes.get_yticklabels()[:3]], ["bold", "bold", "normal"])
         level = fit.answer["subgroups"]["by"][0]["levels"][0]

@@ -9,7 +9,7 @@
 #'
 #' `summary()` prints the node's tables, which `tables` has as text, and `plot(fit, subgroups = TRUE)` draws the forest
 #' plot. The data frames `crude`, `level_counts` and `subgroups` of the fit have the numbers, on the coefficients' scale.
-#' `arm_counts` counts each subgroup by the effect's levels, if the study has no other analysis. A hidden count is `NA`.
+#' A hidden count is `NA`.
 #'
 #' @name study_comparisons
 NULL
@@ -27,16 +27,10 @@ comparison_frames <- function(shown) {
       cbind(by = one$term, frame_of(list(level), c(level = "level"), COUNT_FIELDS), effects, p.interaction = number_in(one[["interaction"]], "pValue"))
     }))
   }
-  arms <- function(one) {
-    stacked(lapply(Filter(function(level) length(level[["arms"]]) > 0, one$levels), function(level) {
-      cbind(by = one$term, level = level$level, frame_of(level$arms, c(arm = "level"), COUNT_FIELDS))
-    }))
-  }
   frame <- function(parts, rows_of) if (length(parts) > 0) stacked(lapply(parts, rows_of))
   given(
     crude = frame(shown[["crude"]], coefficients), level_counts = frame(shown[["levelCounts"]], counts),
-    subgroups = frame(Filter(function(one) is.null(one[["refused"]]), shown[["subgroups"]]$by), subgroups),
-    arm_counts = frame(shown[["subgroups"]]$by, arms)
+    subgroups = frame(Filter(function(one) is.null(one[["refused"]]), shown[["subgroups"]]$by), subgroups)
   )
 }
 
@@ -69,11 +63,10 @@ plot_subgroups <- function(fit, term, chosen) {
   rows <- frame_of(c(fit$answer$coefficients[places[index]], unlist(parts, recursive = FALSE)), numbers = ESTIMATE_FIELDS)
 
   counts <- do.call(paste, c(table[intersect(c("Events", "Records"), names(table))], sep = "/"))
-  for (arms in table[endsWith(names(table), "by arm")]) counts <- ifelse(arms == "*", paste0(counts, ", arms combined"), arms)
   labels <- ifelse(nzchar(table$Records), paste0(trimws(table$Subgroup), " (", counts, ")"), table$Subgroup)
   isLevel <- startsWith(table$Subgroup, "  ")
   chosen <- utils::modifyList(list(main = sub("^[^:]*: ", "", names(tables)[index])), chosen)
   notes <- stats::setNames(table[ncol(table) - 1:0], c(names(table)[ncol(table) - 1], "Interaction p"))
-  heading <- paste0("Subgroup (", if ("Events" %in% names(table)) "events/", "records", if (any(endsWith(names(table), "by arm"))) " by arm", ")")
+  heading <- paste0("Subgroup (", if ("Events" %in% names(table)) "events/", "records)")
   invisible(cbind(subgroup = table$Subgroup, plot_forest(rows, labels, fit[["ratio"]], chosen, notes, heading, isLevel)))
 }

@@ -14,5 +14,5 @@ and tests each interaction.
 
 \code{summary()} prints the node's tables, which \code{tables} has as text, and \code{plot(fit, subgroups = TRUE)} draws the forest
 plot. The data frames \code{crude}, \code{level_counts} and \code{subgroups} of the fit have the numbers, on the coefficients' scale.
-\code{arm_counts} counts each subgroup by the effect's levels, if the study has no other analysis. A hidden count is \code{NA}.
+A hidden count is \code{NA}.
 }

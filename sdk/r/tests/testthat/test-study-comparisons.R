@@ -11,8 +11,7 @@ test_that("the frames have the crude effects, the counts and the subgroups", {
   expect_equal(fit$level_counts$events, c(tapply(g$cens, g$horTh, sum), tapply(g$cens, g$tgrade, sum)), ignore_attr = TRUE)
   expect_equal(fit$subgroups$estimate[1:3], unname(pooled("tgrade/horTh", "pnodes")[4:6]), tolerance = 1e-6)
   expect_equal(model_get_n.althing_fit(fit)[1:2, "n_event"], fit$level_counts$events[1:2])
-  older <- fit$arm_counts[fit$arm_counts$by != "tgrade", ]
-  expect_equal(older$events, c(tapply(g$cens, list(g$horTh, g$age >= 55), sum)))
+  expect_equal(fit$subgroups$events[4:5], c(tapply(g$cens, g$age >= 55, sum)), ignore_attr = TRUE)
   expect_null(stored_study("exact")$odds$subgroups)
 })
 
@@ -36,15 +35,15 @@ test_that("the forest plot has each subgroup's estimate", {
   expect_identical(gsub("\\s", "", wrap_labels(long, 2)), gsub(" ", "", long))
 })
 
-test_that("the forest plot counts all records, and marks the counts that are not by arm", {
+test_that("the forest plot counts all records, and sets the variables apart from their levels", {
   path <- tempfile(fileext = ".pdf")
   grDevices::pdf(path, width = 12, compress = FALSE, useKerning = FALSE)
   plot(fit, subgroups = TRUE)
   grDevices::dev.off()
   lines <- gsub("\\", "", grep("Tj$", readLines(path, warn = FALSE), value = TRUE, useBytes = TRUE), fixed = TRUE)
   font_of <- function(text) sub(" .*", "", grep(text, lines, fixed = TRUE, value = TRUE))
-  expect_identical(font_of("(All records (94/246 vs 205/440))"), font_of("(age >= 55)"))
-  expect_false(font_of("(I (18/81, arms combined))") == font_of("(Grade)"))
+  expect_identical(font_of("(All records (299/686))"), font_of("(age >= 55)"))
+  expect_false(font_of("(I (18/81))") == font_of("(Grade)"))
 })
 
 test_that("one subgroup is a list in the job", {

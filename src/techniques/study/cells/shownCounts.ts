@@ -18,11 +18,11 @@ export function listGroupCounts(result: GroupedEvents<EventGroup>): PrintedCount
 }
 
 /**
- * Returns which counts would make a small cell with another analysis's. Beside other analyses, one hidden group hides the
+ * Returns which counts would make a small cell with another analysis's. One hidden group hides the
  * events of all, because a group that is shown could be subtracted from another analysis's wider group.
  */
 export function findHiddenCounts(result: GroupedEvents<EventGroup>, rules: Rules) {
-	const { setting, size, hiddenColumns = [], hiddenMissing = [], hasOthers = false } = rules;
+	const { setting, size, hiddenColumns = [], hiddenMissing = [] } = rules;
 	const { response, group } = readCellFormula(result.formula, "");
 	const isHidden = (node: typeof group) =>
 		node !== undefined &&
@@ -30,6 +30,6 @@ export function findHiddenCounts(result: GroupedEvents<EventGroup>, rules: Rules
 
 	const hidesRecords = size !== undefined || isHidden(group);
 	const hidesTotal = hidesRecords || shownEvents(result, rules) === null || isHidden(response);
-	const hidesEvents = hidesTotal || (hasOthers && result.groups.some(({ events }) => events === null));
+	const hidesEvents = hidesTotal || result.groups.some(({ events }) => events === null);
 	return { hidesRecords, hidesTotal, hidesEvents };
 }

@@ -22,16 +22,12 @@ export function extendReport<Result extends ComparedFit>(own: KindReport<Result>
 	};
 }
 
-function drawSubgroups(
-	{ title, armsTitle, rows }: SubgroupView,
-	fit: ComparedFit,
-	context: Context,
-): Figure[] {
+function drawSubgroups({ title, rows }: SubgroupView, fit: ComparedFit, context: Context): Figure[] {
 	const hasEvents = rows.some(({ counts }) => counts && "events" in counts);
 	const cells = rows.map(({ counts }) =>
 		counts ? [...(hasEvents ? [counts.events ?? null] : []), counts.records].map(cellText) : [],
 	);
-	const drawn = rows.map(({ label, counts, armsText, coefficient, effectText, pText }, at): ForestRow => {
+	const drawn = rows.map(({ label, counts, coefficient, effectText, pText }, at): ForestRow => {
 		const { estimate, lower, upper } = coefficient ?? {};
 		const role = counts ? "level" : "heading";
 		return {
@@ -39,7 +35,7 @@ function drawSubgroups(
 			role: at === 0 ? "pooled" : role,
 			estimate: estimate ?? undefined,
 			interval: typeof lower === "number" && typeof upper === "number" ? [lower, upper] : undefined,
-			countText: armsText ?? cells[at]!.join(" / "),
+			countText: cells[at]!.join(" / "),
 			effectText,
 			pText,
 		};
@@ -54,8 +50,7 @@ function drawSubgroups(
 	});
 	const caption =
 		"Squares are the estimates in subgroups, lines are 95% intervals, and the diamond is the estimate for all records. The dashed line marks no effect. A small p-value suggests that the effect differs between a variable's levels.";
-	const arms = armsTitle ? ['Counts with "vs" are shown for each arm, with the reference arm last.'] : [];
-	const notes = [caption, ...describeSubgroups(fit, context), ...arms, ...hiddenNotes(cells, context)];
+	const notes = [caption, ...describeSubgroups(fit, context), ...hiddenNotes(cells, context)];
 	return pagedFigures(title, notes.join(" "), pages);
 }
 
@@ -93,13 +88,6 @@ function listRows({ crude = [], levelCounts = [], subgroups, ratio }: ComparedFi
 		...levelCounts.flatMap((one) => listCounts("levelRecords", one)),
 		...(subgroups?.by ?? []).flatMap((one) => [
 			...listCounts("subgroupRecords", one),
-			...one.levels.flatMap(({ level, arms = [] }) =>
-				listCounts("armRecords", { ...one, levels: arms }).map((row) => ({
-					...row,
-					term: `${subgroups!.effect}=${row.level}`,
-					level,
-				})),
-			),
 			...one.levels.flatMap(({ level, coefficients }) =>
 				listEffects("subgroup", coefficients, { group: one.term, level }),
 			),

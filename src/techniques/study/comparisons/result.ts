@@ -46,8 +46,6 @@ export interface CountedLevels<Level extends LevelCount = LevelCount> {
 interface Subgroup extends LevelCount {
 	/** The effect's coefficients within this level. */
 	readonly coefficients: readonly Coefficient[];
-	/** Its counts at each level of the effect, with the reference first. Absent if the effect is a number. */
-	readonly arms?: readonly LevelCount[];
 }
 
 /** It has no levels if its model was refused. */

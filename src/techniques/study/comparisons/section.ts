@@ -7,7 +7,7 @@ import type { Context, KindPresentation } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";
 import { createEffectFormat, effectName, INTERCEPT, referenceText } from "../presentation/fitSection.ts";
 import { NO_VALUE, pText } from "../presentation/numbers.ts";
-import { cellText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
+import { cellText, hiddenNotes } from "../presentation/smallCells.ts";
 import { type TermRow, termRows } from "../presentation/termRows.ts";
 import { termLabel } from "../presentation/termSection.ts";
 import type { ComparedFit, FurtherFit, LevelCount } from "./result.ts";
@@ -116,26 +116,12 @@ function joinSplines(rows: readonly TermRow[], { splines = [] }: ComparedFit): T
 	});
 }
 
-function tabulateSubgroups({ title, armsTitle, rows }: SubgroupView, fit: ComparedFit): PrintedTable {
+function tabulateSubgroups({ title, rows }: SubgroupView, fit: ComparedFit): PrintedTable {
 	const counts = createCountColumns(rows.flatMap(({ counts }) => counts ?? []));
-	const fillArms = (row: SubgroupView["rows"][number]) =>
-		armsTitle === undefined ? [] : [row.armsText ?? (row.counts ? HIDDEN : "")];
 	return {
 		title,
-		columns: [
-			"Subgroup",
-			...counts.titles,
-			...(armsTitle ? [armsTitle] : []),
-			`${effectName(fit)} (95% CI)`,
-			"p for interaction",
-		],
-		rows: rows.map((row) => [
-			row.label,
-			...counts.fill(row.counts),
-			...fillArms(row),
-			row.effectText,
-			row.pText,
-		]),
+		columns: ["Subgroup", ...counts.titles, `${effectName(fit)} (95% CI)`, "p for interaction"],
+		rows: rows.map((row) => [row.label, ...counts.fill(row.counts), row.effectText, row.pText]),
 		indented: rows.flatMap(({ counts }, at) => (counts && at > 0 ? [at] : [])),
 	};
 }

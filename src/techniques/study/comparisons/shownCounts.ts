@@ -57,16 +57,10 @@ function showLevels({ term, levels }: CountedLevels, { formula }: ComparedFit, r
 	const hidesRecords = size !== undefined || isHidden(columnsIn(parseExpression(term, "formula"), setting));
 	const hidesEvents =
 		hidesRecords || events !== undefined || isHidden(columnsIn(parseFormula(formula).response, setting));
-	return levels.map((level) => ({
+	// A stored result may have counts by arm, which could be subtracted from another analysis's.
+	return levels.map(({ arms: _arms, ...level }: LevelCount & { arms?: unknown }) => ({
 		...level,
 		...(hidesRecords && { records: null }),
 		...(hidesEvents && "events" in level && { events: null }),
-		// The study does not compare these cells with another analysis's, such as those of a Table 1.
-		...("arms" in level &&
-			(hidesEvents || rules.hasOthers) && { arms: (level.arms as LevelCount[]).map(hideCounts) }),
 	}));
-}
-
-function hideCounts(level: LevelCount): LevelCount {
-	return { ...level, records: null, ...("events" in level && { events: null }) };
 }

@@ -5,7 +5,6 @@ import { findColumn } from "../formula/columns.ts";
 import { type Context, findLabels, labelOf, levelLabel } from "../presentation/context.ts";
 import { createEffectFormat, effectName } from "../presentation/fitSection.ts";
 import { pText } from "../presentation/numbers.ts";
-import { cellText } from "../presentation/smallCells.ts";
 import { termLabeler, termRows } from "../presentation/termRows.ts";
 import { termLabel } from "../presentation/termSection.ts";
 import type { ComparedFit, LevelCount } from "./result.ts";
@@ -14,8 +13,6 @@ interface SubgroupRow {
 	readonly label: string;
 	/** Absent for a heading. The first row is for all records. */
 	readonly counts?: LevelCount | undefined;
-	/** Such as `5/20 vs 13/61`: the counts at the effect's level and at its reference. Absent if one is hidden. */
-	readonly armsText?: string | undefined;
 	readonly coefficient?: Coefficient | undefined;
 	readonly effectText: string;
 	readonly pText: string;
@@ -23,8 +20,6 @@ interface SubgroupRow {
 
 export interface SubgroupView {
 	readonly title: string;
-	/** The heading of `armsText`. Absent unless a row has that. */
-	readonly armsTitle: string | undefined;
 	readonly rows: readonly SubgroupRow[];
 }
 
@@ -42,7 +37,7 @@ export function listSubgroupViews(fit: ComparedFit, context: Context): SubgroupV
 		const label = labelOf(name, context);
 		return label === name && !findColumn(context.setting, name) ? labelTerm(name) : label;
 	};
-	const { arms: allArms, ...total } = countAllRecords(fit, context);
+	const total = countAllRecords(fit, context);
 
 	return own.flatMap((row) => {
 		if (!("coefficient" in row)) return [];
@@ -59,34 +54,17 @@ export function listSubgroupViews(fit: ComparedFit, context: Context): SubgroupV
 				effectText: "",
 				pText: pText(interaction?.pValue),
 			},
-			...levels.map(({ coefficients, arms, ...counts }) => {
+			...levels.map(({ coefficients, ...counts }) => {
 				const coefficient = select(coefficients)!;
 				const label = levelLabel(subjectOf(term, column), counts.level, context);
-				return {
-					label,
-					counts,
-					armsText: describeArms(arms, row.level),
-					coefficient,
-					effectText: format(coefficient),
-					pText: "",
-				};
+				return { label, counts, coefficient, effectText: format(coefficient), pText: "" };
 			}),
 		]);
 		const subject = heading === undefined ? row.label : `${heading}, ${row.label} versus ${reference}`;
 		return {
 			title: `${effectName(fit)}s by subgroup: ${subject}`,
-			armsTitle: rows.some(({ armsText }) => armsText)
-				? `${rows.some(({ counts }) => counts && "events" in counts) ? "Events/records" : "Records"} by arm`
-				: undefined,
 			rows: [
-				{
-					label: "All records",
-					counts: total,
-					armsText: describeArms(allArms, row.level),
-					coefficient: overall,
-					effectText: format(overall),
-					pText: "",
-				},
+				{ label: "All records", counts: total, coefficient: overall, effectText: format(overall), pText: "" },
 				...rows,
 			],
 		};
@@ -94,7 +72,7 @@ export function listSubgroupViews(fit: ComparedFit, context: Context): SubgroupV
 }
 
 /** Returns only counts that are printed elsewhere, or that are the sums of printed ones. */
-function countAllRecords(fit: ComparedFit, context: Context): LevelCount & { arms?: LevelCount[] } {
+function countAllRecords(fit: ComparedFit, context: Context): LevelCount {
 	const variables = fit.subgroups!.by.map(({ levels }) => levels);
 	// A variable with missing values covers fewer records than the model.
 	const complete = variables.filter((levels) => addCounts("all", levels).records === fit.records);
@@ -105,17 +83,8 @@ function countAllRecords(fit: ComparedFit, context: Context): LevelCount & { arm
 		.map((levels) => addCounts("all", levels).events)
 		.find((one) => typeof one === "number");
 
-	const arms = complete
-		.map((levels) =>
-			Map.groupBy(
-				levels.flatMap((one) => one.arms ?? []),
-				({ level }) => level,
-			),
-		)
-		.map((byArm) => [...byArm].map(([level, parts]) => addCounts(level, parts)))
-		.find((all) => all.length > 0 && all.every(({ records, events }) => records !== null && events !== null));
 	const hasEvents = variables.flat().some((one) => "events" in one);
-	return { ...total, ...(hasEvents && { events: summed ?? stated }), ...(arms && { arms }) };
+	return { ...total, ...(hasEvents && { events: summed ?? stated }) };
 }
 
 /** A sum is hidden if one of its parts is. */
@@ -129,35 +98,15 @@ function addCounts(level: string, parts: readonly LevelCount[]): LevelCount {
 	};
 }
 
-/** Says what the effects are adjusted for, and why any counts by arm are absent. */
+/** Says what the effects are adjusted for. */
 export function describeSubgroups(fit: ComparedFit, context: Context): string[] {
 	if (fit.subgroups === undefined) return [];
-	const { effect, by } = fit.subgroups;
+	const { effect } = fit.subgroups;
 	const others = (fit.terms ?? [])
 		.filter(({ term }) => term !== effect)
 		.map(({ term }) => termLabel(term, fit.splines ?? [], context));
 	const effects = `The ${effectName(fit).toLowerCase()}s by subgroup`;
+	if (others.length === 0) return [`${effects} are not adjusted, because the model has no other terms.`];
 	// Labels often have commas.
-	const adjustment =
-		others.length === 0
-			? `${effects} are not adjusted, because the model has no other terms.`
-			: `${effects} are adjusted for the model's other terms: ${others.join("; ")}.`;
-
-	const arms = by.flatMap(({ levels }) => levels.flatMap((one) => one.arms ?? []));
-	if (arms.every(({ records, events }) => records !== null && events !== null)) return [adjustment];
-	return [
-		adjustment,
-		context.hasOthers
-			? "Counts by arm are left out, because subtracting them from the study's other analyses could reveal a small count."
-			: "Counts by arm are left out where they could reveal a small count.",
-	];
-}
-
-function describeArms(arms: readonly LevelCount[] = [], level: string | undefined): string | undefined {
-	const pair = [arms.find((one) => one.level === level), arms[0]];
-	const cells = pair.map((one) =>
-		one ? [...(one.events === undefined ? [] : [one.events]), one.records] : [null],
-	);
-	if (pair[0] === pair[1] || cells.flat().includes(null)) return undefined;
-	return cells.map((counts) => counts.map(cellText).join("/")).join(" vs ");
+	return [`${effects} are adjusted for the model's other terms: ${others.join("; ")}.`];
 }

@@ -10,7 +10,6 @@ import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { isRefusal } from "../findings/table.ts";
 import type { Design } from "../formula/types.ts";
 import { censored } from "../survival/timeGrid.ts";
-import { crossLevels, listSubgroupCounts } from "./arms.ts";
 import { type Attempt, readCrude, readSubgroups } from "./estimates.ts";
 import { type ComparedSpec, type Comparing, comparisonKeys, findComparisonKey } from "./keys.ts";
 import { type Counting, countLevels, findLevels, measureLevelSum } from "./levels.ts";
@@ -87,7 +86,6 @@ function listRevealedSums({ crude, levelCounts, subgroups }: Comparing): string[
 			"all sums of the fit again for each variable in subgroups.by, with the variable and its interaction added as terms; these sums exclude the records in which it is missing, so the difference from the first sums can reveal those records' values if they are few",
 		(levelCounts || subgroups) &&
 			"for each counted level or subgroup, and for the records in which its variable is missing, the numbers of records, of events, and of persons with and without an event, however small (the answer hides small ones); and the number of outcomes that are not valid counts (whole numbers up to a million)",
-		subgroups && "if the effect has levels, those numbers for each of its levels within each subgroup too",
 	].filter((fact) => typeof fact === "string");
 }
 
@@ -102,11 +100,7 @@ function compare<Spec extends ComparedSpec, Result extends AnalysisResult & Fit>
 	const own = spec.levelCounts
 		? listMainTerms(design).flatMap((term) => findLevels(design, term, setting) ?? [])
 		: [];
-	const arms = subgroups[0] && findLevels(design, subgroups[0].effect, setting);
-	const listCounted = (models: typeof subgroups) => [
-		...own,
-		...models.flatMap(({ levels }) => (arms ? [levels, crossLevels(levels, arms)] : levels)),
-	];
+	const listCounted = (models: typeof subgroups) => [...own, ...models.map(({ levels }) => levels)];
 	const countsLength = measureLevelSum(listCounted(subgroups));
 
 	const main = kind.exact(spec, setting);
@@ -130,7 +124,7 @@ function compare<Spec extends ComparedSpec, Result extends AnalysisResult & Fit>
 			const counts = yield* countLevels(listCounted(fitted), counting);
 
 			const by = subgroups.map((model, k) => {
-				const counted = listSubgroupCounts(model.term, counts.slice(own.length));
+				const counted = counts.slice(own.length).find(({ term }) => term === model.term)?.levels ?? [];
 				return readSubgroups(model, fits[crude.length + k]!, counted, fit);
 			});
 			return {

@@ -15,7 +15,7 @@ export interface ColumnLabels {
 }
 
 /** What the presentation of an analysis needs besides its result. */
-export interface Context extends Bounds, Pick<Rules, "setting" | "isPrivate" | "hasOthers">, ClusterUse {
+export interface Context extends Bounds, Pick<Rules, "setting" | "isPrivate">, ClusterUse {
 	readonly spec: AnalysisSpec & {
 		readonly ridge?: number;
 		readonly reference?: Readonly<Record<string, string | number | boolean>>;

@@ -90,8 +90,6 @@ export interface Rules extends Bounds {
 	readonly setting: StudySetting;
 	/** Noisy counts need no hiding. */
 	readonly isPrivate: boolean;
-	/** Whether the study has other analyses, which may print the events of all groups together. */
-	readonly hasOthers?: boolean;
 	/** The categories of which a Table 1 of the study hides a cell, or may do so later. */
 	readonly hiddenColumns?: readonly string[];
 	/** Likewise, the columns whose number of missing values it hides. */

@@ -109,11 +109,10 @@ function incidenceMethod(result: CumulativeIncidence, context: Context): string 
 	return `estimated the cumulative incidence of each cause in ${labelOf(event, context)}${by === undefined ? "" : ` by ${labelOf(by, context)}`} with the Aalen-Johansen estimator, treating the other causes as competing risks, with pointwise ${intervalScale} bands from the infinitesimal jackknife, ${gridText(result, context)}${compared}`;
 }
 
-/** Returns one group's events by cause. Beside other analyses, a cause is hidden in all groups or in none. */
+/** Returns one group's events by cause. A cause is hidden in all groups or in none. */
 function shownCauses({ causes, event }: CumulativeIncidence, group: number, rules: Rules): (number | null)[] {
 	if (rules.events) return causes.map(() => null);
 	const groups = causes[0]!.curves.map((_, at) => causesOf(causes, at, rules));
-	if (!rules.hasOthers) return groups[group]!;
 	// Two tables that hide different cells would fill each other's gaps.
 	if (rules.hiddenColumns?.includes(event) && groups.flat().includes(null)) return causes.map(() => null);
 	return groups[group]!.map((count, at) => (groups.some((one) => one[at] === null) ? null : count));

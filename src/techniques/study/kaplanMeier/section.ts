@@ -43,7 +43,7 @@ export const kaplanMeierPresentation: KindPresentation<KaplanMeierSpec, KaplanMe
 export const kaplanMeierCells: SmallCells<KaplanMeier> = {
 	listCounts: (result) => listCurveCounts(result, [result.curves]),
 	hideFields({ curves, records }, rules) {
-		const hidesGroups = rules.hasOthers && curves.some((one) => shownEvents(one, rules) === null);
+		const hidesGroups = curves.some((one) => shownEvents(one, rules) === null);
 		const total = shownEvents({ records, events: sumOf(curves.map(({ events }) => events)) }, rules);
 		return {
 			curves: curves.map((curve) => hideCurveCounts(curve, shownGroupEvents(curve, curves, rules), rules)),

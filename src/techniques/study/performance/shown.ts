@@ -40,7 +40,7 @@ export const performanceCells: SmallCells<ModelPerformance> = {
 
 function hideCounts(result: ModelPerformance, rules: Rules): Record<string, unknown> {
 	const { records, persons, events, dropped, flow, warnings, ...figures } = result;
-	if (rules.size !== undefined || rules.events !== undefined || (rules.hasOthers && hidesLateEvents(result)))
+	if (rules.size !== undefined || rules.events !== undefined || hidesLateEvents(result))
 		return { ...blankCounts(figures), hasHiddenCounts: true };
 	if (!hidesGroupCounts(result, rules)) return {};
 	return { ...blankCounts({ groups: result.groups!, ungrouped: 0 }), hasHiddenCounts: true };
@@ -56,13 +56,9 @@ function hidesLateEvents(result: ModelPerformance): boolean {
 /** Another analysis may hide a small subgroup together with a different one, and a reader could subtract the two. */
 function hidesGroupCounts({ by, groups = [], outcome }: ModelPerformance, rules: Rules): boolean {
 	if (by === undefined || groups.length === 0) return false;
-	const { hasOthers, hiddenColumns = [], hiddenMissing = [] } = rules;
+	const { hiddenColumns = [], hiddenMissing = [] } = rules;
 	const isJoined = groups.some(({ levels, hasUngrouped }) => levels.length > 1 || hasUngrouped);
-	return (
-		(hasOthers && isJoined) ||
-		[...hiddenColumns, ...hiddenMissing].includes(by) ||
-		hiddenColumns.includes(outcome)
-	);
+	return isJoined || [...hiddenColumns, ...hiddenMissing].includes(by) || hiddenColumns.includes(outcome);
 }
 
 function blankCounts<Value>(value: Value): Value {

@@ -54,13 +54,13 @@ export function shownEvents(
 	return hasOneSpare || isSize || isFew(events, rules) || isFew(records - events, rules) ? null : events;
 }
 
-/** Beside other analyses, one hidden group hides all. Hiding just a second would fail if a Table 1 chose another. */
+/** One hidden group hides all. Hiding just a second would fail if a Table 1 chose another. */
 export function shownGroupEvents(
 	own: Omit<SiteCounts, "dropped">,
 	groups: readonly Omit<SiteCounts, "dropped">[],
 	rules: Rules,
 ): number | null {
-	const isTelling = rules.hasOthers && groups.some((one) => shownEvents(one, rules) === null);
+	const isTelling = groups.some((one) => shownEvents(one, rules) === null);
 	return isTelling ? null : shownEvents(own, rules);
 }
 

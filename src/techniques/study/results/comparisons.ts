@@ -67,7 +67,6 @@ export function compareAnalyses(
 			]),
 		];
 		const rules = {
-			hasOthers: isEarly || analyses.length > 1 || before.length > 0,
 			hasNearSets: hasNearSets || near.has(at),
 			hiddenColumns: listHidden("hiddenColumns"),
 			hiddenMissing: listHidden("hiddenMissing"),

@@ -29,7 +29,6 @@ export function readOutcome(
 			...result?.bounds,
 			setting: restoreSetting(setting, spec, result ?? {}),
 			isPrivate,
-			hasOthers: job.partOf !== undefined || job.analyses.length > 1,
 			spec,
 			clusters,
 			statesEvents: presentation.statesEvents === true,

@@ -46,13 +46,9 @@ def label_subgroups(subgroups: Answer, overall: Answer, index: int, table: Answe
 
     labels = []
     for at, (label, *counts, _, interaction) in enumerate(table["rows"]):
-        arms = counts.pop() if table["columns"][-3].endswith("by arm") else None
-        total = "/".join(reversed(counts))
         if at > 0 and at not in table["indented"]:
             detail = interaction and f"interaction p {interaction}"
-        elif arms == "*":
-            detail = f"{total}, arms combined"
         else:
-            detail = arms or total
+            detail = "/".join(reversed(counts))
         labels.append(f"{label} ({detail})" if detail else label)
     return list(zip(labels, coefficients, strict=True))

@@ -144,27 +144,21 @@ describe("the counts of levels", () => {
 		expect(csv).not.toMatch(/levelRecords,.*,7\d,/);
 	});
 
-	it("are by arm in subgroups, unless one is small or the study has another analysis", () => {
-		const { text, csv } = publish(makeRows(21), bySubgroup("group"));
-		expect(text).toContain("b | 80 | 21 | 10/40 vs 11/40 |");
-		expect(csv).toMatch(/armRecords,treated=yes,b,group,,40,,+10,/);
-
-		const table = { kind: "table_one", by: "treated", columns: ["group"] };
-		for (const hidden of [
-			publish(makeRows(19), bySubgroup("group")),
-			publish(makeRows(21), [bySubgroup("group"), table]),
-		]) {
-			expect(hidden.text + hidden.figures()).not.toContain(" vs ");
-			for (const shown of [hidden.text, hidden.figures()])
-				expect(shown).toContain("Counts by arm are left out");
-			expect(hidden.csv).not.toMatch(/armRecords,.*,(9|10|11),/);
-		}
+	it("are not by arm in subgroups, not even in a stored result", () => {
+		const { result } = publish<Result>(makeRows(21), bySubgroup("group"));
+		const by = result.subgroups!.by.map((one) => ({
+			...one,
+			levels: one.levels.map((level) => ({ ...level, arms: [{ level: "no", records: 40, events: 10 }] })),
+		}));
+		const stored = { ...result, subgroups: { effect: "treated", by } } as Result;
+		const setting = { columns: [{ name: "y" }, { name: "group" }], smallestCell: 10 };
+		const shown = kindOf(result).smallCells.hideFields(stored, { setting, isPrivate: false } as never);
+		expect(JSON.stringify(shown)).toContain('"records":80');
+		expect(JSON.stringify([result, shown])).not.toContain("arms");
 	});
 
 	it("have a total above the subgroups, but none that their hidden counts would need", () => {
-		expect(publish(makeRows(21), bySubgroup("group")).text).toContain(
-			"All records | 160 | 61 | 30/80 vs 31/80 |",
-		);
+		expect(publish(makeRows(21), bySubgroup("group")).text).toContain("All records | 160 | 61 |");
 		expect(publish(makeRows(9), bySubgroup("group")).text).toContain("All records | 160 | * |");
 	});
 
@@ -188,7 +182,7 @@ describe("the tables", () => {
 			"no | 80 | 30 | 1 (reference) |  | 1 (reference) | \nyes | 80 | 30 | 1.00 (0.53 to 1.90) | >0.99 |",
 		);
 		expect(text).toContain("b | 80 | 20 | 0.33 (0.17 to 0.65) | 0.001 |");
-		expect(figures()).toMatch(/by subgroup: treated, yes versus no.*Interaction.*10\/40 vs 10\/40/);
+		expect(figures()).toMatch(/by subgroup: treated, yes versus no.*Interaction.*20 \/ 80/);
 		expect(figures()).toContain("are adjusted for the model's other terms: group; x.");
 	});
 
@@ -214,9 +208,8 @@ describe("the tables", () => {
 		expect(text).toContain("The model of the subgroups by rare was refused");
 		expect(figures()).toContain("rare");
 
-		// The sum of counts has five values for each level of `group` and for its missing values, alone and in both
-		// arms. It has five for the records without an arm, and one more.
-		expect(publish(rows, bySubgroup("rare", "group")).totals.at(-1)).toHaveLength(51);
+		// The sum of counts has five values for each level of `group` and for its missing values, and one more.
+		expect(publish(rows, bySubgroup("rare", "group")).totals.at(-1)).toHaveLength(16);
 	});
 
 	it("work with strata, a chosen reference, a spline and an interaction", () => {
