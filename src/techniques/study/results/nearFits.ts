@@ -39,11 +39,7 @@ export function listCandidates(
 	if (result.flow === undefined) return [];
 	const total = flowTotals(result.flow, spec, { ...rules, cohort: Number.NaN }).at(-1)!;
 	const fit = findFit(result);
-	if (fit === undefined) {
-		const whole =
-			result.kind === "model_performance" ? [{ records: result.records, persons: result.persons }] : [];
-		return (counts.averaged ?? whole).map((one) => ({ ...one, total, givesTotals: true }));
-	}
+	if (fit === undefined) return (counts.averaged ?? []).map((one) => ({ ...one, total, givesTotals: true }));
 
 	const { kind, records, persons, means, ratio, formula } = fit;
 	const outcome = [kind, ratio, spec.weights, formula.split("~")[0]!.trim()].join();

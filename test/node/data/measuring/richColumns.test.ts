@@ -236,7 +236,8 @@ describe("a small table", () => {
 		],
 		["amounts", { y: () => 600 + below(400) }, { kind: "number" }],
 	])("of 300 records needs no bounds, with a label of %s", async (_, label, expected) => {
-		const found = await measured(300, { ...cells, ...label });
+		const event = label.y!(1) === "cured" ? "relapsed" : undefined;
+		const found = await measured(300, { ...cells, ...label }, { event });
 
 		expect(found.kinds).toMatchObject({ smokes: "yes-no", a: "number spacing", f: "number spacing" });
 		expect(found.label).toMatchObject(expected);

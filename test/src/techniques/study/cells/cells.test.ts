@@ -206,7 +206,7 @@ describe("small cells", () => {
 	it("do not follow from a wider group of another analysis", () => {
 		const rows = listRows(12, 20, 25, 5);
 		const wider = { kind: "two_by_two", formula: "ill ~ I(ward %in% c('c', 'd'))" };
-		expect(publish(rows, RATES).text).toContain("c | 40 | 25 |");
+		expect(publish(rows, RATES).text).toContain("c | 40 | * |");
 		for (const analysis of [RATES, TABLE]) {
 			const { text, csv } = publish(rows, [analysis, wider]);
 			expect(text).toContain("yes | 80 | 30 |");

@@ -205,7 +205,7 @@ describe("small cells", () => {
 			ROWS.map((row, at) => (at < 6 && at % 2 === 1 ? { ...row, sex: null } : row)),
 			{ ...RISK, by: "sex" },
 		);
-		expect(text).toContain("sex = m or missing | 450 | ");
+		expect(text).toContain("sex = m or missing | 0.746 ");
 		expect(result.warnings).toMatchObject([{ code: "study.small_groups", facts: { variant: "joined" } }]);
 	});
 
@@ -220,8 +220,7 @@ describe("small cells", () => {
 	it("hide the events up to a horizon if another analysis could show that a few come later", () => {
 		const rows = ROWS.map((row, at) => ({ ...row, years: row.died === 1 && at > 9 ? 1 : 3 }));
 		const analysis = { ...RISK, outcome: "Surv(years, died)", horizons: [2] };
-		expect(run(rows, analysis).text).toMatch(/the total number of events/);
-		expect(run(rows, analysis).csv).toMatch(/model_performance,events,,,,2,\d/);
+		expect(run(rows, analysis).csv).toMatch(/model_performance,events,,,,2,,/);
 		expect(run(rows, [analysis, { kind: "table_one", columns: ["died"] }]).csv).toMatch(
 			/model_performance,events,,,,2,,/,
 		);

@@ -50,7 +50,7 @@ it("a group's hidden events do not follow from the other group's and Table 1", (
 	const { text, csv } = publish(cohort(0), [TABLE, CURVE]);
 	expect(text).toMatch(/arm: b \| 103 \| \*.*together have 151 events/s);
 	expect(csv).toContain("events,,,b,,,");
-	expect(publish(cohort(0), CURVE).text).toContain("arm: b | 103 | 56");
+	expect(publish(cohort(0), CURVE).text).toContain("arm: b | 103 | *");
 });
 
 it("a rare cause is hidden in every group, and all causes if Table 1 has them", () => {

@@ -132,7 +132,7 @@ it.each([10, 11])("hides %i events among a site's 11 records, and the total", (e
 		died: Number(row < events || row > 40),
 	}));
 	const { text, csv } = publish(rows, { kind: "meta_analysis", formula: "Surv(time, died) ~ age" });
-	expect(text).toContain("site-0 | 11 | * | Included\nsite-1 | 60 | 30");
+	expect(text).toContain("site-0 | 11 | * | Included\nsite-1 | 60 | *");
 	expect(csv).toContain("meta_analysis,events,,,,,,");
 });
 

@@ -83,7 +83,7 @@ describe("an exact GLM", () => {
 
 	it.each([
 		["binomial", died.with(5, 2), /between 0 and 1/],
-		["binomial", died.with(5, 0.5), /number of trials/],
+		["binomial", died.with(5, 0.5), /cbind\(successes, failures\)/],
 		["poisson", died.with(5, -1), /0 or more/],
 		["poisson", died.with(5, 0.5), /errors: robust/],
 		["binomial", died.map(() => 1), /same value/],
