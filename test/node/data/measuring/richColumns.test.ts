@@ -226,17 +226,22 @@ describe("a small table", () => {
 		),
 	};
 
-	it.each<[string, Cells, object]>([
-		["words", { y: (row) => (row % 2 ? "cured" : "relapsed") }, { classes: ["cured", "relapsed"] }],
+	it.each<[string, Cells, object, string?]>([
+		[
+			"words",
+			{ y: (row) => (row % 2 ? "cured" : "relapsed") },
+			{ classes: ["cured", "relapsed"] },
+			"relapsed",
+		],
 		["0 and 1", { y: (row) => (row % 10 ? 0 : 1) }, { classes: ["0", "1"] }],
 		[
 			"one class that is too rare to name",
 			{ y: (row) => (row % 4 ? "cured" : "relapsed") },
 			{ kind: "class" },
+			"cured",
 		],
 		["amounts", { y: () => 600 + below(400) }, { kind: "number" }],
-	])("of 300 records needs no bounds, with a label of %s", async (_, label, expected) => {
-		const event = label.y!(1) === "cured" ? "relapsed" : undefined;
+	])("of 300 records needs no bounds, with a label of %s", async (_, label, expected, event) => {
 		const found = await measured(300, { ...cells, ...label }, { event });
 
 		expect(found.kinds).toMatchObject({ smokes: "yes-no", a: "number spacing", f: "number spacing" });
