@@ -107,8 +107,8 @@ function outranks(one: Choice, other: Choice, { line, fits }: Declared): boolean
 		const first = (line ? rows[line - 1] : rows.find((row) => !isBlank(row) && !isComment(row))) ?? [];
 		// A header may lack a cell for the row names, or the records' last separator.
 		const isAsWide = first.length > 1 && [width, width - 1].includes(first.length);
-		// A title, such as `Ward 4, May`, has a blank after its comma.
-		const hasNames = !first.some((cell) => isQuantity(cell) || cell.startsWith(" "));
+		// A title, such as `Ward 4, May`, has a blank after its comma. A record has numbers, whatever separates them.
+		const hasNames = !first.some((cell) => cell.startsWith(" ") || cell.split(/[,;\t|]/).some(isQuantity));
 		const isHeader = isAsWide && (line !== undefined || hasNames);
 		return [
 			known,

@@ -79,6 +79,7 @@ it.each([
 	["pairs of numbers", lines((i) => `${i},0|1,150,0`), ",", 4],
 	["a list among words", lines((i) => `f,red;big,north,${i % 2 ? "yes" : "no"}`), ",", 4],
 	["long lists below a header", [["id,tags"], ...lines((i) => `${i},a|b|c|d`)], ",", 2],
+	["a comma without a blank in texts", lines((i) => `DOE,JO;${20 + (i % 60)};${i % 2}`), ";", 3],
 	["a list in each record", lines((i) => `${i},a|b,${i % 2}`), ",", 3],
 ])("finds the separator beside %s", async (_, rows, separator, cells) => {
 	expect(await formatOf(rows)).toMatchObject({ separator, cells });
