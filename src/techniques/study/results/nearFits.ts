@@ -2,6 +2,8 @@
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { Averaged, PrintedCounts, Rules } from "../contract/printedCounts.ts";
+import { parseFormula } from "../formula/parse.ts";
+import { namesIn } from "../formula/syntax.ts";
 import { areNested, flowTotals, type Total } from "../presentation/flowTotals.ts";
 import { isFew } from "../presentation/smallCells.ts";
 import { givesTotals } from "../summedSets.ts";
@@ -9,7 +11,9 @@ import { givesTotals } from "../summedSets.ts";
 export interface Candidate extends Averaged {
 	readonly total: Total;
 	readonly givesTotals: boolean;
-	/** Equal for models that differ only in their terms. A table has none. */
+	/** Whether its covariance and estimates give the number of events, as in a logistic model of categories. */
+	readonly givesEvents?: boolean;
+	/** Equal for models of the same columns on the same scale, however they are written. A table has none. */
 	readonly outcome?: string;
 }
 
@@ -41,9 +45,11 @@ export function listCandidates(
 	const fit = findFit(result);
 	if (fit === undefined) return (counts.averaged ?? []).map((one) => ({ ...one, total, givesTotals: true }));
 
-	const { kind, records, persons, means, ratio, formula } = fit;
-	const outcome = [kind, ratio, spec.weights, formula.split("~")[0]!.trim()].join();
-	return [{ records, persons, means, total, outcome, givesTotals: givesTotals(fit) }];
+	const { records, persons, means, ratio, formula } = fit;
+	const columns = namesIn(parseFormula(formula).response).map(({ name }) => name);
+	const outcome = [ratio, spec.weights, ...new Set(columns.sort())].join();
+	const givesEvents = ratio === "odds" && means?.length === 0;
+	return [{ records, persons, means, total, outcome, givesEvents, givesTotals: givesTotals(fit) }];
 }
 
 /**
@@ -81,9 +87,7 @@ export function findNear(
 }
 
 /** Returns the result itself if it is a fit, or else the fit that a validation contains. */
-export function findFit(
-	result: object,
-): (Fit & { readonly kind?: string; readonly family?: string }) | undefined {
+export function findFit(result: object): (Fit & { readonly family?: string }) | undefined {
 	const fit = "fit" in result ? (result.fit as object) : result;
 	return "covariance" in fit ? (fit as Fit) : undefined;
 }
@@ -95,6 +99,7 @@ export function findFit(
 function canSubtract(one: Candidate, other: Candidate): boolean {
 	// Tables with near sizes are rounded because of those, column by column.
 	if (!one.outcome && !other.outcome) return one.records === other.records;
+	if (one.givesEvents && !other.outcome) return true;
 	return (one.givesTotals && other.givesTotals) || one.outcome === other.outcome;
 }
 

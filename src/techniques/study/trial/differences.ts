@@ -66,10 +66,14 @@ function isSameModel({ values }: Part, other: Part): boolean {
 	);
 }
 
-/** Whether the gate compares the two results, and rounds one. It cannot round person-time. */
+/**
+ * Whether the gate compares the two results, and rounds one. It cannot round person-time, and a recipient without records
+ * cannot tell that two names have the same records.
+ */
 function isGated(one: Part, other: Part): boolean {
 	if (one.gives === "time" || other.gives === "time") return false;
-	return one.gated !== undefined && other.gated !== undefined && areNested(one.gated, other.gated);
+	if (one.gated === undefined || one.gated.dataset !== other.gated?.dataset) return false;
+	return areNested(one.gated, other.gated);
 }
 
 /** A subtraction reveals only the registered columns that every side reads. */

@@ -51,8 +51,8 @@ export interface Part {
 	readonly isCurve: boolean;
 	readonly isFallback: boolean;
 	readonly gives: Summed["gives"];
-	/** How the gate reads its `where`. Only a study passes the gate. */
-	readonly gated?: Conditioned | undefined;
+	/** Its dataset's name, and how the gate reads its `where`. Absent if the gate cannot round it. */
+	readonly gated?: (Conditioned & { readonly dataset: string }) | undefined;
 	readonly values: readonly Value[];
 	/** The registered columns that its values are computed from. */
 	readonly sources: ReadonlySet<string>;
@@ -125,7 +125,7 @@ interface Analysis {
 	readonly selection?: Selection;
 	/** Those of its own `where`. */
 	readonly conditions?: readonly Expression[];
-	readonly gated?: Conditioned;
+	readonly gated?: Part["gated"];
 	/** Whether it has `smallLevels: merge`. */
 	readonly mergesRare?: boolean;
 	/** The index of the analysis whose rows alone have weights. */
@@ -179,6 +179,7 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 		const { columns, selection } = kindOf(spec).cohort(spec, setting);
 		const weightsFrom = findWeightSource(spec, job.analyses);
 		const sources = weightsFrom === undefined ? [] : job.analyses.slice(0, weightsFrom + 1);
+		const conditions = [spec.where ?? []].flat().flatMap(comparedParts);
 		return {
 			definition: [spec, sources, job.levels, job.revision, job.smallestCell],
 			name: {
@@ -190,7 +191,7 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 			sets: summedBy(spec, setting, columns),
 			selection,
 			conditions: conditionsOf(spec, setting),
-			gated: { conditions: [spec.where ?? []].flat().flatMap(comparedParts) },
+			gated: spec.kind === "meta_analysis" ? undefined : { dataset: job.data.set, conditions },
 			mergesRare: spec.smallLevels !== undefined,
 			weightsFrom,
 		};

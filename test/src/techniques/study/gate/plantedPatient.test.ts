@@ -341,6 +341,30 @@ describe("two fits whose records differ by the patient", () => {
 		}
 	});
 
+	it.each([
+		["cox", "Surv(days,died)", "cox", SURVIVAL],
+		["cox", "Surv(days, died == 1)", "cox", SURVIVAL],
+		["glm", "I(died == 1)", "glm", "died"],
+		["glm", "arm", "propensity", "arm"],
+	])("are rounded however the outcome is written: %s of %s, %s of %s", async (kind, outcome, ...later) => {
+		const studies = [withFormulas(kind, outcome)[0], withFormulas(...later, { name: "adjusted" })[1]];
+		expect(await listRoundedInTurn(ONE, ...studies.map((one) => [one]))).toEqual([false, true]);
+	});
+
+	it("do not give its death through a logistic model of categories after a Table 1", async () => {
+		const [, later] = await runInTurn(ONE, [[TABLE], [{ kind: "glm", formula: "died ~ obese" }]]);
+		const countDeaths = ({ coefficients, covariance }: GlmFit) => {
+			const [intercept, slope] = coefficients.map(({ estimate }) => estimate!) as [number, number];
+			const [first, both] = [covariance[0]![0]!, covariance[1]![1]!];
+			// The variance of a group's log odds is 1 / deaths + 1 / survivors.
+			return (1 + Math.exp(intercept)) / first + (1 + Math.exp(intercept + slope)) / (both - first);
+		};
+		const deaths = sumOf(ONE.died as number[]) - 1;
+		expect(countDeaths(later!.exact[0] as GlmFit)).toBeCloseTo(deaths, 3);
+		expect(countDeaths(later!.shown[0] as GlmFit)).not.toBeCloseTo(deaths, 3);
+		expect(isRounded(later!.shown[0] as GlmFit)).toBe(true);
+	});
+
 	it("leave exact what an earlier study or a part has shown, and nothing else", async () => {
 		expect(await listRoundedInTurn(ONE, [crude], [crude, adjusted])).toEqual([false, false, true]);
 		expect(await listRoundedInTurn(ONE, [crude, adjusted], [crude])).toEqual([true, false, true]);
@@ -403,6 +427,8 @@ describe("two fits whose records differ by the patient", () => {
 			return { description: SCHEMA, columns: columns!(), conditions, dataset: "t", smallestCell: 10 };
 		};
 		const groupBy = (dimension: object) => program("group_by", { by: [dimension] });
+		const meta = PAIRS["meta-analysis"]![0];
+		const renamed = { ...study(adjusted), data: { ...study(adjusted).data, set: "renamed" } };
 		type Job = ReturnType<typeof study | typeof program>;
 
 		async function findAfter(earlier: readonly Job[], job: Job): Promise<readonly string[]> {
@@ -420,6 +446,8 @@ describe("two fits whose records differ by the patient", () => {
 				study({ ...crude, where: "days > 0" }),
 				study({ ...adjusted, where: "age > 0" }),
 			],
+			["meta-analyses", study(meta), study({ ...meta, ...COMPLETE })],
+			["two names of the dataset", study(crude), renamed],
 			["rates", study(PAIRS.rates![0]), study(PAIRS.rates![1])],
 			["a table and rates", study({ ...TABLE, columns: ["days"] }), study(PAIRS.rates![1])],
 			["a mean and a linear model", program("mean"), study(adjusted)],
