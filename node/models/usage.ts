@@ -20,11 +20,12 @@ export function settleUsage(spec: ModelSpec, stated: StatedFormats | undefined):
 	return { privacy: statePrivacy(spec), ...(clampedTo && { clampedTo }), ...(stated && { stated }) };
 }
 
-/** Only the card can state the model's epsilon. It includes earlier releases, so it differs among the members. */
+/** Only the card can state the model's total. It includes earlier releases, so it differs among the members. */
 function statePrivacy(spec: ModelSpec): string {
 	const { promise } = traitsOf(spec);
 	if (promise === undefined) return "none";
-	return `The training job used differential privacy per ${unitOf(promise).unit}. The model card states the model's guarantee, which also depends on its schema and on any starting model.`;
+	const cost = `at most epsilon ${promise.epsilon} at delta ${promise.delta} per ${unitOf(promise).unit}`;
+	return `Differential privacy: the training job alone cost ${cost}. This is not the model's total, which includes any estimated schema and starting model, and which the model card states.`;
 }
 
 /** All participants must get the same files, so these hold an organization's own codes only if it has trained alone. */

@@ -138,6 +138,10 @@ function trainNetwork(chooseModel: (isNumber: boolean) => object): Train {
 	};
 }
 
+const trainRegression = trainNetwork((isNumber) => ({
+	kind: isNumber ? "linear_regression" : "logistic_regression",
+}));
+
 function trainTreeModel(kind: string): Train {
 	return async (description, labels) => {
 		const spec = treeJob(description, { kind });
@@ -162,11 +166,8 @@ const trainSplines: Train = async (description, labels) => {
 const FAMILIES = [
 	{ name: "boosted splines", train: trainSplines, hasCodes: true, privacy: /^none$/ },
 	{ name: "additive", train: trainNetwork(() => ({ kind: "additive", cells: 1024 })), hasCodes: true },
-	{
-		name: "regression",
-		train: trainNetwork((isNumber) => ({ kind: isNumber ? "linear_regression" : "logistic_regression" })),
-		hasCodes: true,
-	},
+	{ name: "regression", train: trainRegression },
+	{ name: "regression with codes", train: trainRegression, hasCodes: true },
 	{
 		name: "perceptron",
 		train: trainNetwork(() => ({ kind: "multilayer_perceptron", hidden: [8] })),
@@ -211,8 +212,9 @@ async function record({ spec, state }: Trained, others: Partial<FinishedRound>):
 	return jobId;
 }
 
+/** Many of the rows are far out of range on purpose. */
 async function predict(job: string, rows: Row[]): Promise<number[]> {
-	return (await models.predict({ job, rows })).outputs.map((outputs) => outputs.at(-1)!);
+	return (await models.predict({ job, rows, accept: true })).outputs.map((outputs) => outputs.at(-1)!);
 }
 
 async function exportOnnx(job: string): Promise<Uint8Array> {
@@ -302,7 +304,8 @@ print(json.dumps([answers[:, -1].tolist(), loaded.predict(rows).iloc[:, -1].toli
 
 	it("states its privacy in the file", () => {
 		expect(decodeOnnxModel(file).metadata!["althing.privacy"]).toMatch(
-			privacy ?? /^\D*differential privacy per record\. The model card states\D*$/,
+			privacy ??
+				/job alone cost at most epsilon 8 at delta 0\.000001 per record\. This is not the model's total/,
 		);
 	});
 
