@@ -29,6 +29,7 @@ export function fieldRows(job: JobDetail): CsvValue[][] {
 	return [
 		...listValueRows(job.answer ?? {}),
 		...metrics,
+		...rowsOf(job.finalEvaluation?.errorCap, ["rounds", job.finalEvaluation?.round, "errorCap"]),
 		...rowsOf({ coverage }, top),
 		...rowsOf({ modelCost: job.modelCost }, top),
 	];

@@ -1,7 +1,7 @@
 /** The metrics of a job that trains a model, round by round. */
 import type { Figure } from "#src/charts/figure.ts";
 import { learningCurve } from "#src/charts/learningCurve.ts";
-import { hasRareOutcome, informative } from "#src/techniques/training/evaluation/metricText.ts";
+import { capText, hasRareOutcome, informative } from "#src/techniques/training/evaluation/metricText.ts";
 import { smoothed, smoothingNote } from "#src/techniques/training/evaluation/smoothing.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 
@@ -44,9 +44,10 @@ export function learningFigures(given: JobDetail): Figure[] {
 		if (isRare && metric.key === "accuracy") return [];
 		const measurements = measurementsOf(job, metric);
 		if (measurements.length < 2) return [];
+		const cap = metric.key === "meanError" ? capText(job.finalEvaluation ?? {}) : "";
 		return [
 			{
-				title: `Learning curve: ${metric.title.toLowerCase()}`,
+				title: `Learning curve: ${metric.title.toLowerCase()}${cap && `${cap} in the last point`}`,
 				caption,
 				svg: learningCurve(metric.title, measurements),
 			},

@@ -143,5 +143,6 @@ draw_curve <- function(rounds, name, final) {
   if (is.null(final[[name]])) return(invisible())
   at <- final[["round"]] + 1
   graphics::points(at, final[[name]], pch = 19, col = "firebrick")
+  if (!is.null(final[["errorCap"]])) graphics::title(sub = sprintf("final model: errors capped at %.3g", final[["errorCap"]]))
   if (length(ends) > 0) graphics::segments(at, ends[1], at, ends[2], col = "firebrick")
 }

@@ -212,7 +212,8 @@ def draw(
             value = final[name]
             low, high = final.get(f"{name}Interval", (value, value))
             reach = [[max(0, value - low)], [max(0, high - value)]]
-            one.errorbar([final["round"] + 1], [value], yerr=reach, fmt="o", capsize=4, label="final model")
+            cap = f", errors capped at {final['errorCap']:.3g}" if "errorCap" in final else ""
+            one.errorbar([final["round"] + 1], [value], yerr=reach, fmt="o", capsize=4, label=f"final model{cap}")
             one.legend()
         one.set(title=CURVES[name], xlabel="round")
         if name == "accuracy":

@@ -89,6 +89,15 @@ test("another job's CSV lists its answer and its metrics, except those that are 
 	expect(learningFigures({ ...job, history })).toEqual([]);
 });
 
+test("a curve and a CSV name the cap of a private regression's final error", () => {
+	const measured = { meanError: 9, meanErrorInterval: [8, 10] };
+	const history = [{ ...measured, round: 0 }] as RoundView[];
+	const finalEvaluation = { ...measured, round: 5, errorCap: 64, coversSampling: true } as RoundView;
+	const trained = { ...job, history, finalEvaluation };
+	expect(learningFigures(trained)).toMatchObject([{ title: expect.stringContaining("errors capped at 64") }]);
+	expect(fieldRows(trained)).toContainEqual(["rounds", 5, "errorCap", 64]);
+});
+
 test("a wide table is split, and loses no column", () => {
 	const columns = Array.from({ length: 41 }, (_, at) => `group ${at}`);
 	const parts = fittedTables({ kind: "results", title: "Wide", columns, rows: [columns] });

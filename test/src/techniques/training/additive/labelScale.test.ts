@@ -36,3 +36,19 @@ it("keeps a spread if a stray quantile is the only one above a common label", ()
 	// The labels' standard deviation is 39.
 	expect((label.scale * 1000) / 2).toBeGreaterThan(10);
 });
+
+it("fails where it would predict a constant, but not for a weak model or for frequent costs", () => {
+	const job = jobOf(numbers(1, [-5, 5]), { column: "y", kind: "number", bounds: [0, 20_000] });
+	const { normal, uniform } = drawsOf(3);
+	const train = (drawLabel: () => number) => () => {
+		const rows = Array.from({ length: 2000 }, () => [normal(), drawLabel()]);
+		fitted(job, batchOf(job, rows));
+	};
+	const drawCost = (share: number) => () => Number(uniform() < share) * Math.exp(8 + 0.5 * normal());
+
+	const failure = expect.objectContaining({ code: "training.constant_label" });
+	expect(train(() => 7)).toThrow(failure);
+	expect(train(drawCost(0.005))).toThrow(failure);
+	expect(train(drawCost(0.3))).not.toThrow();
+	expect(train(() => 120 + 10 * normal())).not.toThrow();
+});
