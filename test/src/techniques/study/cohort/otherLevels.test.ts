@@ -5,6 +5,7 @@ import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { type ExactRun, runExact, runPrivate, splitStudy } from "../harness.ts";
 import { fitAll, PICKED, predictBoth, ROWS } from "../models/rotterdam.ts";
+import { finishedStudy } from "../presentation/studies.ts";
 import { category, numeric, sequence } from "../survival/tables.ts";
 
 const random = (row: number, salt: number) => Math.abs(1e4 * Math.sin(row * 12.9898 + salt * 78.233)) % 1;
@@ -157,6 +158,12 @@ describe("in a private study", { tags: "slow" }, () => {
 		expect(result.otherLevels).toEqual(["ward"]);
 		expect(Math.abs(result.records - 1500)).toBeLessThan(150);
 		expect(analyzePrivately(spec, tabulate(ALL))).not.toHaveProperty("otherLevels");
+	});
+
+	it("the count of dropped records says that it includes those that the noise hides", () => {
+		const { job, answer } = finishedStudy([{ kind: "glm", formula: "cens ~ tgrade" }], 4);
+		const { result } = presentStudy(job, { answer, nameOf: String } as never);
+		expect(result!.sections![0]!.summary.join()).toContain("dropped for missing or unlisted values");
 	});
 });
 
