@@ -326,9 +326,9 @@ function explainMissingR2({ errorCap, coversSampling, extremeError, lossTooNoisy
 		return "this job measured it as version 0.4.0 does, which overstates it for a skewed label";
 	if (extremeError !== undefined)
 		return `a few predictions seem to be off by about ${Number(extremeError.toPrecision(1))}, although noise can also look like this`;
-	if (lossTooNoisy && errorCap === undefined)
-		return "it depends on the few largest errors and labels, which the noise hides";
-	return "the labels vary too little to be distinguished from the noise or from a constant";
+	if (errorCap !== undefined || lossTooNoisy)
+		return "the noise, or a few very large labels or errors, make it too uncertain";
+	return "the labels cannot be distinguished from a constant";
 }
 
 /** The baseline has no interval, but it shares most of the error's uncertainty. */

@@ -49,6 +49,17 @@ it("does not call a regression useless that predicts rare large labels", () => {
 	expect(shareOf(30, () => says(shown(drawn(0, 3000, largeLabels), { width: 2048 }), /no better/))).toBe(0);
 });
 
+it("blames a missing R² on constant labels only if they are", () => {
+	const runs = Array.from({ length: 10 }, () => shown(drawn(0, 900, claims), { width: 16_384 }));
+	const hidden = runs.filter(({ r2, extremeError }) => r2 === undefined && extremeError === undefined);
+	expect(hidden.length).toBeGreaterThan(0);
+	for (const metrics of hidden)
+		expect(verdictsOn(metrics)).toEqual([expect.stringContaining("the noise, or a few very large labels")]);
+
+	const constant = drawn(0, 900, () => [1, 0]);
+	expect(says(shown(constant, { width: 16, multiplier: 0 }), /from a constant/)).toBe(true);
+});
+
 it("does not pass a regression whose rare wild predictions make it worse than the mean", {
 	tags: "slow",
 }, () => {
