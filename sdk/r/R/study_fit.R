@@ -244,7 +244,6 @@ model_notes <- function(fit) {
       describe_integration(fit), random$clusters, random$standardDeviation
     ),
     describe_components(fit$answer),
-    unlist(fit[["section"]][["caveats"]]),
     sprintf(
       "Generalized estimating equations: %s working correlation %.4g, scale %.4g.", working$structure, working$estimate, working$scale
     ),

@@ -162,9 +162,12 @@ print_footer <- function(result, notes = NULL, hasCounts = TRUE) {
   isAlone <- !isTRUE(result[["isPart"]])
   coverage <- if (isAlone) result[["coverage"]]
   warnings <- vapply(c(unclass(coverage$warnings), unclass(result$warnings)), function(one) paste("Warning:", one$message), "")
-  promise <- if (isAlone) promise_text(result$promise, has_common_baseline(result))
+  promise <- if (isAlone) promise_text(result$promise, is_approximate(result))
+  notes <- unique(c(notes, unlist(result[["section"]][["caveats"]])))
   writeLines(c("", strwrap(printable(c(paste(counts, event), coverage$summary, notes, promise, unique(warnings))), exdent = 2)))
 }
+
+is_approximate <- function(result) has_common_baseline(result) || isTRUE(result[["answer"]][["isGrouped"]])
 
 #' @export
 nobs.althing_analysis <- function(object, ...) object$records
@@ -201,7 +204,7 @@ print.althing_study <- function(x, ...) {
 
   first <- x[[1]][["fit"]] %||% x[[1]]
   warnings <- vapply(first$coverage$warnings, function(one) paste("Warning:", one$message), "")
-  isApproximate <- any(vapply(x, function(one) has_common_baseline(one[["fit"]] %||% one), NA))
+  isApproximate <- any(vapply(x, function(one) is_approximate(one[["fit"]] %||% one), NA))
   writeLines(strwrap(printable(c(first$coverage$summary, promise_text(first$promise, isApproximate), warnings)), exdent = 2))
   invisible(x)
 }

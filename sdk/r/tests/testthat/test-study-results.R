@@ -149,6 +149,15 @@ test_that("a fit and its summary print the node's caveats", {
   for (shown in list(fit, summary(fit))) expect_output(print(shown), "Clusters differ.", fixed = TRUE)
 })
 
+test_that("rounded curves say so once, and are not called exact", {
+  curves <- study$kaplan_meier
+  curves$answer$isGrouped <- TRUE
+  curves$section$caveats <- list("Rounded.")
+  lines <- capture_output_lines(print(curves))
+  expect_identical(sum(lines == "Rounded."), 1L)
+  expect_no_match(lines, "results are exact")
+})
+
 test_that("a curve's legend names a condition's levels, and finds its label in any spacing", {
   expect_identical(level_labels(list(), "I(age >= 50)", c("FALSE", "TRUE")), c("no", "yes"))
   labeled <- list(labels = list(`age>=50` = list(levels = list(yes = "Older"))))

@@ -6,6 +6,7 @@ import { sumOf } from "#src/statistics/sumOf.ts";
 import type { Curve, CurveAnalysis, Estimate, KaplanMeier } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { SITE } from "../formula/columns.ts";
+import { findPercentStep } from "../presentation/caveats.ts";
 import {
 	type Context,
 	describeLevel,
@@ -22,7 +23,6 @@ import { sortGroups } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
 import { cellText, hiddenNotes, shownEvents, shownGroupEvents } from "../presentation/smallCells.ts";
 import { estimateAt } from "../survival/chosenTimes.ts";
-import { findGrain } from "../survival/grain.ts";
 import type { KaplanMeierSpec } from "../survival/survivalKeys.ts";
 import { gridTicks, isBeyond, MAX_TICKS } from "../survival/timeGrid.ts";
 
@@ -133,14 +133,13 @@ export function weightNotes({ spec: { weights } }: Context): string[] {
 }
 
 export function describeIntervals(
-	{ intervalScale = "log-log", isGrouped, curves }: Curves,
+	{ intervalScale = "log-log", isGrouped }: Curves,
 	context: Context,
 ): string {
 	if (context.isPrivate) return "The curves' intervals include the noise.";
 	const scale = `The curves' intervals are computed on the ${intervalScale} scale.`;
 	if (!isGrouped) return scale;
-	const steps = [...new Set(curves.map((curve) => String(findPercentStep(curve, context))))];
-	return `${scale} Times are grouped into steps of at least ${context.setting.smallestCell} events or censored records. Estimates are rounded to multiples of ${steps.join("% or ")}%, by the size of their group, and their intervals allow for that. Numbers at risk are rounded and can be too high, and a value is omitted where grouping makes it inaccurate.`;
+	return `${scale} Times are grouped into steps of at least ${context.setting.smallestCell} events or censored records. Numbers at risk are rounded and can be too high, and a value is omitted where grouping makes it inaccurate.`;
 }
 
 export function explainNoValue({ isGrouped }: CurveAnalysis, { isPrivate }: Context): string {
@@ -230,11 +229,6 @@ function medianText({ estimate, lower, upper }: Estimate, isPrivate: boolean): s
 function percentWithInterval({ estimate, lower, upper }: Estimate, decimals: number): string {
 	const text = (share: number | null) => fixed(share && 100 * share, decimals);
 	return text(estimate) + (lower === null ? "" : ` (${text(lower)} to ${text(upper)})`);
-}
-
-/** Returns the percentage points to which a grouped curve is rounded. */
-function findPercentStep({ records }: Curve, { setting }: Context): number {
-	return findGrain((100 * setting.smallestCell) / records);
 }
 
 function survivalMethod(result: KaplanMeier, context: Context): string {

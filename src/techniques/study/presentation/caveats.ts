@@ -1,12 +1,15 @@
 /** Says where a result differs from that of the same formula in R, on the pooled records. */
-import type { AnalysisResult, GlmFit } from "../contract/answer.ts";
+import type { AnalysisResult, CumulativeIncidence, Curve, GlmFit, KaplanMeier } from "../contract/answer.ts";
 import type { SplineTerm } from "../contract/modelTerms.ts";
 import { findColumn, SITE } from "../formula/columns.ts";
 import { parseExpression } from "../formula/parse.ts";
 import { isCall } from "../formula/syntax.ts";
+import { findGrain } from "../survival/grain.ts";
 import type { Context } from "./context.ts";
 
 export function listCaveats(result: AnalysisResult, context: Context): string[] {
+	if ("isGrouped" in result) return [describeRoundedCurves(result, context)];
+
 	const { splines = [], polynomials = [] } = result as Partial<GlmFit>;
 	const rounded = polynomials
 		.filter(({ columns }) => columns[0]![1] !== 1)
@@ -15,6 +18,18 @@ export function listCaveats(result: AnalysisResult, context: Context): string[] 
 				`${term} is orthogonal on rounded moments of the selected records, so its coefficients differ from R's. Its joint test and the predictions do not.`,
 		);
 	return [...describeSplitClusters(result, context), ...splines.flatMap(describeOtherKnots), ...rounded];
+}
+
+function describeRoundedCurves(result: KaplanMeier | CumulativeIncidence, context: Context): string {
+	const { curves } = "causes" in result ? result.causes[0]! : result;
+	const steps = new Set(curves.map((curve) => `${findPercentStep(curve, context)}%`));
+	const compared = "riskContrasts" in result ? ", and so do the comparisons of risks and their p-values" : "";
+	return `For privacy, the curves' estimates are rounded to multiples of ${[...steps].join(" or ")}, by the size of their group. Their intervals allow for that${compared}.`;
+}
+
+/** Returns the percentage points to which a grouped curve is rounded. */
+export function findPercentStep({ records }: Curve, { setting }: Context): number {
+	return findGrain((100 * setting.smallestCell) / records);
 }
 
 /** No organization sees another's labels, so a cluster always lies within one. */

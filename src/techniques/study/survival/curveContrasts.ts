@@ -1,12 +1,16 @@
 /** Restricted means and risk differences of Kaplan-Meier curves. They follow from the curves' sums, and take no others. */
 import { AlthingError } from "#crypto/error.ts";
+import { clamp } from "#src/statistics/clamp.ts";
+import { log } from "#src/statistics/elementary.ts";
+import { normalQuantile } from "#src/statistics/normal.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
-import type { Curve } from "../contract/answer.ts";
+import type { Curve, Estimate } from "../contract/answer.ts";
 import type { GroupComparison, GroupContrast } from "../contract/contrasts.ts";
 import { compareGroups, type Measured } from "../regression/contrasts.ts";
 import { isSmall } from "../regression/smallCounts.ts";
 import type { GroupExits } from "./exitCounts.ts";
-import { computeRoundingVariance, findKnownCells } from "./groupedCurves.ts";
+import { findGrain } from "./grain.ts";
+import { findKnownCells } from "./groupedCurves.ts";
 import { totalsAtRisk } from "./jackknife.ts";
 import { isBeyond, type TimeGrid } from "./timeGrid.ts";
 
@@ -53,22 +57,47 @@ export function compareRisks(
 	smallestCell: number,
 ): GroupContrast[] {
 	return times.flatMap((time, at) => {
-		const measured = groups.map((exits, g) =>
+		const exact = groups.map((exits) =>
 			measureCurve(exits, grid, time, (survival) => {
 				const left = survival.at(-1) ?? 1;
-				if (!exits.grouped) return { value: 1 - left, affected: survival.map(() => left) };
-				// The variance keeps its effective sample size, and so does not undo the rounding of the reported estimate.
-				const shown = curves[g]!.atTimes![at]!.estimate ?? Number.NaN;
-				const scale = Math.sqrt((shown * (1 - shown)) / (left * (1 - left) || 1));
-				return { value: 1 - shown, affected: survival.map(() => left * scale) };
+				return { value: 1 - left, affected: survival.map(() => left) };
 			}),
 		);
-		const rounded = measured.map((one, g) => {
-			const added = groups[g]!.grouped ? computeRoundingVariance(curves[g]!, time, smallestCell) : 0;
-			return { ...one, variance: one.variance + added };
-		});
-		return compareGroups(rounded, { time, hasRatios: true }).contrasts;
+		const compare = (measured: Measured[]) => compareGroups(measured, { time, hasRatios: true }).contrasts;
+		if (!groups[0]!.grouped) return compare(exact);
+
+		// Rounding did the most harm if it moved the first group one way, and the others the other way.
+		const [shown, ...extremes] = [0, -1, 1].map((side) =>
+			compare(exact.map((one, g) => shiftRisk(one, curves[g]!, at, g === 0 ? -side : side, smallestCell))),
+		);
+		return shown!.map((one, row) => coverContrasts(one, [one, ...extremes.map((own) => own[row]!)]));
 	});
+}
+
+/** Returns a curve's reported risk, or with a `side` of -1 or 1 the least or largest risk that is rounded to it. */
+function shiftRisk(exact: Measured, curve: Curve, at: number, side: number, smallestCell: number): Measured {
+	const { time, estimate } = curve.atTimes![at]!;
+	const shown = Number.isNaN(exact.value) ? Number.NaN : 1 - (estimate ?? Number.NaN);
+	const value = clamp(shown + (side * findGrain(smallestCell / curve.records)) / 2, 0, 1);
+	// The variance keeps its effective sample size, and so does not undo the rounding. At 0 or 1, that size would tell a
+	// single record from none.
+	const size =
+		shown > 0 && shown < 1
+			? (exact.value * (1 - exact.value)) / exact.variance
+			: (curve.points.findLast((point) => !isBeyond(point.time, time))?.atRisk ?? curve.records);
+	return { ...exact, value, variance: (value * (1 - value)) / size };
+}
+
+/** Gives a contrast the interval that covers all `possible` ones, their largest p-value, and a standard error to match. */
+function coverContrasts(shown: GroupContrast, possible: readonly GroupContrast[]): GroupContrast {
+	const list = (key: keyof Estimate | "pValue") => possible.map((one) => one[key] ?? Number.NaN);
+	const [lower, upper] = [Math.min(...list("lower")), Math.max(...list("upper"))];
+	const [width, none] = shown.measure === "ratio" ? [log(upper / lower), 1] : [upper - lower, 0];
+	if (Number.isNaN(width)) return { ...shown, lower: null, upper: null, standardError: null, pValue: null };
+
+	const mayBeEqual = Math.min(...list("estimate")) <= none && none <= Math.max(...list("estimate"));
+	const pValue = mayBeEqual ? 1 : Math.max(...list("pValue"));
+	return { ...shown, lower, upper, standardError: width / (2 * normalQuantile(0.975)), pValue };
 }
 
 /**

@@ -139,19 +139,6 @@ function roundEstimate(
 	};
 }
 
-/**
- * Returns the variance that grouping adds to a reduced curve's estimate, from the reported numbers alone. Within a step,
- * it takes the largest rounding error as the standard deviation, because the count is also interpolated.
- */
-export function computeRoundingVariance(
-	{ points, records }: Curve,
-	time: number,
-	smallestCell: number,
-): number {
-	const endsStep = points.findLast((point) => !isBeyond(point.time, time))?.events;
-	return findGrain(smallestCell / records) ** 2 / (endsStep ? 12 : 4);
-}
-
 /** Extends a median's interval over a crowded range in which it ends, because all of the range's records may share any time in it. */
 export function widenMedian(
 	{ estimate, lower, upper }: Estimate,

@@ -28,6 +28,11 @@ test("a study of a derived time shows weighted curves, a common baseline and inc
 	expect(weighted!.summary.join()).toContain("Weighted log-rank test");
 	expect(weighted!.tables[2]!.rows.map(([time]) => time)).toEqual(["365"]);
 	expect(incidence!.tables[3]!.title).toMatch(/incidence of end: 2/);
+	expect(weighted!.caveats).toBeUndefined();
+	expect(incidence!.caveats).toEqual([
+		expect.stringMatching(/estimates are rounded to multiples of [\d.]+%/),
+	]);
+	expect(incidence!.notes.filter((note) => /estimates are rounded/i.test(note))).toEqual(incidence!.caveats);
 	expect(methods!.join(" ")).toMatch(
 		/propensity weights.*weighted log-rank.*approximation.*Aalen-Johansen.*Gray/,
 	);

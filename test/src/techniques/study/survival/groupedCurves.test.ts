@@ -172,8 +172,26 @@ describe("curves of grouped times", () => {
 		const study = splitStudy([numeric("t", 4000, times), numeric("e", 1, events), numeric("g", 1, groups)]);
 		const [difference] = (runCurves(study, { times: [200] }).result as KaplanMeier).riskContrasts!;
 		expect(difference!.estimate).toBeCloseTo(0.04, 9);
-		expect(difference!.standardError).toBeCloseTo(Math.sqrt((0.02 * 0.98 + 0.06 * 0.94) / 170 + 2e-4), 2);
+		// The nearest risks that round to these are 0.03 and 0.05.
+		expect(difference!.lower).toBeCloseTo(0.02 - 1.96 * Math.sqrt((0.03 * 0.97 + 0.05 * 0.95) / 170), 2);
 		expect(difference!.pValue).toBeGreaterThan(0.05);
+	});
+
+	test.each([100, 1000])("compare the risks of %i records no more boldly than single times do", (size) => {
+		const pairs = [1, 2, 3, 4, 5, 6].flatMap((seed) => {
+			const study = simulate(SCENARIOS["staggered entry"], size, seed, 1.3);
+			const [grouped, single] = [false, true].map(
+				(revealTimes) =>
+					(runCurves(study, { times: TIMES, revealTimes }).result as KaplanMeier).riskContrasts!,
+			);
+			return grouped!.flatMap((own, at) => (own.pValue === null ? [] : { own, exact: single![at]! }));
+		});
+		expect(pairs.length).toBeGreaterThan(20);
+		for (const { own, exact } of pairs) {
+			expect.soft(own.lower).toBeLessThanOrEqual(exact.lower!);
+			expect.soft(own.upper).toBeGreaterThanOrEqual(exact.upper!);
+			expect.soft(own.pValue).toBeGreaterThanOrEqual(exact.pValue!);
+		}
 	});
 
 	test("show no number at risk from the start of a long interval", () => {
