@@ -1,11 +1,11 @@
 /** The part of the admin RPC that integrations call from inside the daemon. */
 
 import type { z } from "zod";
+import type { Assessment } from "#src/compliance/assessment.ts";
 import type { requestRecordSchema } from "../../src/compliance/registers/requests.ts";
 import type { NodeEvent } from "./call.ts";
 import type { WitnessingView } from "./compliance/auditProofs.ts";
 import type { CheckView } from "./compliance/automaticChecks.ts";
-import type { assessmentView } from "./compliance/controls.ts";
 import type { BudgetAccount } from "./data/budget.ts";
 import type { FederationView } from "./federation/membership.ts";
 import type { KeyStatus } from "./federation/thresholdKey.ts";
@@ -24,7 +24,7 @@ export interface LocalMethods {
 	"audit.checks": { params: NoParams; result: { checks: CheckView[] } };
 	"audit.witnesses": { params: NoParams; result: WitnessingView };
 	"budget.tree": { params: NoParams; result: { accounts: BudgetAccount[] } };
-	"compliance.status": { params: { observe?: boolean }; result: z.output<typeof assessmentView> };
+	"compliance.status": { params: { observe?: boolean }; result: Assessment };
 	"data.list": { params: NoParams; result: { datasets: { addedAt: string }[] } };
 	"federation.show": { params: NoParams; result: FederationView };
 	"inbox.list": { params: NoParams; result: { requests: InboxItem[] } };

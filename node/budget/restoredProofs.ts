@@ -3,6 +3,7 @@
  * are dropped, because the new identity must not resume those jobs.
  */
 import { z } from "zod";
+import { certifiedRound } from "#src/privacy/budget/audit.ts";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import type { Executed } from "../../src/privacy/budget/audit.ts";
 import { defineRecordKind, type RecordKind } from "../api/restoreRules.ts";
@@ -15,18 +16,7 @@ const ROUNDS_PER_RECORD = 2000;
 
 const count = z.int().min(0);
 const proofsSchema = z.strictObject({
-	rounds: z.array(
-		z.strictObject({
-			jobId: z.string(),
-			round: count,
-			outcome: z.enum(["released", "void"]),
-			attempt: count.optional(),
-			othersUnopened: z.boolean().optional(),
-			included: z.boolean(),
-			evaluated: z.boolean(),
-			isPrivate: z.boolean(),
-		}),
-	),
+	rounds: z.array(certifiedRound),
 	dead: z.array(z.strictObject({ jobId: z.string(), round: count, attempt: count })),
 	entriesWithoutProofs: count,
 });

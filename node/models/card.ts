@@ -24,7 +24,7 @@ import { type Coverage, coverageSummary, coverageWarnings } from "../../src/jobs
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { outputNames } from "../../src/learning/formats/describedRecords.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
-import type { ModelCost } from "../../src/learning/formats/modelCost.ts";
+import type { ModelCost } from "../../src/learning/formats/modelCostSchema.ts";
 import type { Model } from "../../src/learning/model.ts";
 import { informative } from "../../src/techniques/training/evaluation/metricText.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";

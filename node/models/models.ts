@@ -9,7 +9,7 @@ import type { Figure } from "../../src/charts/figure.ts";
 import { featureComputation } from "../../src/data/derivation/modelInputs.ts";
 import { disclose, mayDisclose } from "../../src/jobs/disclose.ts";
 import { describeEarlierVersion } from "../../src/jobs/stored/release.ts";
-import type { ModelCost } from "../../src/learning/formats/modelCost.ts";
+import type { ModelCost } from "../../src/learning/formats/modelCostSchema.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
 import type { CallContext } from "../api/call.ts";

@@ -1,10 +1,11 @@
-/** Compliance controls. src/compliance/assessment.ts documents the fields of an assessment. */
+/** Compliance controls. */
 
 import { z } from "zod";
-import { CONTROL_STATES, LAWS } from "#src/audit/declarations/laws.ts";
+import { LAWS } from "#src/audit/declarations/laws.ts";
 import { agreementSchema, documentSchema } from "#src/audit/declarations/organization.ts";
 import type { FactsOf } from "#src/audit/entry.ts";
-import type { Assessment, AttestationResult, EntryRange } from "#src/compliance/assessment.ts";
+import type { Assessment, AttestationResult } from "#src/compliance/assessment.ts";
+import { scope } from "#src/compliance/assessmentSchema.ts";
 import type { CallContext } from "../call.ts";
 import { RECORD_KINDS } from "./recordKinds.ts";
 
@@ -12,15 +13,10 @@ export const name = z.string().min(1).max(256);
 const text = z.string();
 const time = z.iso.datetime();
 const index = z.int().min(0);
-const law = z.enum(LAWS);
-const state = z.enum(CONTROL_STATES);
-const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).readonly();
-
-const scope = z.strictObject({ job: name, account: name, federation: name, from: time, to: time }).partial();
 
 export const statusRequest = scope.extend({
 	laws: z
-		.array(law)
+		.array(z.enum(LAWS))
 		.min(1)
 		.max(LAWS.length)
 		.default([...LAWS]),
@@ -49,67 +45,6 @@ export const recordsRequest = z.strictObject({
 });
 
 export const declared = z.object({ entry: index });
-const signed = declared.extend({ by: text, at: time });
-
-export const attestationView = z.object({
-	id: text,
-	statement: text,
-	role: text,
-	standing: z.enum(["valid", "missing", "expired", "withdrawn"]),
-	filed: signed.extend({ role: text, expiresAt: time, ...documentSchema.shape }).optional(),
-});
-
-/** An array instead of a tuple, because the generated clients have no tuple type. */
-const entryRange = z.array(index).length(2) as unknown as z.ZodType<EntryRange, EntryRange>;
-
-const checkView = z.object({
-	id: text,
-	evidence: text,
-	method: z.enum(["EXAMINE", "TEST"]),
-	text,
-	outcome: z.enum(["passed", "failed", "no_evidence"]),
-	finding: text,
-	label: text,
-	remedy: text.optional(),
-	entries: listOf(entryRange),
-});
-
-const controlView = z.object({
-	id: text,
-	law,
-	title: text,
-	references: listOf(z.object({ instrument: text, provision: text })),
-	requirement: text,
-	appliesWhen: text.optional(),
-	notes: text.optional(),
-	state,
-	checks: listOf(checkView),
-	attestations: listOf(attestationView),
-	exclusion: signed.extend({ reason: text }).optional(),
-});
-
-export const assessmentView = z.object({
-	scope,
-	asOf: time.nullable(),
-	logSize: index,
-	integrity: z.union([
-		z.object({ verified: z.literal(true) }),
-		z.object({ verified: z.literal(false), problem: text }),
-	]),
-	organization: z.object({ name: text, country: text, roles: listOf(text), contact: text }).optional(),
-	exactJobs: listOf(z.object({ job: text, approvedBy: text.nullable(), text })),
-	laws: listOf(
-		z.object({
-			law,
-			title: text,
-			catalogVersion: text,
-			lawStatus: text,
-			counts: z.record(state, index),
-			result: text,
-			controls: listOf(controlView),
-		}),
-	),
-});
 
 export const recordPage = z.object({
 	/** The stored records, which the node has validated against their schemas. */

@@ -1,12 +1,12 @@
 /** Trained models: metadata, exported files and predictions. */
 
 import { z } from "zod";
+import { modelCost } from "#src/learning/formats/modelCostSchema.ts";
 import { heldOutMetrics } from "#src/techniques/training/evaluation/heldOutMetrics.ts";
 import type { CallContext } from "../call.ts";
 import { count, jsonObject, time } from "../common.ts";
 import { federationSignature } from "../federation/membership.ts";
 import { unitFields } from "./jobs.ts";
-import { modelCost } from "./modelCost.ts";
 import { modelFormats } from "./modelFormats.ts";
 
 export const modelFormat = z.enum(modelFormats);

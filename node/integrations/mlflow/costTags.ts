@@ -1,5 +1,6 @@
 /** The tags of a model version that state its privacy cost. */
-import { describePart, type ModelCost } from "#src/learning/formats/modelCost.ts";
+import { describePart } from "#src/learning/formats/modelCost.ts";
+import type { ModelCost } from "#src/learning/formats/modelCostSchema.ts";
 
 /** MLflow's limit on a tag's value. */
 const LONGEST_TAG = 5000;

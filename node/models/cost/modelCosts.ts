@@ -9,7 +9,7 @@ import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
 import { registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
 import type { SchemaSources } from "#src/data/fieldSources.ts";
 import type { PrivacyGuarantee } from "#src/jobs/traits.ts";
-import type { CostPart, ModelCost } from "#src/learning/formats/modelCost.ts";
+import type { CostPart, ModelCost } from "#src/learning/formats/modelCostSchema.ts";
 import {
 	addToEach,
 	type ComposedGuarantee,

@@ -1,5 +1,5 @@
 /** A release that a model contains, with what is needed to compose it. */
-import type { CostPart } from "#src/learning/formats/modelCost.ts";
+import type { CostPart } from "#src/learning/formats/modelCostSchema.ts";
 import type { Guarantee } from "#src/privacy/budget/composition.ts";
 import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import type { Loss } from "#src/privacy/budget/loss.ts";

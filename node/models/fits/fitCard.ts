@@ -14,7 +14,7 @@ import {
 	type ModelCardFacts,
 	withGeneralLimits,
 } from "#src/learning/formats/modelCard.ts";
-import type { ModelCost } from "#src/learning/formats/modelCost.ts";
+import type { ModelCost } from "#src/learning/formats/modelCostSchema.ts";
 import { addSurvivalFacts } from "#src/learning/survival/survivalCard.ts";
 import { unitOf } from "#src/privacy/budget/units.ts";
 import { findColumn } from "#src/techniques/study/formula/columns.ts";

@@ -2,7 +2,7 @@
 
 import { withExactItem } from "#src/catalog/disclosureText.ts";
 import type { ModelCardFacts } from "#src/learning/formats/modelCard.ts";
-import type { ModelCost } from "#src/learning/formats/modelCost.ts";
+import type { ModelCost } from "#src/learning/formats/modelCostSchema.ts";
 import type { TrainedModel } from "#src/learning/formats/trainedModel.ts";
 import { parameterCount } from "#src/learning/model.ts";
 import { hasNoisedLayers } from "#src/techniques/training/disclosure.ts";

@@ -1,7 +1,8 @@
 /** The sections on what a model's training cost in privacy, and on what it revealed. */
 import { EXACT_TEXT } from "#src/audit/statedDisclosure.ts";
 import type { ModelCardFacts } from "#src/learning/formats/modelCard.ts";
-import { describePart, describeTotal, type ModelCost } from "#src/learning/formats/modelCost.ts";
+import { describePart, describeTotal } from "#src/learning/formats/modelCost.ts";
+import type { ModelCost } from "#src/learning/formats/modelCostSchema.ts";
 import { createHeading, type Part } from "./parts.ts";
 
 const PARTS_NOTE =

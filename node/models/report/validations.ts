@@ -2,7 +2,7 @@
 import { distinctName } from "#src/audit/memberNames.ts";
 import { coverageSummary, coverageWarnings } from "#src/jobs/results/coverage.ts";
 import type { CardEvaluation, CardReporting } from "#src/learning/formats/modelCard.ts";
-import type { ModelCost } from "#src/learning/formats/modelCost.ts";
+import type { ModelCost } from "#src/learning/formats/modelCostSchema.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { listStoredModelResults } from "#src/techniques/study/results/storedModelResults.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";

@@ -1,6 +1,7 @@
 /** Methods for compliance controls. Auditors have read-only access. */
 import { z } from "zod";
 import { profileSchema, reason } from "#src/audit/declarations/organization.ts";
+import { assessmentView, attestationView } from "#src/compliance/assessmentSchema.ts";
 import * as schemas from "../../api/compliance/controls.ts";
 import { defineMethod } from "../registry.ts";
 
@@ -13,7 +14,7 @@ export const controlMethods = [
 		summary: "Show the state of each control, with its checks, evidence and attestations",
 		...reading,
 		params: schemas.liveStatusRequest,
-		result: schemas.assessmentView,
+		result: assessmentView,
 		errors: ["compliance.scope_not_found", "compliance.bad_period"],
 		service: "controls",
 	}),
@@ -22,7 +23,7 @@ export const controlMethods = [
 		summary: "File an attestation for a control in a named role, with a document hash and an expiry",
 		...declaring,
 		params: schemas.attestRequest,
-		result: schemas.attestationView,
+		result: attestationView,
 		errors: ["compliance.attestation_not_found", "compliance.wrong_role", "compliance.bad_expiry"],
 		service: "controls",
 	}),
@@ -31,7 +32,7 @@ export const controlMethods = [
 		summary: "Withdraw an attestation",
 		...declaring,
 		params: z.strictObject({ attestation: schemas.name }),
-		result: schemas.attestationView,
+		result: attestationView,
 		errors: ["compliance.attestation_not_found"],
 		service: "controls",
 	}),

@@ -1,6 +1,7 @@
 /** Warns of columns with many empty, unlisted or out-of-bounds cells, in a whole source and in single files of a folder. */
 import { shortList } from "../shortList.ts";
-import { type ColumnSummary, type DataSummary, doubtful, type FileCells } from "./recordSurvey.ts";
+import type { ColumnSummary } from "./columnSummary.ts";
+import { type DataSummary, doubtful, type FileCells } from "./recordSurvey.ts";
 
 /** The shares of a column's cells from which the operator is warned. */
 const MANY = { missing: 0.25, outside: 0.1 };

@@ -11,33 +11,9 @@ import { placeNamer, type RecordTally } from "../recordTally.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { addDigests } from "../split/splitSurvey.ts";
 import { CHANGES, type Counts, FINDINGS, Tally, type TallyPart } from "./cellTally.ts";
+import type { ColumnSummary } from "./columnSummary.ts";
 import { codeNotice } from "./likelyCodes.ts";
 import { type NonRecordFinding, NonRecords, type NonRecordsPart } from "./nonRecords.ts";
-
-export interface ColumnSummary {
-	readonly name: string;
-	readonly kind: FeatureColumn["kind"] | "label";
-	/** Cells without a value. */
-	readonly missing: number;
-	/** Cells that cannot be parsed as the column's kind. */
-	readonly unreadable: number;
-	/** The 1-based number of the first record with an unreadable cell. */
-	readonly firstUnreadable?: number;
-	/** Cells outside the public bounds, which are clamped, or outside the public list. */
-	readonly outside: number;
-	/** How many of those lie below the bounds. Absent if there are no bounds, or no cell is outside them. */
-	readonly below?: number;
-	/** How many of the missing cells hold more than a mark such as `NA`: a code, a word or an invalid value. Absent for 0. */
-	readonly madeMissing?: number;
-	/** Cells that count as a value which other spellings or codes have too. Absent for 0. */
-	readonly merged?: number;
-	/** Cells that are read in another unit or as another value, or whose time of day is truncated. Absent for 0. */
-	readonly converted?: number;
-	/** Whether clamping makes differing values all equal. */
-	readonly flattened: boolean;
-	/** The locations of the first cells of each finding, such as `lines 4, 9`. */
-	readonly where?: Partial<Record<(typeof FINDINGS)[number], string>>;
-}
 
 /** A sign that a row is not exactly one person's only record, which epsilon assumes. */
 export interface RowWarning {

@@ -6,7 +6,8 @@
 import { AlthingError } from "#crypto/error.ts";
 import { columnsOf, type FeatureColumn, mayBeMissing } from "../features/featureColumns.ts";
 import type { DatasetSchema } from "../schema.ts";
-import type { ColumnSummary, DataSummary } from "./recordSurvey.ts";
+import type { ColumnSummary } from "./columnSummary.ts";
+import type { DataSummary } from "./recordSurvey.ts";
 
 /**
  * Returns one error that lists every problem with the records, or undefined if there is none.

@@ -3,90 +3,19 @@
  * it without knowing the technique. The dashboard imports this file, so it imports only types.
  */
 
-import type { Interval } from "../../statistics/presentation/digits.ts";
+import type { z } from "zod";
 import type { Disclosure } from "../disclosure.ts";
-import type { AnswerWarning } from "./answerWarnings.ts";
+import type * as schemas from "./presentationSchema.ts";
 
 /** One value. Numbers are already rounded for display (digits.ts), and `null` means that there is no value. */
-export type Cell =
-	| string
-	| number
-	| null
-	/** An interval, optionally with the estimate that it belongs to. */
-	| { readonly interval: Interval; readonly value?: number | undefined }
-	| { readonly list: readonly unknown[] };
+export type Cell = z.infer<typeof schemas.cell>;
+export type LabeledValue = z.infer<typeof schemas.labeledValue>;
+export type ResultTable = z.infer<typeof schemas.table>;
+export type PrintedTable = z.infer<typeof schemas.printedTable>;
+export type ResultSection = z.infer<typeof schemas.section>;
+export type ResultView = z.infer<typeof schemas.resultView>;
 
-/** Labels, titles and column names are in lowercase. Each client capitalizes them in its own style. */
-export interface LabeledValue {
-	readonly label: string;
-	readonly value: Cell;
-}
-
-export interface ResultTable {
-	readonly title?: string | undefined;
-	readonly columns: readonly string[];
-	readonly rows: readonly (readonly Cell[])[];
-}
-
-/** A table as a paper prints it. Clients change neither its text, which holds users' names, nor its order. */
-export interface PrintedTable {
-	readonly title: string;
-	readonly columns: readonly string[];
-	/** The first cell of a row is its header. */
-	readonly rows: readonly (readonly string[])[];
-	/** The indices of the rows that belong to a row above them, such as the levels of a category. */
-	readonly indented?: readonly number[] | undefined;
-}
-
-/** One part of a result that has several, such as an analysis of a study. */
-export interface ResultSection {
-	readonly title: string;
-	readonly warnings: readonly AnswerWarning[];
-	/** Sentences that go before the tables. */
-	readonly summary: readonly string[];
-	readonly tables: readonly PrintedTable[];
-	/** Sentences that explain the tables, and why a value is missing. */
-	readonly notes: readonly string[];
-	/** The notes that say how the result differs from the same analysis of pooled records, for clients that print no others. */
-	readonly caveats?: readonly string[] | undefined;
-	/** The fields that replace the answer's in a client's own tables, which cannot mark a count as approximate. */
-	readonly shown?: Readonly<Record<string, unknown>> | undefined;
-	/** The terms, factors and columns of a fit, from which a client builds its own description of the model. */
-	readonly design?: Readonly<Record<string, unknown>> | undefined;
-}
-
-/** A job's answer, prepared for people. Clients show its warnings first. */
-export interface ResultView {
-	/** A sentence that says what was computed, for pages that do not show the job's settings next to it. */
-	readonly caption?: string | undefined;
-	readonly warnings?: readonly AnswerWarning[] | undefined;
-	readonly values?: readonly LabeledValue[] | undefined;
-	readonly tables?: readonly ResultTable[] | undefined;
-	/** Complete sentences that state or explain the result. */
-	readonly summary?: readonly string[] | undefined;
-	/** The rest of the answer. The dashboard shows it, and the CLI leaves it to `--json`. */
-	readonly details?: readonly ResultTable[] | undefined;
-	readonly sections?: readonly ResultSection[] | undefined;
-	/** The numbers, from 1, of the sections whose fits are models. */
-	readonly models?: readonly number[] | undefined;
-	/**
-	 * Paragraphs for the methods section of a paper (methods.ts). The last restates the disclosure statement, and the node
-	 * replaces it if another statement was approved.
-	 */
-	readonly methods?: readonly string[] | undefined;
-}
-
-export interface Presentation {
-	/** The subject of the job: a kind of model, a program or a kind of query. */
-	readonly subject?: string | undefined;
-	/** Qualifies the technique's name, such as the training algorithm. */
-	readonly method?: string | undefined;
-	/** The settings that an approver should see first. */
-	readonly settings?: readonly LabeledValue[] | undefined;
-	/** The cohort, derived columns, label and features, if the job chooses any. The catalog fills it in. */
-	readonly derivation?: readonly { readonly label: string; readonly value: string }[] | undefined;
-	/** Present once this organization has an answer. */
-	readonly result?: ResultView | undefined;
+export interface Presentation extends z.infer<typeof schemas.presentation> {
 	/** The parts of the result whose numbers of contributors the answer reveals. For coverage.ts. */
 	readonly parts?: readonly ResultPart[] | undefined;
 }

@@ -11,7 +11,7 @@ import type { SchemaSources } from "../../data/fieldSources.ts";
 import type { ResultsTable } from "../../documents/blocks.ts";
 import { UNPRINTABLE } from "../../shell.ts";
 import { modelHash, parameterCount, parametersHash, type Task } from "../model.ts";
-import type { ModelCost } from "./modelCost.ts";
+import type { ModelCost } from "./modelCostSchema.ts";
 import type { TrainedModel } from "./trainedModel.ts";
 
 export interface PrivacySpent {

@@ -1,35 +1,6 @@
-/** The privacy cost of all that a model contains, and its wording on cards, in lists and in reports. */
+/** The wording of a model's privacy cost on cards, in lists and in reports. */
 import { EXACT_TEXT } from "../../audit/statedDisclosure.ts";
-
-export const COST_STATUSES = ["known", "unknown", "unbounded", "not_private"] as const;
-export const COST_PART_KINDS = ["training", "starting_model", "schema", "count", "tuning"] as const;
-export const COST_GAPS = ["unknown", "no_noise", "other_unit"] as const;
-
-/** One release that a model contains. */
-export interface CostPart {
-	readonly kind: (typeof COST_PART_KINDS)[number];
-	/** The ID of its job or charge, or the hash of a starting model that this node did not train. */
-	readonly id?: string | undefined;
-	readonly epsilon?: number | undefined;
-	readonly delta?: number | undefined;
-	/** Why it cannot be composed with the others. */
-	readonly gap?: (typeof COST_GAPS)[number] | undefined;
-}
-
-export interface ModelCost {
-	readonly status: (typeof COST_STATUSES)[number];
-	/** The guarantee of the whole model. Present only if the status is `known`. */
-	readonly epsilon?: number | undefined;
-	readonly delta?: number | undefined;
-	/** The composition of the parts without a gap. Absent if the model's own training has no noise. */
-	readonly counted?:
-		| { readonly epsilon: number; readonly delta: number; readonly method: string }
-		| undefined;
-	/** The model's own training comes first. */
-	readonly parts: CostPart[];
-	/** What the model reveals without noise or treats as public, a noun phrase each. */
-	readonly notProtected: string[];
-}
+import type { CostPart, ModelCost } from "./modelCostSchema.ts";
 
 const PART_NAMES: Readonly<Record<CostPart["kind"], string>> = {
 	training: "training",

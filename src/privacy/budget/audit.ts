@@ -2,6 +2,7 @@
  * The ledger audit, which checks that the charges match the mechanisms that ran. It replays the ledger
  * against the node's other durable records of released, retried and dead attempts.
  */
+import { z } from "zod";
 import { AlthingError } from "#crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
 import { isMissed, isMoved } from "./attribution.ts";
@@ -13,21 +14,22 @@ import { eventKey } from "./spending.ts";
 import { acceptsUnit } from "./units.ts";
 
 /** A round that a quorum has certified. */
-export interface CertifiedRound {
-	readonly jobId: string;
-	readonly round: number;
-	readonly outcome: "released" | "void";
+export const certifiedRound = z.strictObject({
+	jobId: z.string(),
+	round: z.int().min(0),
+	outcome: z.enum(["released", "void"]),
 	/** The attempt that included this node's contribution, if it was recorded. */
-	readonly attempt?: number | undefined;
+	attempt: z.int().min(0).optional(),
 	/** Whether the decision proves that no other attempt was revealed. */
-	readonly othersUnopened?: boolean | undefined;
+	othersUnopened: z.boolean().optional(),
 	/** Whether this node's contribution is in the sum. */
-	readonly included: boolean;
+	included: z.boolean(),
 	/** Whether the released sum includes an evaluation on the test set. */
-	readonly evaluated: boolean;
+	evaluated: z.boolean(),
 	/** False for a job without differential privacy, which is not charged. */
-	readonly isPrivate: boolean;
-}
+	isPrivate: z.boolean(),
+});
+export type CertifiedRound = z.infer<typeof certifiedRound>;
 
 /** An attempt that was not released and never will be, because the round decided on another sum. */
 export interface DeadAttempt {

@@ -7,7 +7,7 @@ import { Backlog } from "#node/integrations/mlflow/backlog.ts";
 import { listCostTags } from "#node/integrations/mlflow/costTags.ts";
 import { finalMetricsOf, parametersOf } from "#node/integrations/mlflow/disclosure.ts";
 import { versionDescription } from "#node/integrations/mlflow/modelPackage.ts";
-import type { CostPart } from "#src/learning/formats/modelCost.ts";
+import type { CostPart } from "#src/learning/formats/modelCostSchema.ts";
 
 it("backs off for one job up to five minutes, whatever it does meanwhile, and serves the others", () => {
 	const backlog = new Backlog();

@@ -1,6 +1,7 @@
 /** The privacy cost of all that a model contains. */
 import { capitalized } from "#src/jobs/results/presentation.ts";
-import { formatEpsilon, listCostFacts, type ModelCost } from "#src/learning/formats/modelCost.ts";
+import { formatEpsilon, listCostFacts } from "#src/learning/formats/modelCost.ts";
+import type { ModelCost } from "#src/learning/formats/modelCostSchema.ts";
 import { type StatedUnit, unitText } from "#src/privacy/budget/unitText.ts";
 import { Facts, Section, Stat } from "../../components/index.ts";
 import { formatNumber } from "../../format.ts";

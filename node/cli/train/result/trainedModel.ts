@@ -8,7 +8,7 @@ import { type DerivationFact, derivationFacts } from "#src/data/derivation/deriv
 import { type DatasetSchema, privacyUnitOf } from "#src/data/schema.ts";
 import { coveredMembers } from "#src/jobs/results/coverage.ts";
 import type { ResultSection } from "#src/jobs/results/presentation.ts";
-import type { ModelCost } from "#src/learning/formats/modelCost.ts";
+import type { ModelCost } from "#src/learning/formats/modelCostSchema.ts";
 import type { AccountUnit } from "#src/privacy/budget/records.ts";
 import { heldOutMetrics } from "#src/techniques/training/evaluation/heldOutMetrics.ts";
 import type { ShownMetrics } from "#src/techniques/training/evaluation/metricText.ts";

@@ -3,35 +3,15 @@
 import { z } from "zod";
 import type { Model } from "#src/learning/model.ts";
 import { MEASURING_ROUNDS } from "../job/automaticChoice.ts";
-import { type Calibration, calibrationSchema } from "./calibration.ts";
+import { calibrationSchema } from "./calibration.ts";
 import type { Columns } from "./columns.ts";
 import { POOR_LOSS } from "./residuals.ts";
-import { initialScaling, type Scaling } from "./scaling.ts";
+import { initialScaling } from "./scaling.ts";
 import { initialWeights } from "./stepSettings.ts";
 import { finiteVector, finiteWeights } from "./storedVectors.ts";
-import { diagonalWhitening, type Whitening } from "./whitening.ts";
+import { diagonalWhitening } from "./whitening.ts";
 
-export interface AutomaticState {
-	/** The number of measuring sums so far. A void round does not count, so its measurement is repeated. */
-	readonly measured: number;
-	/** Totals over those sums: the noised number of examples, and the contributors. */
-	readonly examples: number;
-	readonly contributors: number;
-	/** The standard deviation of the noise on a round's mean, relative to the bound on one example. */
-	readonly noise: number;
-	/** The moving average of the bounded training loss. Only a regression under noise updates it. */
-	readonly loss: number;
-	readonly scaling: Scaling;
-	readonly whitening: Whitening;
-	/** The total of the rounds' means toward the next covariance; empty at other times. */
-	readonly moments: Float64Array;
-	/** The model in standardized coordinates: after the last step, and averaged over the last `averaged` steps. */
-	readonly weights: Float32Array;
-	readonly average: Float32Array;
-	readonly averaged: number;
-	/** Present from the first sum that calibrates the averaged model. */
-	readonly calibration?: Calibration | undefined;
-}
+export type AutomaticState = Readonly<z.output<typeof automaticStateSchema>>;
 
 /** @param random the model's usual initial parameters */
 export function initialAutomaticState(model: Model, columns: Columns, random: Float32Array): AutomaticState {
@@ -61,11 +41,15 @@ const count = z.int().min(0);
 const positive = z.number().positive();
 
 /** Converts between a state and its stored form. */
-export const automaticStateSchema: z.ZodType<AutomaticState> = z.strictObject({
+export const automaticStateSchema = z.strictObject({
+	/** The number of measuring sums so far. A void round does not count, so its measurement is repeated. */
 	measured: count,
+	/** Totals over those sums: the noised number of examples, and the contributors. */
 	examples: z.number(),
 	contributors: count,
+	/** The standard deviation of the noise on a round's mean, relative to the bound on one example. */
 	noise: positive,
+	/** The moving average of the bounded training loss. Only a regression under noise updates it. */
 	loss: positive,
 	scaling: z.strictObject({
 		centers: finiteVector,
@@ -80,9 +64,12 @@ export const automaticStateSchema: z.ZodType<AutomaticState> = z.strictObject({
 		totalVariance: positive,
 		largestVariance: positive,
 	}),
+	/** The total of the rounds' means toward the next covariance; empty at other times. */
 	moments: finiteVector,
+	/** The model in standardized coordinates: after the last step, and averaged over the last `averaged` steps. */
 	weights: finiteWeights,
 	average: finiteWeights,
 	averaged: count,
+	/** Present from the first sum that calibrates the averaged model. */
 	calibration: calibrationSchema.optional(),
 });

@@ -1,8 +1,8 @@
 /** What a study that imputes plans and reveals, and how a stored one of an earlier revision is shown. */
 import { describe, expect, it } from "vitest";
-import { presentation } from "#node/api/jobs/presentation.ts";
 import { resultText } from "#node/cli/jobs/resultText.ts";
 import { presentJob } from "#src/catalog/techniques.ts";
+import { presentation } from "#src/jobs/results/presentationSchema.ts";
 import type { GlmFit, StudyAnswer } from "#src/techniques/study/contract/answer.ts";
 import { studyOf } from "#src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";

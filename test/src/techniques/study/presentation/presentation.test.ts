@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { presentation } from "#node/api/jobs/presentation.ts";
 import { resultText } from "#node/cli/jobs/resultText.ts";
 import { disclosureOf, presentJob } from "#src/catalog/techniques.ts";
+import { presentation } from "#src/jobs/results/presentationSchema.ts";
 import { quotedName } from "#src/techniques/study/formula/syntax.ts";
 import {
 	createEstimateFormat,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { presentation } from "#node/api/jobs/presentation.ts";
 import { disclosureOf, presentJob } from "#src/catalog/techniques.ts";
+import { presentation } from "#src/jobs/results/presentationSchema.ts";
 import { studyFigures, tidyRows } from "../presentation/reporting.ts";
 import { finishedStudy } from "../presentation/studies.ts";
 

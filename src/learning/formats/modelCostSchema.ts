@@ -1,24 +1,28 @@
 /** The privacy cost of all that a model contains. */
 import { z } from "zod";
-import { COST_GAPS, COST_PART_KINDS, COST_STATUSES } from "#src/learning/formats/modelCost.ts";
 
 const nonnegative = z.number().nonnegative();
 
+/** One release that a model contains. */
 const costPart = z.object({
-	kind: z.enum(COST_PART_KINDS),
+	kind: z.enum(["training", "starting_model", "schema", "count", "tuning"]),
 	id: z
 		.string()
 		.optional()
 		.describe("The ID of its job or charge, or the hash of a starting model that this node did not train."),
 	epsilon: nonnegative.optional(),
 	delta: nonnegative.optional(),
-	gap: z.enum(COST_GAPS).optional().describe("Why the part cannot be composed with the others."),
+	gap: z
+		.enum(["unknown", "no_noise", "other_unit"])
+		.optional()
+		.describe("Why the part cannot be composed with the others."),
 });
+export type CostPart = z.infer<typeof costPart>;
 
 export const modelCost = z
 	.object({
 		status: z
-			.enum(COST_STATUSES)
+			.enum(["known", "unknown", "unbounded", "not_private"])
 			.describe(
 				"`unknown` if a part cannot be counted, `unbounded` if a starting model has no noise, and `not_private` if the model's own training has none.",
 			),
@@ -38,3 +42,4 @@ export const modelCost = z
 	.describe(
 		"The composed privacy cost of all releases that the model depends on, according to this node's records.",
 	);
+export type ModelCost = z.infer<typeof modelCost>;
