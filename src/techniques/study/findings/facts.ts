@@ -128,7 +128,12 @@ const FIT_FACTS = {
 	"study.withheld/zero_variance": {},
 	"study.imprecise": {},
 	/** The gate adds it. `other` is the number of an analysis, from 1. */
-	"study.rounded_fit": { other: number, job: name.optional(), smallestCell: number.optional() },
+	"study.rounded_fit": {
+		other: number,
+		job: name.optional(),
+		smallestCell: number.optional(),
+		isSplit: z.literal(true).optional(),
+	},
 	"study.ridge": {},
 	"study.model_errors/glm": {},
 	"study.known_weights": {},

@@ -11,6 +11,8 @@ export interface Total {
 	readonly records: number;
 	/** The conditions that they meet. */
 	readonly conditions: readonly string[];
+	/** The same with their thresholds. */
+	readonly written: readonly string[];
 	/** The columns for which records have been dropped. */
 	readonly columns: readonly string[];
 	/** Present if the step that leads here is hidden: how many records it may leave out. */
@@ -33,14 +35,16 @@ export function flowTotals(
 	{ where = [] }: AnalysisSpec,
 	{ cohort, ...rules }: Rules & { readonly cohort: number },
 ): Total[] {
-	const unmet = [where].flat().map(comparedParts);
-	let last: Total = { records: cohort, conditions: [], columns: [] };
+	const unmet = [where].flat();
+	let last: Total = { records: cohort, conditions: [], written: [], columns: [] };
 	const totals = [last];
 
 	for (const { steps, records } of flow.exclusions) {
+		const met = unmet.splice(0, steps);
 		last = {
 			records: records === null ? flow.selected : last.records - records,
-			conditions: [...new Set([...last.conditions, ...unmet.splice(0, steps).flat()])],
+			conditions: [...new Set([...last.conditions, ...met.flatMap(comparedParts)])],
+			written: [...last.written, ...met.flatMap(splitCondition)],
 			columns: [],
 			hiddenStep: records === null ? fewRecords(rules) : undefined,
 		};
@@ -50,8 +54,8 @@ export function flowTotals(
 	for (const step of flow.dropped) {
 		const bound = boundOnExcluded(step, rules);
 		last = {
+			...last,
 			records: last.records - step.records,
-			conditions: last.conditions,
 			columns: [...last.columns, ...step.reasons.flatMap(({ subject }) => subject ?? [])],
 			hiddenStep:
 				bound || isFewDropped(step, rules) ? plus(exactly(bound ?? 0), fewRecords(rules)) : undefined,
@@ -63,10 +67,11 @@ export function flowTotals(
 
 /** Splits a canonical condition at `and`. Without their thresholds, `age > 18` and `age >= 20` count as nested. */
 export function comparedParts(condition: string): string[] {
-	return condition
-		.replace(/([<>])=? *(-?[\d.]+|"[^"]*"|'[^']*')/g, "$1")
-		.replace(/[()]/g, "")
-		.split(" and ");
+	return splitCondition(condition.replace(/([<>])=? *(-?[\d.]+|"[^"]*"|'[^']*')/g, "$1"));
+}
+
+function splitCondition(condition: string): string[] {
+	return condition.replace(/[()]/g, "").split(" and ");
 }
 
 export function fewRecords({ setting: { hasPersons, smallestCell } }: Rules): Range {

@@ -8,6 +8,7 @@ import type { Bounds, CellCounts, EventTotal, PrintedCounts, Range } from "../co
 import { areNested, flowTotals, type Total } from "./flowTotals.ts";
 import { groupEvents, groupSizes, type KeyedCount } from "./groupCounts.ts";
 import { exactly, findMiddle, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
+import { listRemainders } from "./remainders.ts";
 import { roundPart } from "./sizes.ts";
 import { isAtExcludedSites, isFew, type Rules, shownEvents } from "./smallCells.ts";
 
@@ -233,6 +234,12 @@ class PrintedTotals {
 		return range ? inexact(range) : equal.shown;
 	}
 
+	#rangeBesideRemainders(own: Total): Range | undefined {
+		const exact = this.#totals.filter(({ shown }) => !shown.unknown);
+		const counts = listRemainders(own, exact).map(({ read }) => read(({ total }) => total.records));
+		return rangeBeside(own.records, counts, this.#rules.setting.smallestCell);
+	}
+
 	#exactBeside(own: Total): number[] {
 		return this.#totals.flatMap(({ total, shown }) =>
 			!shown.unknown && areNested(total, own) ? total.records : [],
@@ -259,7 +266,8 @@ class PrintedTotals {
 		const counts = present.flatMap(({ range: { low, high } }) => (low === high ? low : []));
 		const range =
 			rangeBeside(records, this.#exactBeside(own), smallestCell) ??
-			rangeBeside(records, counts, smallestCell);
+			rangeBeside(records, counts, smallestCell) ??
+			this.#rangeBesideRemainders(own);
 		return range ? inexact(range) : exactly(records);
 	}
 
@@ -268,9 +276,17 @@ class PrintedTotals {
 		const events = counts.events.filter(({ count }) =>
 			shownEvents({ records: own.records, events: count }, this.#rules),
 		);
-		const [range] = events.flatMap(({ column, count }) => {
-			const others = this.#events.filter((one) => one.column === column && areNested(one.total, own));
-			return this.#boundEvents(count, own, others) ?? [];
+		const [range] = events.flatMap(({ column, level, count }) => {
+			const same = this.#events.filter((one) => one.column === column);
+			const others = same.filter(({ total }) => areNested(total, own));
+			const remainders = listRemainders(
+				own,
+				same.filter((one) => one.level === level),
+			).map(({ read }) => ({
+				total: { records: read(({ total }) => total.records) },
+				count: read((one) => one.count),
+			}));
+			return this.#boundEvents(count, own, others) ?? this.#boundEvents(count, own, remainders) ?? [];
 		});
 		if (range) return events.length === 1 ? range : UNBOUNDED;
 
@@ -289,7 +305,7 @@ class PrintedTotals {
 	#boundEvents(
 		count: number,
 		own: Total,
-		others: readonly (EventTotal & { total: Total })[],
+		others: readonly { count: number; total: Pick<Total, "records"> }[],
 	): Range | undefined {
 		const { smallestCell } = this.#rules.setting;
 		const isPrinted = others.some((one) => one.total.records === own.records && one.count === count);

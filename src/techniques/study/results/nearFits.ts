@@ -5,6 +5,7 @@ import type { Averaged, PrintedCounts, Rules } from "../contract/printedCounts.t
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
 import { areNested, flowTotals, type Total } from "../presentation/flowTotals.ts";
+import { listRemainders } from "../presentation/remainders.ts";
 import { isFew } from "../presentation/smallCells.ts";
 import { givesTotals } from "../summedSets.ts";
 
@@ -21,6 +22,8 @@ export interface Candidate extends Averaged {
 export interface Near {
 	readonly other: number;
 	readonly job?: string;
+	/** Present if it takes a cohort and several of its subgroups to leave a few records. */
+	readonly isSplit?: true;
 	/** Present unless it has fewer records, to which the rounded fit could be restricted. */
 	readonly smallestCell?: number;
 }
@@ -73,17 +76,29 @@ export function findNear(
 		const peers = one.outcome ? fits : tables;
 		const others = first?.exact.length ? [] : [...peers, ...earlier];
 		const near = others.find(({ exact }) => exact.some(isNear));
-		if (near !== undefined) {
+		const source = near ?? findNearSplit(one, others, rules);
+		if (source !== undefined) {
 			const { smallestCell } = rules.setting;
-			const hasFewer = near.exact.find(isNear)!.records < one.records;
+			const hasFewer = near !== undefined && near.exact.find(isNear)!.records < one.records;
 			rounded.set(at, {
-				other: near.at + 1,
-				...(near.job && { job: near.job }),
+				other: source.at + 1,
+				...(source.job && { job: source.job }),
+				...(near === undefined && { isSplit: true }),
 				...(!hasFewer && { smallestCell }),
 			});
 		} else peers.push({ at, exact: [one] });
 	}
 	return rounded;
+}
+
+/** Returns one of the analyses of a cohort and its subgroups that leave a few records together with this one. */
+function findNearSplit(one: Candidate, others: readonly Exact[], rules: Rules): Exact | undefined {
+	const subtractable = others.flatMap((analysis) =>
+		analysis.exact.filter((other) => canSubtract(one, other)).map((other) => ({ ...other, analysis })),
+	);
+	return listRemainders(one.total, subtractable).find(({ read }) =>
+		isFew(Math.abs(one.records - read(({ records }) => records)), rules),
+	)?.source.analysis;
 }
 
 /** Returns the result itself if it is a fit, or else the fit that a validation contains. */

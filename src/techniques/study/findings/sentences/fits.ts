@@ -48,12 +48,15 @@ export const FIT_SENTENCES = {
 	"study.withheld/zero_variance": () => "Its variance is estimated as zero.",
 	"study.imprecise": () =>
 		"Rounding may have moved the estimates or their standard errors by more than 1e-5 standard errors. The fit is almost perfect, or the weights or outcomes are extreme.",
-	"study.rounded_fit": ({ other, job, smallestCell }) => {
+	"study.rounded_fit": ({ other, job, smallestCell, isSplit }) => {
 		const source = job ? `analysis ${other} of job ${job.slice(0, 12)}` : `analysis ${other}`;
+		const rounded = "This fit is rounded, by about as much as one record changes it, and has no likelihood.";
+		if (isSplit)
+			return `${rounded} With ${source}, it is one of the fits of a cohort and its subgroups, and a few records of that cohort are in no subgroup. Their values would follow by subtraction. Next time, leave them out of the cohort, with a \`where\` such as \`smoker is not null\`.`;
 		const remedy = smallestCell
 			? `leave out at least ${smallestCell} more records or persons with a \`where\`. Next time, run the analysis with fewer records first`
 			: "fit it to the records of that analysis, with a `where` such as `bmi is not null`";
-		return `This fit is rounded, by about as much as one record changes it, and has no likelihood. Its records differ from those of ${source} by only a few, whose values would follow by subtraction. For exact estimates, ${remedy}.`;
+		return `${rounded} Its records differ from those of ${source} by only a few, whose values would follow by subtraction. For exact estimates, ${remedy}.`;
 	},
 	"study.ridge": () =>
 		"Ridge shrinks the estimates toward 0, so the intervals and p-values do not have their usual coverage. Model-based standard errors are those of a Bayesian fit with a normal prior. Robust standard errors measure how the estimates vary between samples, but not their bias.",
