@@ -38,8 +38,9 @@ export async function findEarlierRun(
 		if (earlierVersion !== undefined) continue;
 
 		const isAlive = run.problem === undefined && (state === "completed" || !isFinal(state));
-		const hasName = (request.name ?? run.name) === run.name;
-		if (isAlive && hasName && isSameValue({ format: "onnx", ...run.proposal!.choices }, choices))
+		const { name = run.name, waitFor = run.proposal!.waitFor } = request;
+		const hasTerms = name === run.name && isSameValue(waitFor, run.proposal!.waitFor);
+		if (isAlive && hasTerms && isSameValue({ format: "onnx", ...run.proposal!.choices }, choices))
 			return { dataset: dataset.name, earlier: "same" };
 		if (run.isMeasured && !run.isExact) return { dataset: dataset.name, earlier: "measured" };
 	}

@@ -16,7 +16,11 @@ interface Earlier {
 }
 
 function buildParts(status: Earlier): JointParts {
-	const proposal = { choices: buildChoices(request), columnFlags: digestJointOptions(request) };
+	const proposal = {
+		choices: buildChoices(request),
+		columnFlags: digestJointOptions(request),
+		waitFor: "all",
+	};
 	const run = { dataset: "died", name: "died", measurement: "m", training: "t", isMeasured: true, proposal };
 	return {
 		runs: { all: () => [run] },
@@ -46,6 +50,8 @@ it.each<[string, Earlier, string | undefined]>([
 it.each([
 	[{ name: "died" }, "same"],
 	[{ name: "second" }, "measured"],
+	[{ waitFor: "all" }, "same"],
+	[{ waitFor: ["North", "South"] }, "measured"],
 	[{ epsilon: 2 }, "measured"],
 	[{ model: "logistic_regression" as const }, "measured"],
 	[{ file: { ...request.file, ignore: [], accept: false } }, "same"],
