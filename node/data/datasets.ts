@@ -48,7 +48,7 @@ import {
 	splitForPasses,
 	trainerOf,
 } from "./registered.ts";
-import { requireLikely } from "./report.ts";
+import { requireLikely, settleCodes } from "./report.ts";
 import { SchemaHistory } from "./schemaHistory.ts";
 import { SharedWhileHeld } from "./sharedWhileHeld.ts";
 import { locate } from "./sources/locate.ts";
@@ -282,12 +282,13 @@ export class Datasets implements DataService {
 	}
 
 	async #finishAdding(
-		{ summary, ...read }: ReadDataset & { readonly summary?: DataSummary },
+		{ summary: found, ...read }: ReadDataset & { readonly summary?: DataSummary },
 		params: NewDataset,
 		context: CallContext | undefined,
 	): Promise<DatasetDetail> {
 		const { name } = params;
-		if (summary !== undefined) requireLikely(read.dataset.description, summary, params.accept);
+		if (found !== undefined) requireLikely(read.dataset.description, found, params);
+		const summary = found && settleCodes(found, params);
 		const added = await this.#embeddings.adding(name, async () =>
 			this.#register({ ...read, dataset: await this.#embedDataset(read.dataset) }, params, context),
 		);

@@ -20,11 +20,11 @@ import { countedByNode } from "../trainers/appRecords.ts";
 import type { BudgetOverride } from "./accounts/budgetChoice.ts";
 import { withoutRowChoice } from "./describing/personChoice.ts";
 import type { UnreadDataset } from "./firstReading.ts";
-import type { Acceptance } from "./report.ts";
+import type { Confirmation } from "./report.ts";
 import { requireCompleteSources } from "./schemaHistory.ts";
 import { isAddress } from "./sources/address.ts";
 
-export interface NewDataset extends BudgetOverride, StatedFormats {
+export interface NewDataset extends BudgetOverride, StatedFormats, Confirmation {
 	readonly name: string;
 	readonly path: string;
 	readonly description: string | Record<string, unknown>;
@@ -43,7 +43,6 @@ export interface NewDataset extends BudgetOverride, StatedFormats {
 	readonly records?: number | undefined;
 	/** The dataset is de-identified under HIPAA Safe Harbor. Jobs that need more than that report it. */
 	readonly safeHarbor?: boolean | undefined;
-	readonly accept?: Acceptance;
 	/** Fields of the dataset's record of processing. */
 	readonly statement?: Statement | undefined;
 	/** Where the fields come from, if the node made the schema. */

@@ -1,7 +1,8 @@
 /** The checks and the operator's report on records that have just been read, for any command. */
 import { AlthingError } from "../../crypto/error.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
-import { PASS_ACCEPT } from "../../src/data/survey/farValues.ts";
+import { PASS_ACCEPT, settleDoubts } from "../../src/data/survey/farValues.ts";
+import { codeNotice } from "../../src/data/survey/likelyCodes.ts";
 import { manyCells } from "../../src/data/survey/manyCells.ts";
 import { describeNonRecords } from "../../src/data/survey/nonRecords.ts";
 import {
@@ -9,12 +10,17 @@ import {
 	doubtful,
 	RecordSurvey,
 	type RowWarning,
+	withWarnings,
 } from "../../src/data/survey/recordSurvey.ts";
 import type { Summary } from "../api/data/summary.ts";
 import { legacyRawCodeOf } from "./files/legacyRawCode.ts";
 
-/** What the user has confirmed: everything, or only the values, as a command does that makes or matches the schema itself. */
-export type Acceptance = boolean | "values" | undefined;
+export interface Confirmation {
+	/** What the user has confirmed: everything, or only the values, as a command does that makes or matches the schema itself. */
+	readonly accept?: boolean | "values" | undefined;
+	/** Set if a member names the file for a job. */
+	readonly isForJob?: boolean | undefined;
+}
 
 /** Returns a survey for chunks that have `raw` codes. */
 export function createRecordSurvey(description: DatasetSchema): RecordSurvey {
@@ -32,7 +38,11 @@ export function requireOnlyRecords({ nonRecords = [] }: Pick<DataSummary, "nonRe
 }
 
 /** @throws AlthingError `data.not_records`, or `data.unlikely_values` if a named column's values do not fit the schema */
-export function requireLikely(description: DatasetSchema, summary: DataSummary, accept: Acceptance): void {
+export function requireLikely(
+	description: DatasetSchema,
+	summary: DataSummary,
+	{ accept }: Confirmation,
+): void {
 	if (accept !== true) requireOnlyRecords(summary);
 	const doubts = accept || "count" in description.features ? [] : doubtful(summary);
 	if (doubts.length === 0) return;
@@ -41,6 +51,21 @@ export function requireLikely(description: DatasetSchema, summary: DataSummary, 
 		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. To register the records anyway, ${PASS_ACCEPT}.`,
 		{ doubts, remedy: PASS_ACCEPT },
 	);
+}
+
+/**
+ * Warns of likely codes for missing values. They stop a file for a job, because the approval would spend budget on them.
+ * @throws AlthingError `data.unlikely_values`
+ */
+export function settleCodes(summary: DataSummary, { accept, isForJob = false }: Confirmation): DataSummary {
+	const remedy = isForJob
+		? "give the file again before you approve, with"
+		: "remove the dataset, and add it again with";
+	const doubts = (summary.likelyCodes ?? []).map(({ name, codes }) => ({
+		message: codeNotice(name, codes, remedy),
+		stops: isForJob,
+	}));
+	return withWarnings(summary, settleDoubts(doubts, accept === true));
 }
 
 export function warnOfNonRecords({ nonRecords = [] }: Pick<DataSummary, "nonRecords">): RowWarning[] {

@@ -10,7 +10,7 @@ import type { StreamingConfig } from "../firstReading.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import { publicSizes, requireCapacity } from "../publicSize.ts";
 import { type RegisteredDataset, splitKind, splitOf } from "../registered.ts";
-import { requireLikely } from "../report.ts";
+import { type Confirmation, requireLikely, settleCodes } from "../report.ts";
 import { splitName } from "../splitChoice.ts";
 import type { DataStreams } from "../streaming/streams.ts";
 import type { Surveyed } from "../streaming/streamTasks.ts";
@@ -40,7 +40,7 @@ interface DeliveryReading extends Predecessors {
  */
 export async function readDelivery(
 	files: NewFiles,
-	extension: Extension,
+	extension: Extension & Confirmation,
 	{ dataset, kept, replaced, isReread, streams, settings, sketchKey }: DeliveryReading,
 ): Promise<ReadDelivery> {
 	const { description, splitKey } = dataset;
@@ -62,7 +62,7 @@ export async function readDelivery(
 		first = await survey(kind);
 		requireSameColumns(dataset, first);
 		requireOneFormat(first.location.formats ?? []);
-		requireLikely(description, first.summary, extension.accept);
+		requireLikely(description, first.summary, extension);
 	} catch (error) {
 		if (inherited === undefined || !(error instanceof AlthingError) || !OF_MAPPING.test(error.code))
 			throw error;
@@ -90,7 +90,7 @@ export async function readDelivery(
 			...(Object.keys(own).length > 0 && { stated: own }),
 			publicSizes: publicSizes(counted),
 		},
-		summary: withWarnings(summary, notes),
+		summary: withWarnings(settleCodes(summary, extension), notes),
 		sketch: sketch!,
 	};
 }

@@ -20,6 +20,7 @@ import type { GuardedExtension } from "../../data/deliveries/extension.ts";
 import { deliveriesIn, joined } from "../../data/deliveries/joined.ts";
 import { accountsOfAll, type Delivery, type DeliveryRange } from "../../data/delivery.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
+import type { Confirmation } from "../../data/report.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { textFormatsOf } from "../../data/sources/location.ts";
 import type { HeldCategory } from "../match/unlistedCategories.ts";
@@ -103,7 +104,7 @@ export async function compareDelivery(
 export async function deliverFile(
 	parts: JointParts,
 	name: string,
-	given: GivenFile & FitChoices,
+	{ isForJob, ...given }: GivenFile & FitChoices & Confirmation,
 	targets: readonly string[],
 	context: CallContext,
 ): Promise<Delivered> {
@@ -118,7 +119,7 @@ export async function deliverFile(
 		given;
 	const mapping = (verdict?.mapping ?? given.mapping) as JsonObject | undefined;
 	const stated = { decimal, dateFormat, missingValues, formats, encoding, layout };
-	const extension = { name, path, sheet, stream, accept, ...stated, mapping, isAutomatic: true };
+	const extension = { name, path, sheet, stream, accept, isForJob, ...stated, mapping, isAutomatic: true };
 	const run = parts.runs.get(name);
 	const file = { ...given, ...overriding(dataset.stated ?? {}, given) };
 	const names =

@@ -62,7 +62,10 @@ export async function nameFile(
 			"This training has no second approval, so leave out --review. To read the file's warnings before you approve, name it with `althing job file`.",
 		);
 	if (purpose.kind === "delivery")
-		return { dataset, ...(await deliverFile(parts, dataset, request, purpose.targets, context)) };
+		return {
+			dataset,
+			...(await deliverFile(parts, dataset, { ...request, isForJob: true }, purpose.targets, context)),
+		};
 
 	const { acceptMapping, answers, strict, ...given } = request;
 	const { expected } = purpose;
@@ -101,7 +104,7 @@ export async function nameFile(
 		parts,
 		{
 			...checked,
-			registration: { ...checked.registration, ...sources },
+			registration: { ...checked.registration, ...sources, isForJob: true },
 			modelInputs: listModelInputs(expected),
 		},
 		context,

@@ -12,7 +12,6 @@ import type { DatasetSchema } from "../schema.ts";
 import { addDigests } from "../split/splitSurvey.ts";
 import { CHANGES, type Counts, FINDINGS, Tally, type TallyPart } from "./cellTally.ts";
 import type { ColumnSummary } from "./columnSummary.ts";
-import { codeNotice } from "./likelyCodes.ts";
 import { type NonRecordFinding, NonRecords, type NonRecordsPart } from "./nonRecords.ts";
 
 /** A sign that a row is not exactly one person's only record, which epsilon assumes. */
@@ -32,6 +31,8 @@ export interface DataSummary {
 	readonly unseenClasses: readonly string[];
 	readonly nonRecords?: readonly NonRecordFinding[];
 	readonly repetitions?: readonly RowWarning[];
+	/** The numbers that may mean "missing", by column. */
+	readonly likelyCodes?: readonly { readonly name: string; readonly codes: string }[];
 	/** Names the files of a folder that have many empty, unlisted or out-of-bounds cells. */
 	readonly fileWarnings?: readonly string[];
 	/** The columns that a mapping marks as absent. */
@@ -178,27 +179,27 @@ export class RecordSurvey {
 			columns.push(summaryOf(label.column, "label", this.#label, placesOf));
 		const unseenClasses = this.#seen.filter(({ count }) => count === 0).map(({ name }) => name);
 		const found = this.#nonRecords.describe(nonRecords, placesOf);
+		const likelyCodes = this.#findCodes(columns);
 		const summary = {
 			rows: this.#rows,
 			columns,
 			unseenClasses,
 			...(found.length > 0 && { nonRecords: found }),
+			...(likelyCodes.length > 0 && { likelyCodes }),
 		};
 		const guessed = this.#features.filter(({ tally }) => tally.shortYears > 0);
-		return withWarnings(summary, [
-			...guessed.flatMap(({ column }) => (isDated(column) ? centuryWarning(column) : [])),
-			...this.#codeWarnings(columns),
-		]);
+		const warnings = guessed.flatMap(({ column }) => (isDated(column) ? centuryWarning(column) : []));
+		return withWarnings(summary, warnings);
 	}
 
-	#codeWarnings(columns: readonly ColumnSummary[]): string[] {
+	#findCodes(columns: readonly ColumnSummary[]) {
 		const { features, label } = this.#description;
 		// Pixels and other positional features have no codes.
 		if ("count" in features) return [];
 		return this.#tallies.flatMap(({ codeSearch: { codes } }, place) => {
 			const { name, kind } = columns[place]!;
 			const isNumber = (kind === "label" ? label.kind : kind) === "number";
-			return isNumber && codes ? codeNotice(name, codes, "remove the dataset, and add it again with") : [];
+			return isNumber && codes ? { name, codes } : [];
 		});
 	}
 }

@@ -100,6 +100,13 @@ const APPROVING: readonly Case[] = [
 		remedy: (message) => [message.addFlag("--file", "patients.csv")],
 	},
 	{
+		name: "a file with a code for missing values",
+		before: [proposeAtHarbor("$NAME"), "sed -i -E '2,9s/^[0-9]+/999/' patients.csv"],
+		mistake: `althing ${APPROVE} --file patients.csv`,
+		code: "data.unlikely_values",
+		remedy: (message) => [message.addFlag("--missing-values", message.find("age=999"))],
+	},
+	{
 		name: "a proposal with the name of another dataset",
 		before: [`${ADD} --schema schema.yaml; althing data rm "$NAME"`, proposeAtHarbor("$NAME")],
 		mistake: `althing ${APPROVE} --file patients.csv`,

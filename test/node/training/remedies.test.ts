@@ -12,6 +12,7 @@ import { schemaFrom } from "#node/data/declarations.ts";
 import { lookInto } from "#node/data/describing/fileLook.ts";
 import { MAX_DESCRIBED_COLUMNS } from "#node/data/files/limits.ts";
 import { UNNAMED_CLASS } from "#node/data/measuring/measuredSchema.ts";
+import { deliverFile } from "#node/training/again/delivery.ts";
 import { buildMeasuringJob } from "#node/training/agree/agreedTraining.ts";
 import { buildOpenSchema } from "#node/training/agree/openSchema.ts";
 import { explainFixedSchema } from "#node/training/agree/validatedFile.ts";
@@ -255,6 +256,27 @@ describe("naming a file for a proposal", () => {
 		await site.budgets.missed.attribute(site.budgets.ledger.unattributed[0]!, "found", "test");
 		expect(await nameFile("joint", "patient")).toBe("patient");
 	});
+
+	it.each([{ accept: true }, { missingValues: ["-99"] }])(
+		"with a likely code in a delivery: %j",
+		async (remedy) => {
+			await site.write("first", visits(numbers(0)));
+			const x = { ...PLAIN.features.columns.x, missing: 0 };
+			await site.add("first", {
+				description: { ...PLAIN, features: { scale: "unit", columns: { x } }, ignore: ["id", "y"] },
+			});
+			const path = await site.write("later", visits(numbers(100)).replace(/^(p10[0-2]),[\d.]+/gm, "$1,-99"));
+			const run = (task: keyof typeof TASKS, input: never) => TASKS[task](input);
+			const parts = { datasets: site.datasets, run, runs: new Map() } as never;
+			const deliver = (flags = {}) =>
+				deliverFile(parts, "first", { path, isForJob: true, ...flags }, [], undefined as never);
+
+			(await provoke("data.unlikely_values", deliver)).find("--missing-values x=-99");
+			const { delivery, warnings } = await deliver(remedy);
+			expect(delivery).toBeDefined();
+			expect(warnings.join()).not.toContain("remove the dataset");
+		},
+	);
 
 	it("of a validation, with a word in a column of numbers", async () => {
 		const validate = () => nameFile("validation", "patient", {}, "visits");
