@@ -53,23 +53,34 @@ function runRevealing({ study, description, outcome }: Recorded): Outcome {
 
 const hasPooledMetrics = ({ outcome }: Recorded) => outcome.answer.analyses.some(isRemeasured);
 
-/** A private Cox model is now more precise than the recorded one. These are the current states of its studies. */
-const PRIVATE_COX_STATES: Readonly<Record<string, string>> = {
+/**
+ * The current states of the studies whose results were changed on purpose. A private Cox model is more precise, a private
+ * regression's performance is that of capped errors, and subgroups have no counts by arm.
+ */
+const NEW_STATES: Readonly<Record<string, string>> = {
 	"every private kind": "df9f8d6907c78bed4971b6e2c1b10c567dd214a77a083eab7c2580a53e569c97",
 	"private warnings": "676871043bb61dcc5b43d929711bc2282c05d852b82ca645f6d3e7087ba8d21c",
+	"private performance": "5c647373ca8d0a6dafed1e11e5c30f2da230e6b7198b6bbe661f136d0a2f3e7f",
+	"private performance of persons": "24c4c66a31eac53cbff415348dddbe108e5489cc0089f51cde57cd769394d81e",
+	"regressions of revision 5": "aaab74d0f87798d8d02fac8aff51f9afd86c9547acf9f55fdd8e57cd98d131ff",
+	"survival of revision 5": "54261065dfc1f9fb1437da5109e868b0f6823b4cae09d5305fc61b359ec7480c",
 };
-const hasNewState = ({ study }: Recorded) => study.name in PRIVATE_COX_STATES;
+const hasNewState = ({ study }: Recorded) => study.name in NEW_STATES;
 
 it.each(recording.studies.filter(hasNewState))(
-	"has the recorded results, apart from a private Cox model's: $study.name",
-	({ study, description, outcome }) => {
+	"has the recorded results, apart from the changed ones: $study.name",
+	(recorded) => {
 		rewordCurrentTable();
-		const { answer, ...hashes } = runCase(study, description);
-		const { answer: recordedAnswer, ...recordedHashes } = outcome;
-		const omitCox = ({ analyses }: StudyAnswer) => analyses.filter(({ kind }) => kind !== "cox");
+		const { answer, stateHash } = runRevealing(recorded);
+		const isPrivate = (recorded.study.job as Job).privacy.mechanism !== "none";
+		const isKept = answer.analyses.map((one) => !(isPrivate && (one.kind === "cox" || "caps" in one)));
+		const omitChanged = ({ analyses }: StudyAnswer) =>
+			JSON.parse(JSON.stringify(analyses.filter((_, at) => isKept[at])), (key, value) =>
+				key === "arms" ? undefined : value,
+			);
 
-		expect(omitCox(answer)).toEqual(omitCox(recordedAnswer));
-		expect(hashes).toEqual({ ...recordedHashes, stateHash: PRIVATE_COX_STATES[study.name] });
+		expect(omitChanged(answer)).toEqual(omitChanged(recorded.outcome.answer));
+		expect(stateHash).toBe(NEW_STATES[recorded.study.name]);
 	},
 );
 

@@ -3,13 +3,13 @@
 import { z } from "zod";
 import { statedDisclosureSchema } from "#src/audit/statedDisclosureSchema.ts";
 import { MAX_RECORD_CAP } from "#src/jobs/keys/recordCap.ts";
+import { coverage } from "#src/jobs/results/coverageSchema.ts";
 import { presentation } from "#src/jobs/results/presentationSchema.ts";
 import { modelCost } from "#src/learning/formats/modelCostSchema.ts";
 import { accountUnitSchema, privacyUnitSchema } from "#src/privacy/budget/records.ts";
 import { heldOutMetrics } from "#src/techniques/training/evaluation/heldOutMetrics.ts";
 import { count, jsonObject, peerId, time, upgradeNeeded } from "../common.ts";
 import { deliveryRange } from "../data/deliveries.ts";
-import { coverage } from "./coverage.ts";
 import { checkedForecast, forecast, forecastKeys } from "./forecast.ts";
 import { JOB_STATES } from "./jobEnds.ts";
 import { trainingPlan } from "./trainingPlan.ts";

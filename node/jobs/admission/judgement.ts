@@ -1,40 +1,21 @@
 /** The input and the outcome of the checks that admit a job. */
 import { AlthingError } from "#crypto/error.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
-import type { ExactDisclosureRule } from "#protocols/federation/charter/rules.ts";
+import type { NodeConfig } from "#node/config/schema.ts";
 import type { Charter } from "#protocols/federation/index.ts";
 import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import type { JobPlan } from "#src/jobs/jobPlan.ts";
-import type { UnitRule } from "#src/jobs/keys/unitRules.ts";
 import type { Participation } from "#src/jobs/participation.ts";
 import type { Passes } from "#src/jobs/passes.ts";
 import type { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import type { PlannedJob } from "#src/privacy/budget/plans.ts";
 
 /** The organization's limits on jobs, from node.yaml. */
-export interface JobPolicy extends UnitRule {
-	readonly maximumEpsilon: number;
-	readonly maximumDelta: number;
-	readonly techniques: readonly string[];
-	/** The datasets that jobs may use. */
-	readonly dataSets: "all" | readonly string[];
-	readonly maximumParameters: number;
-	readonly maximumMemoryMiB: number;
-	/** The maximum number of jobs with exact results per dataset within 365 days. */
-	readonly exactResultsPerYear: number;
-	/**
-	 * The number of keys that may be tested exactly against one dataset within 365 days without manual
-	 * approval.
-	 */
-	readonly keysQueriedPerYear?: number | undefined;
-	/** See `chooseExactRule` in policyChecks.ts for the default. */
-	readonly exactDisclosures?: ExactDisclosureRule | undefined;
-	/** Defaults to `allow`. */
-	readonly leftOutPerformance?: "allow" | "withhold" | undefined;
-	readonly maximumQueryEpsilon?: number | undefined;
-	readonly autoApproveJobs: boolean;
-}
+export type JobPolicy = Omit<
+	NodeConfig["policy"],
+	"retrainNeedsSecondPerson" | "fastRounds" | "autoApproveMembers" | "autoApproveOpenings"
+>;
 
 /**
  * Calibrates a job's noise for its participants, off the event loop.

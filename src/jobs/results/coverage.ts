@@ -1,43 +1,13 @@
 /** Whose records a job's result covers, in words. It is the same for every technique. */
+import type { z } from "zod";
 import { distinctName } from "../../audit/memberNames.ts";
 import type { AnswerWarning } from "./answerWarnings.ts";
+import { type coverage, GAPS } from "./coverageSchema.ts";
 import { listText } from "./methods.ts";
 import { capitalized, type ResultPart } from "./presentation.ts";
 
-/** Why a result covers a member in part or not at all. */
-export const GAPS = {
-	undecided: "had not answered",
-	refused: "refused",
-	accepted_late: "accepted after the start",
-	dropped_out: "accepted, but did not contribute",
-	not_selected: "accepted, but no round used its contribution",
-	excluded: "excluded for violating the protocol",
-	joined_late: "joined late",
-	missed_rounds: "missed rounds",
-	missed_evaluation: "missed the final test",
-} as const;
-
-export interface CoveredMember {
-	readonly peer: string;
-	readonly organization: string;
-	/** `not_asked`: the job takes no records from this member, which may still compute or get the result. */
-	readonly extent: "whole" | "part" | "none" | "not_asked";
-	/** Present if the extent is `part` or `none`. */
-	readonly gap?: keyof typeof GAPS | undefined;
-	/** The number of rounds that used the member's records, if some rounds did not. */
-	readonly rounds?: number | undefined;
-}
-
-export interface Coverage {
-	/** The members of the job's charter version. */
-	readonly members: readonly CoveredMember[];
-	/** The number of rounds with contributions that this node knows of. */
-	readonly rounds: number;
-	/** Set if this node has not seen who contributed to every round. */
-	readonly isPartlySeen?: true | undefined;
-	/** Set if a part of the result has records of only so many covered members. The job does not reveal which. */
-	readonly fewestContributors?: number | undefined;
-}
+export type Coverage = Omit<z.infer<typeof coverage>, "summary" | "warnings">;
+export type CoveredMember = Coverage["members"][number];
 
 /** Sentences count the members beyond these. */
 const MAX_NAMES = 10;

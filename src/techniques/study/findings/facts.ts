@@ -129,7 +129,7 @@ const FIT_FACTS = {
 	"study.imprecise": {},
 	/** The gate adds it. `other` is the number of an analysis, from 1. */
 	"study.rounded_fit": {
-		other: number,
+		other: number.optional(),
 		job: name.optional(),
 		smallestCell: number.optional(),
 		isSplit: z.literal(true).optional(),

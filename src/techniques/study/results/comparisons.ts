@@ -55,6 +55,8 @@ export function compareAnalyses(
 	const isEarly = job.partOf !== undefined;
 	const hasNearSets = isEarly || totals.some(({ bounds }) => bounds.size !== undefined);
 	const near = findNear(own, earlier, common);
+	for (const { at, candidates, first } of own)
+		if (hasNearSets && !first?.exact.length && candidates[0]?.givesEvents) near.getOrInsert(at, {});
 
 	const comparisons: (Comparison | null)[] = analyses.map(() => null);
 	for (const [turn, { at, result, key, first, counts, candidates }] of own.entries()) {

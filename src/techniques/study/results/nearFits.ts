@@ -20,7 +20,8 @@ export interface Candidate extends Averaged {
 
 /** The analysis that stays exact, from 1. It has a `job` if it belongs to an earlier study. */
 export interface Near {
-	readonly other: number;
+	/** Absent if the fit is rounded because it gives its number of events. */
+	readonly other?: number;
 	readonly job?: string;
 	/** Present if it takes a cohort and several of its subgroups to leave a few records. */
 	readonly isSplit?: true;
@@ -114,7 +115,6 @@ export function findFit(result: object): (Fit & { readonly family?: string }) | 
 function canSubtract(one: Candidate, other: Candidate): boolean {
 	// Tables with near sizes are rounded because of those, column by column.
 	if (!one.outcome && !other.outcome) return one.records === other.records;
-	if (one.givesEvents && !other.outcome) return true;
 	return (one.givesTotals && other.givesTotals) || one.outcome === other.outcome;
 }
 

@@ -31,8 +31,8 @@ export function isAlreadyRevealed(one: Difference, all: readonly Difference[]): 
 }
 
 /**
- * Returns a part of the job on trial and one of another job, one with each set of rows, whose results subtract exactly.
- * Returns nothing if accepted jobs already allow that subtraction for the same columns.
+ * Returns two parts, one with each set of rows, whose results subtract exactly. One is of the job on trial, and so
+ * is the other only if the gate cannot round it. Returns nothing if accepted jobs already allow that subtraction for the same columns.
  */
 export function findSubtraction(one: Part, other: Part, census: Census): [Part, Part] | undefined {
 	const [ones, others] = [census.partsLike(one), census.partsLike(other)];
@@ -42,7 +42,7 @@ export function findSubtraction(one: Part, other: Part, census: Census): [Part, 
 			const opposite = (ones.includes(part) ? others : ones).filter(isSecond);
 			return opposite.filter((its) => canSubtract(part, its)).map((its): [Part, Part] => [part, its]);
 		});
-	const fresh = listPairs(isNew, (part) => !isNew(part));
+	const fresh = listPairs(isNew, (part) => !isNew(part) || part.gated === undefined);
 	if (fresh.length === 0) return undefined;
 
 	const listShared = (pair: readonly Part[]) => [...sharedColumns(pair.map((part) => [part]))];

@@ -191,7 +191,7 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 			sets: summedBy(spec, setting, columns),
 			selection,
 			conditions: conditionsOf(spec, setting),
-			gated: spec.kind === "meta_analysis" ? undefined : { dataset: job.data.set, conditions },
+			gated: kindOf(spec).staysExact ? undefined : { dataset: job.data.set, conditions },
 			mergesRare: spec.smallLevels !== undefined,
 			weightsFrom,
 		};

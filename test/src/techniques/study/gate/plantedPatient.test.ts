@@ -36,6 +36,7 @@ function withChange(analysis: { kind: string } & Record<string, unknown>, change
 
 const SURVIVAL = "Surv(days, died)";
 const TABLE = { kind: "table_one", columns: ["age", "cd4", "died"] };
+const BY_OBESITY = { kind: "glm", formula: "died ~ obese" };
 const BY_BMI = { by: "obese" };
 const PAIRS: Record<string, Pair> = {
 	"Table 1": withChange(TABLE, BY_BMI),
@@ -351,8 +352,16 @@ describe("two fits whose records differ by the patient", () => {
 		expect(await listRoundedInTurn(ONE, ...studies.map((one) => [one]))).toEqual([false, true]);
 	});
 
+	it.each([
+		["in the study of a Table 1", [[TABLE, BY_OBESITY]]],
+		["after a curve", [[{ kind: "kaplan_meier", time: "days", event: "died" }], [BY_OBESITY]]],
+	])("include a logistic model of categories %s", async (_, studies) => {
+		const { shown } = (await runInTurn(ONE, studies)).at(-1)!;
+		expect(isRounded(shown.at(-1) as GlmFit)).toBe(true);
+	});
+
 	it("do not give its death through a logistic model of categories after a Table 1", async () => {
-		const [, later] = await runInTurn(ONE, [[TABLE], [{ kind: "glm", formula: "died ~ obese" }]]);
+		const [, later] = await runInTurn(ONE, [[TABLE], [BY_OBESITY]]);
 		const countDeaths = ({ coefficients, covariance }: GlmFit) => {
 			const [intercept, slope] = coefficients.map(({ estimate }) => estimate!) as [number, number];
 			const [first, both] = [covariance[0]![0]!, covariance[1]![1]!];
@@ -467,6 +476,11 @@ describe("two fits whose records differ by the patient", () => {
 			expect(await findAfter([one], other)).toEqual(flagged);
 			expect(await findAfter([other], one)).toEqual(flagged);
 			expect(await findAfter([one, other], one)).toEqual([]);
+		});
+
+		it("wait for a person if two meta-analyses of one study differ", async () => {
+			const both = jobOf(SCHEMA, { analyses: [meta, { ...meta, ...COMPLETE }] });
+			expect(await findAfter([], both)).toEqual([expect.stringContaining("differ by 1 of your records")]);
 		});
 
 		it.each<[string, Job, Job]>([

@@ -1,10 +1,23 @@
-/** The RPC schema of whose records a job's result covers (src/jobs/results/coverage.ts). */
+/** The shape in which `job.show` says whose records a result covers. */
 import { z } from "zod";
-import { GAPS } from "#src/jobs/results/coverage.ts";
-import { count, peerId } from "../common.ts";
+
+/** Why a result covers a member in part or not at all. */
+export const GAPS = {
+	undecided: "had not answered",
+	refused: "refused",
+	accepted_late: "accepted after the start",
+	dropped_out: "accepted, but did not contribute",
+	not_selected: "accepted, but no round used its contribution",
+	excluded: "excluded for violating the protocol",
+	joined_late: "joined late",
+	missed_rounds: "missed rounds",
+	missed_evaluation: "missed the final test",
+} as const;
+
+const count = z.int().nonnegative();
 
 const member = z.object({
-	peer: peerId,
+	peer: z.string().min(1).max(128),
 	organization: z.string(),
 	extent: z
 		.enum(["whole", "part", "none", "not_asked"])
