@@ -2,8 +2,8 @@
 import { z } from "zod";
 import { clopperPearsonUpper } from "../../src/analysis/privacyAudit/clopperPearson.ts";
 import { oneRunEpsilonLower, oneRunPValue } from "../../src/analysis/privacyAudit/oneRun.ts";
-import { oneRunGaussianEpsilonLower } from "../../src/analysis/privacyAudit/oneRunTradeoff.ts";
 import { squareRootCoefficients } from "../../src/privacy/accounting/matrixMechanism.ts";
+import { oneRunGaussianEpsilonLower } from "../../test/src/analysis/privacyAudit/gaussianTradeoff.ts";
 import {
 	discreteGaussianEncoding,
 	distributedDiscreteGaussianEpsilon,

@@ -16,14 +16,12 @@ export function stateText(state: ControlState): string {
 export type Assessment = z.infer<typeof schemas.assessmentView>;
 export type Scope = Assessment["scope"];
 export type LogIntegrity = Assessment["integrity"];
-export type OrganizationProfile = NonNullable<Assessment["organization"]>;
 export type ExactJob = Assessment["exactJobs"][number];
 export type LawResult = Assessment["laws"][number];
 export type ControlResult = z.infer<typeof schemas.controlView>;
 export type CheckResult = z.infer<typeof schemas.checkView>;
 export type EntryRange = schemas.EntryRange;
 export type AttestationResult = z.infer<typeof schemas.attestationView>;
-export type FiledAttestation = NonNullable<AttestationResult["filed"]>;
 
 export interface AssessmentRequest {
 	readonly laws: readonly Law[];

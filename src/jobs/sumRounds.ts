@@ -63,22 +63,38 @@ export interface NarrowRound extends Pick<SumPlan, "length" | "modulusBits"> {
 
 /** The rules of input validation for one round (protocols/aggregation/inputValidation). */
 export interface InputRules {
-	/** The number of leading coordinates that hold the update. */
+	/** The number of leading coordinates that the bound applies to. */
 	readonly coordinates: number;
-	/** The maximum L2 norm of an honest update, in integer units. */
+	/** The maximum L2 norm of an honest input over these coordinates, in ring units, including rounding. */
 	readonly normBound: number;
-	/** Each input is differentially private on its own. */
-	readonly privateInputs?: true;
-	/** The check must not reveal the norms of the inputs. */
-	readonly hidesLengths?: true;
-	/** The ring is too narrow for the projections of an input. */
-	readonly isNarrow?: true;
-	readonly reputation?: {
-		readonly attackers: number;
-		readonly scores: Float64Array;
-		readonly standings?: Float64Array;
-		readonly direction?: Float64Array;
-	};
+	/**
+	 * Whether each input is differentially private on its own. If not, projections may be revealed only for
+	 * inputs with enough coordinates (crypto/aggregation/leakageBound.ts).
+	 */
+	readonly privateInputs?: boolean | undefined;
+	/** Set when noise protects only the sum, so that not even a length class may be revealed. */
+	readonly hidesLengths?: boolean | undefined;
+	/**
+	 * Set when the projections of an honest input would wrap the ring. They are then taken mod 2^32, and compared with the
+	 * unmasked sum instead of the masked inputs.
+	 */
+	readonly isNarrow?: boolean | undefined;
+	/** Also excludes inputs whose alignment with earlier sums is persistently too low or too high. */
+	readonly reputation?: ReputationRules | undefined;
+}
+
+interface ReputationRules {
+	/** f: the maximum number of inputs to exclude. */
+	readonly attackers: number;
+	/** One score per member of the electorate, in order. */
+	readonly scores: Float64Array;
+	/** One standing per member. Absent in a job's first rounds. */
+	readonly standings?: Float64Array | undefined;
+	/**
+	 * The direction of the last certified aggregate, scaled to `DIRECTION_LENGTH`. Absent until there is
+	 * one.
+	 */
+	readonly direction?: Float64Array | undefined;
 }
 
 /** The functions that a worker thread runs for such a job. */

@@ -7,13 +7,13 @@
  * All methods are synchronous and modify no argument except `into`.
  */
 import { createCipheriv, createSecretKey } from "node:crypto";
+import { invert } from "@noble/curves/abstract/modular.js";
 import { BoundedMap } from "../../boundedMap.ts";
 import { AlthingError } from "../../error.ts";
 import { P61_KERNEL } from "../../kernels/p61Bytes.ts";
 import { P127_KERNEL } from "../../kernels/p127Bytes.ts";
 import { type WasmGlobal, type WasmKernel, wasmInstance } from "../../kernels/wasmModule.ts";
 import { randomBytes } from "../../primitives/random.ts";
-import { invertModulo } from "./invertModulo.ts";
 
 /**
  * `p61` suits counts, sums and other exact integers. `p127` has room for fixed-point numbers and comparisons.
@@ -456,7 +456,7 @@ export class Field {
 	invert(a: bigint): bigint {
 		const residue = this.#residue(a);
 		if (residue === 0n) throw new AlthingError("crypto.bad_value", "Zero has no inverse.");
-		return this.#remembered(residue, () => invertModulo(residue, this.modulus));
+		return this.#remembered(residue, () => invert(residue, this.modulus));
 	}
 
 	/** Returns the inverted denominators of the Lagrange weights. */

@@ -5,9 +5,9 @@
  * is wrong with probability below 2^-45.
  */
 
+import { invert } from "@noble/curves/abstract/modular.js";
 import { randomBytes } from "../../primitives/random.ts";
 import type { Field } from "../fields/field.ts";
-import { invertModulo } from "../fields/invertModulo.ts";
 import { MAX_ELEMENTS, residueKernel } from "./residueKernel.ts";
 
 /** A prime with its CRT constants. */
@@ -31,7 +31,7 @@ export class Residues {
 		this.#parts = primes.map((prime) => ({
 			prime,
 			inverse: 1 / Number(prime),
-			factor: invertModulo((product / prime) % prime, prime),
+			factor: invert((product / prime) % prime, prime),
 		}));
 		this.#weights = [...primes.map((prime) => product / prime), -product];
 	}

@@ -1,28 +1,10 @@
 /** The rules and the outcome of input validation. */
 import type { ModulusBits } from "#crypto/masking/ringPacking.ts";
+import type { InputRules } from "#src/jobs/sumRounds.ts";
 import type { PeerId } from "../../contract.ts";
 import { LENGTH_CLASSES } from "../wire/limits.ts";
 
-export interface ValidationRules {
-	/** The number of leading coordinates that the bound applies to. */
-	readonly coordinates: number;
-	/** The maximum L2 norm of an honest input over these coordinates, in ring units, including rounding. */
-	readonly normBound: number;
-	/**
-	 * Whether each input is differentially private on its own. If not, projections may be revealed only for
-	 * inputs with enough coordinates (crypto/aggregation/leakageBound.ts).
-	 */
-	readonly privateInputs?: boolean | undefined;
-	/** Set when noise protects only the sum, so that not even a length class may be revealed. */
-	readonly hidesLengths?: boolean | undefined;
-	/**
-	 * Set when the projections of an honest input would wrap the ring. They are then taken mod 2^32, and compared with the
-	 * unmasked sum instead of the masked inputs (inputValidation/README.md).
-	 */
-	readonly isNarrow?: boolean | undefined;
-	/** Also excludes inputs whose alignment with earlier sums is persistently too low or too high. */
-	readonly reputation?: ReputationRules | undefined;
-}
+export type ValidationRules = InputRules;
 
 /**
  * Whether each input's projections are public, as reputation requires. Otherwise inputs are proven short in
@@ -73,20 +55,6 @@ export function rulesWithout(rules: ValidationRules, excluded: number): Validati
 	const { reputation } = rules;
 	if (excluded === 0 || reputation === undefined) return rules;
 	return { ...rules, reputation: { ...reputation, attackers: Math.max(0, reputation.attackers - excluded) } };
-}
-
-interface ReputationRules {
-	/** f: the maximum number of inputs to exclude. */
-	readonly attackers: number;
-	/** One score per member of the electorate, in order. */
-	readonly scores: Float64Array;
-	/** One standing per member. Absent in a job's first rounds. */
-	readonly standings?: Float64Array | undefined;
-	/**
-	 * The direction of the last certified aggregate, scaled to {@link DIRECTION_LENGTH}. Absent until there is
-	 * one.
-	 */
-	readonly direction?: Float64Array | undefined;
 }
 
 /**

@@ -4,10 +4,8 @@
  * (epsilon, delta) pair.
  */
 
-import { gaussianMu } from "../../privacy/accounting/gaussianTradeoff.ts";
-import { normalCdf, normalQuantile } from "../../statistics/normal.ts";
 import { requireSignificance } from "./clopperPearson.ts";
-import { type Guesses, largestRefuted, requireGuesses } from "./oneRun.ts";
+import { type Guesses, requireGuesses } from "./oneRun.ts";
 
 /**
  * The inverse of a symmetric trade-off curve: the smallest false-positive rate at which a membership test can
@@ -41,25 +39,4 @@ export function refutesTradeoff(
 		wrong = atLeast;
 	}
 	return right + wrong > total / canaries;
-}
-
-/**
- * The epsilon at `delta` of the largest Gaussian trade-off curve that the run refutes, with
- * confidence 1 - significance; 0 when nothing can be said.
- *
- * It refutes Gaussian curves. As a bound on epsilon of a mechanism it is meaningful where the
- * mechanism's curve is Gaussian or close to it, such as many composed rounds; a violation of
- * another claim is shown by {@link refutesTradeoff} with that claim's own curve.
- * @param delta in (0, 1)
- * @throws AlthingError `audit.bad_argument`
- */
-export function oneRunGaussianEpsilonLower(guesses: Guesses, delta: number, significance: number): number {
-	return largestRefuted((epsilon) =>
-		refutesTradeoff(guesses, gaussianMinFalsePositiveRate(gaussianMu(epsilon, delta)), significance),
-	);
-}
-
-/** The curve of N(0, 1) against N(mu, 1). */
-export function gaussianMinFalsePositiveRate(mu: number): MinFalsePositiveRate {
-	return (truePositiveRate) => normalCdf(normalQuantile(truePositiveRate) - mu);
 }

@@ -6,7 +6,7 @@
  *   prove that an implementation is not the mechanism that it claims to be.
  */
 
-import { epsilonOfMu } from "../../privacy/accounting/gaussianTradeoff.ts";
+import { epsilonOfMu } from "../../privacy/accounting/gaussian.ts";
 import { normalQuantile } from "../../statistics/normal.ts";
 import { clopperPearsonUpper, requireSignificance } from "./clopperPearson.ts";
 import { type Guesses, oneRunEpsilonLower } from "./oneRun.ts";

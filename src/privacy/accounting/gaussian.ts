@@ -101,3 +101,8 @@ export function unsampledLoss(samplingProbability: number, loss: number): number
 function log1mExp(x: number): number {
 	return x > -Math.LN2 ? Math.log(-Math.expm1(x)) : Math.log1p(-Math.exp(x));
 }
+
+/** Returns the epsilon of mu-GDP at `delta`, or 0 for mu <= 0. */
+export function epsilonOfMu(mu: number, delta: number): number {
+	return mu > 0 ? gaussianEpsilon(1 / mu, delta) : 0;
+}

@@ -28,39 +28,17 @@ import {
 import { globalParameterCount } from "../plan/plan.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { validatesInputs } from "../robustness/robustnessChoice.ts";
-import { type BestModel, bestModelSchema } from "./bestModel.ts";
-import { type CompressionState, compressionStateSchema, initialCompression } from "./compressionState.ts";
-import { type NarrowState, narrowStateSchema } from "./narrowState.ts";
+import { bestModelSchema } from "./bestModel.ts";
+import { compressionStateSchema, initialCompression } from "./compressionState.ts";
+import { narrowStateSchema } from "./narrowState.ts";
 import { globalOptimizerOf, type Optimized } from "./optimizers.ts";
-import { type ServerState, serverStateSchema } from "./serverState.ts";
+import { serverStateSchema } from "./serverState.ts";
 
-export interface GlobalState extends Optimized {
-	/** With `reputation`, each participant's score, in the job's order. */
-	readonly reputations?: Float64Array;
-	/** With `reputation`, the long-term deviation of each score, in the same order. */
-	readonly standings?: Float64Array;
-	/** The last aggregate, for the robust rules and the reputation that refer to it. */
-	readonly lastAggregate?: Float64Array;
-	/** Adaptive clipping: the norm of the next round. */
-	readonly clippingNorm?: number;
-	/** For SCAFFOLD, c: the mean of the participants' control variates over the shared parameters. */
-	readonly controlVariate?: Float64Array;
-	/** With correlated noise, the state for decoding the next round. */
+type Rest = Omit<z.output<typeof restSchema>, keyof Optimized | "decoder" | "allocation">;
+
+export interface GlobalState extends Optimized, Readonly<Rest> {
 	readonly decoder?: DecoderState;
-	/** With tree noise, the number of rounds that `decoder` accounts for. */
-	readonly decodedRounds?: number;
-	/** With adaptive noise, the state that determines the next level. */
 	readonly allocation?: AllocationState;
-	/** The L2 bound on the next round's updates. */
-	readonly normBound?: number;
-	/** The seed of each round's compression. */
-	readonly compression?: CompressionState;
-	/** With `training.keep.best` or `training.patience`, from the first evaluation of a trained model on. */
-	readonly best?: BestModel;
-	/** For an app's server code, from the first round on. */
-	readonly server?: ServerState;
-	/** With a narrow ring without noise, from the first round on. */
-	readonly narrow?: NarrowState;
 }
 
 /**
@@ -220,22 +198,35 @@ function partsOf(state: GlobalState): Uint8Array[] {
 }
 
 const restSchema = z.strictObject({
-	clippingNorm: z.number().positive().optional(),
-	controlVariate: finiteVector.optional(),
-	clusterLosses: z.array(z.number()).max(4).optional(),
-	decoder: z.array(finiteVector).optional(),
-	decodedRounds: z.int().min(0).optional(),
-	allocation: allocationStateSchema.optional(),
-	normBound: z.number().positive().optional(),
-	lastAggregate: finiteVector.optional(),
-	reputations: finiteVector.optional(),
-	standings: finiteVector.optional(),
-	compression: compressionStateSchema.optional(),
-	automatic: automaticStateSchema.optional(),
-	additive: additiveStateSchema.optional(),
-	best: bestModelSchema.optional(),
-	server: serverStateSchema.optional(),
-	narrow: narrowStateSchema.optional(),
+	/** Adaptive clipping: the norm of the next round. */
+	clippingNorm: z.number().positive().exactOptional(),
+	/** For SCAFFOLD, c: the mean of the participants' control variates over the shared parameters. */
+	controlVariate: finiteVector.exactOptional(),
+	clusterLosses: z.array(z.number()).max(4).exactOptional(),
+	/** With correlated noise, the state for decoding the next round. */
+	decoder: z.array(finiteVector).exactOptional(),
+	/** With tree noise, the number of rounds that `decoder` accounts for. */
+	decodedRounds: z.int().min(0).exactOptional(),
+	/** With adaptive noise, the state that determines the next level. */
+	allocation: allocationStateSchema.exactOptional(),
+	/** The L2 bound on the next round's updates. */
+	normBound: z.number().positive().exactOptional(),
+	/** The last aggregate, for the robust rules and the reputation that refer to it. */
+	lastAggregate: finiteVector.exactOptional(),
+	/** With `reputation`, each participant's score, in the job's order. */
+	reputations: finiteVector.exactOptional(),
+	/** With `reputation`, the long-term deviation of each score, in the same order. */
+	standings: finiteVector.exactOptional(),
+	/** The seed of each round's compression. */
+	compression: compressionStateSchema.exactOptional(),
+	automatic: automaticStateSchema.exactOptional(),
+	additive: additiveStateSchema.exactOptional(),
+	/** With `training.keep.best` or `training.patience`, from the first evaluation of a trained model on. */
+	best: bestModelSchema.exactOptional(),
+	/** For an app's server code, from the first round on. */
+	server: serverStateSchema.exactOptional(),
+	/** With a narrow ring without noise, from the first round on. */
+	narrow: narrowStateSchema.exactOptional(),
 });
 
 /**
@@ -267,26 +258,12 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 				return damaged();
 			const isCompactState = storedCount === 0 && rest.data.additive !== undefined;
 			if (storedCount !== parameterCount && !isCompactState) return damaged();
-			const { controlVariate, decoder, lastAggregate, reputations, standings } = rest.data;
+			const { allocation, ...others } = rest.data;
 			return {
 				parameters,
 				optimizer: decodeOptimizerState(bytes.subarray(end + 4, restAt)),
-				...(rest.data.clippingNorm === undefined ? {} : { clippingNorm: rest.data.clippingNorm }),
-				...(controlVariate === undefined ? {} : { controlVariate }),
-				...(rest.data.clusterLosses === undefined ? {} : { clusterLosses: rest.data.clusterLosses }),
-				...(decoder === undefined ? {} : { decoder }),
-				...(rest.data.decodedRounds !== undefined && { decodedRounds: rest.data.decodedRounds }),
-				...(rest.data.allocation === undefined ? {} : { allocation: allocationOf(rest.data.allocation) }),
-				...(rest.data.normBound === undefined ? {} : { normBound: rest.data.normBound }),
-				...(lastAggregate === undefined ? {} : { lastAggregate }),
-				...(reputations === undefined ? {} : { reputations }),
-				...(standings === undefined ? {} : { standings }),
-				...(rest.data.compression === undefined ? {} : { compression: rest.data.compression }),
-				...(rest.data.automatic && { automatic: rest.data.automatic }),
-				...(rest.data.additive && { additive: rest.data.additive }),
-				...(rest.data.best && { best: rest.data.best }),
-				...(rest.data.server && { server: rest.data.server }),
-				...(rest.data.narrow && { narrow: rest.data.narrow }),
+				...others,
+				...(allocation && { allocation: allocationOf(allocation) }),
 			};
 		}
 		default:

@@ -5,8 +5,8 @@ import { summaryText } from "#node/cli/data/summaryText.ts";
 it("tells unlisted categories from numbers out of bounds", () => {
 	const counts = { missing: 0, unreadable: 0, flattened: false };
 	const columns = [
-		{ ...counts, name: "age", kind: "number", outside: 1, where: { outside: "line 4" } },
-		{ ...counts, name: "ward", kind: "category", outside: 2, where: { outside: "lines 2, 3" } },
+		{ ...counts, name: "age", kind: "number" as const, outside: 1, where: { outside: "line 4" } },
+		{ ...counts, name: "ward", kind: "category" as const, outside: 2, where: { outside: "lines 2, 3" } },
 	];
 	expect(summaryText({ rows: 9, columns, unseenClasses: [] }).split("\n").slice(1)).toEqual([
 		"COLUMN  KIND      MISSING  INVALID  OUT OF BOUNDS  NOT LISTED",
@@ -20,7 +20,7 @@ it("tells unlisted categories from numbers out of bounds", () => {
 
 it("does not claim that a column with codes lists all its categories", () => {
 	const columns = [
-		{ name: "ward", kind: "category", missing: 0, unreadable: 0, outside: 0, flattened: false },
+		{ name: "ward", kind: "category" as const, missing: 0, unreadable: 0, outside: 0, flattened: false },
 	];
 	const features = { columns: [{ name: "ward", kind: "category", values: ["east"], codes: true }] };
 	const text = summaryText({ rows: 9, columns, unseenClasses: [] }, { features } as never);

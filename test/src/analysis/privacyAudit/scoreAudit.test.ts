@@ -4,9 +4,9 @@ import { auditScores } from "#src/analysis/privacyAudit/scoreAudit.ts";
 import { claimsOf, curveOfClaims } from "#src/analysis/privacyAudit/tradeoffCurve.ts";
 import { epsilonBounds } from "#src/privacy/accounting/accountant.ts";
 import { gaussian } from "#src/privacy/accounting/events.ts";
-import { gaussianMu } from "#src/privacy/accounting/gaussianTradeoff.ts";
 import { normalCdf, normalQuantile } from "#src/statistics/normal.ts";
 import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
+import { gaussianMu } from "./gaussianTradeoff.ts";
 
 const DELTA = 1e-6;
 const random = seededRandomForTests(21);

@@ -7,16 +7,13 @@ import {
 } from "#src/analysis/privacyAudit/binomial.ts";
 import { clopperPearsonUpper } from "#src/analysis/privacyAudit/clopperPearson.ts";
 import { oneRunEpsilonLower, oneRunPValue } from "#src/analysis/privacyAudit/oneRun.ts";
-import {
-	gaussianMinFalsePositiveRate,
-	oneRunGaussianEpsilonLower,
-	refutesTradeoff,
-} from "#src/analysis/privacyAudit/oneRunTradeoff.ts";
-import { epsilonOfMu, gaussianMu } from "#src/privacy/accounting/gaussianTradeoff.ts";
+import { refutesTradeoff } from "#src/analysis/privacyAudit/oneRunTradeoff.ts";
+import { epsilonOfMu } from "#src/privacy/accounting/gaussian.ts";
 import { normalCdf, normalQuantile } from "#src/statistics/normal.ts";
 import { sampleSize } from "#test/sampleSize.ts";
 import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
 import { vectors } from "../../privacy/vectors.ts";
+import { gaussianMinFalsePositiveRate, gaussianMu, oneRunGaussianEpsilonLower } from "./gaussianTradeoff.ts";
 
 describe("binomial tails", () => {
 	it("agree with exact fractions for small counts", () => {

@@ -2,9 +2,9 @@
 import { describe, expect, it } from "vitest";
 import { judgeScores } from "#src/analysis/privacyAudit/verdict.ts";
 import { gaussian } from "#src/privacy/accounting/events.ts";
-import { gaussianMu } from "#src/privacy/accounting/gaussianTradeoff.ts";
 import { normalQuantile } from "#src/statistics/normal.ts";
 import { seededRandomForTests } from "#testnet/simulate/seededRandom.ts";
+import { gaussianMu } from "./gaussianTradeoff.ts";
 
 const MU = gaussianMu(2, 1e-6);
 const CLAIM = { event: gaussian(1 / MU), delta: 1e-6 };
