@@ -1,10 +1,10 @@
-/** Counts the records and events in the cells of a design's factors, and decides which groups' events stay hidden. */
+/** Counts the records and events in the cells of a design's factors, and decides whether the events stay hidden. */
 import type { Counted } from "../contract/counts.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { nameLevel } from "../formula/levelNames.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
-import { isSmall, unitsByPart, unitsTogether } from "../regression/smallCounts.ts";
+import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { cellFindings } from "./findings.ts";
 
 /** What the results of these analyses share. */
@@ -26,9 +26,6 @@ export interface EventGroup {
 	readonly events: number | null;
 }
 
-/** One group's numbers of units with an event, and with a record without one. */
-type Units = readonly [withEvent: number, without: number];
-
 export function countGroups({ factors }: Design): number {
 	return factors[0]?.levels.length ?? 1;
 }
@@ -37,47 +34,24 @@ export function findGroup({ levels }: Frame, row: number): number {
 	return levels[0]?.[row] ?? 0;
 }
 
-/** Returns the {@link Units} of one group after another. */
+/** Returns, for one group after another, its numbers of units with an event and with a record without one. */
 export function countUnitsByGroup(frame: Frame, groups: number): Float64Array {
 	const partOf = (_: Frame, row: number) => 2 * findGroup(frame, row) + Number(frame.y[row] === 0);
 	return unitsByPart(frame, { parts: 2 * groups, partOf });
 }
 
 /**
- * Returns whether each group's events are hidden. Beside the small groups, it hides those with the fewest events, until
- * the total less the shown groups covers at least two groups and is not small.
+ * Whether a group's events are a small cell. Those of all groups are then hidden, because the others could be subtracted
+ * from a total.
  * @param totals as {@link countUnitsByGroup} returns them
  * @param isBinary whether the records without an event follow from the events
- * @param hasRepeats whether a person has several records, and so may be in several groups
  */
-export function chooseHiddenGroups(
+export function hasSmallGroup(
 	totals: Float64Array,
 	isBinary: boolean,
 	{ smallestCell }: StudySetting,
-	hasRepeats: boolean,
-): boolean[] {
-	const units = Array.from(
-		{ length: totals.length / 2 },
-		(_, g): Units => [totals[2 * g]!, totals[2 * g + 1]!],
-	);
-	const sides = isBinary ? ([0, 1] as const) : ([0] as const);
-	const areFew = (groups: readonly Units[]) =>
-		sides.some((side) =>
-			isSmall(
-				unitsTogether(
-					groups.map((one) => one[side]),
-					hasRepeats,
-				),
-				smallestCell,
-			),
-		);
-
-	const hidden = units.filter((one) => areFew([one]));
-	for (const next of units.toSorted((a, b) => a[0] - b[0])) {
-		if (hidden.length !== 1 && !areFew(hidden)) break;
-		if (!hidden.includes(next)) hidden.push(next);
-	}
-	return units.map((one) => hidden.includes(one));
+): boolean {
+	return totals.some((units, at) => (isBinary || at % 2 === 0) && isSmall(units, smallestCell));
 }
 
 /** Returns the groups' names, and the fields of a result that the guards have found. */

@@ -1,13 +1,13 @@
 /** Events per person-time in groups: a regression's guards, and then one sum. */
 import { sumOf } from "#src/statistics/sumOf.ts";
 import {
-	chooseHiddenGroups,
 	countGroups,
 	countUnitsByGroup,
 	describeCohort,
 	type EventGroup,
 	findGroup,
 	type GroupedEvents,
+	hasSmallGroup,
 } from "../cells/counts.ts";
 import { cellFindings } from "../cells/findings.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
@@ -72,21 +72,20 @@ export function estimateEventRates(
 			const { names, ...cohort } = describeCohort(guarded, formula, setting);
 			// A column of counts can hold only 0 and 1.
 			const isBinary = events.every((count, g) => count <= records[g]!);
-			const hidden = chooseHiddenGroups(units, isBinary, setting, guarded.units < guarded.records);
+			const isHidden = hasSmallGroup(units, isBinary, setting);
 			const exposed = names.map((_, g): Exposed => ({ events: events[g]!, time: times[g]! / per }));
 
-			const groups = names.map((group, g): RateGroup => {
-				const isCompared = !hidden[g] && !hidden[0];
-				return {
+			const groups = names.map(
+				(group, g): RateGroup => ({
 					group,
 					records: records[g]!,
-					events: hidden[g] ? null : events[g]!,
+					events: isHidden ? null : events[g]!,
 					personTime: times[g]!,
-					rate: hidden[g] ? NO_ESTIMATE : estimateRate(exposed[g]!),
+					rate: isHidden ? NO_ESTIMATE : estimateRate(exposed[g]!),
 					...(g > 0 &&
-						(isCompared ? compareRates(exposed[g]!, exposed[0]!) : { ratio: NO_ESTIMATE, pValue: null })),
-				};
-			});
+						(isHidden ? { ratio: NO_ESTIMATE, pValue: null } : compareRates(exposed[g]!, exposed[0]!))),
+				}),
+			);
 			const rate = estimateRate({ events: sumOf(events), time: sumOf(times) / per });
 			return {
 				kind: "event_rates",

@@ -1,12 +1,12 @@
 /** An outcome with two values by exposure, crude and within strata: a regression's guards, and then one sum of counts. */
 import { sumOf } from "#src/statistics/sumOf.ts";
 import {
-	chooseHiddenGroups,
 	countGroups,
 	countUnitsByGroup,
 	describeCohort,
 	type EventGroup,
 	type GroupedEvents,
+	hasSmallGroup,
 } from "../cells/counts.ts";
 import { cellFindings } from "../cells/findings.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
@@ -52,11 +52,10 @@ export function tabulate(formula: string, design: Design, setting: StudySetting)
 			const guarded = yield* guardCells(design, setting);
 			const { cells, units } = yield* countOutcomes(guarded);
 			const { names, ...cohort } = describeCohort(guarded, formula, setting);
-			const hidden = chooseHiddenGroups(units, true, setting, guarded.units < guarded.records);
+			const isShown = !hasSmallGroup(units, true, setting);
 			const totals = cells.map((own): Cell => [sumOf(own.map(([a]) => a)), sumOf(own.map(([, b]) => b))]);
 
 			const groups = names.map((group, g): ExposureGroup => {
-				const isShown = !hidden[g] && !hidden[0];
 				const test = testOfCounts([totals[g]!, totals[0]!])?.test;
 				const crude = { ...measureCrude([...totals[g]!, ...totals[0]!]), ...(test && { test }) };
 				const strata = cells[g]!.map((cell, s): Fourfold => [...cell, ...cells[0]![s]!]).filter(
@@ -67,7 +66,7 @@ export function tabulate(formula: string, design: Design, setting: StudySetting)
 				return {
 					group,
 					records: sumOf(totals[g]!),
-					events: hidden[g] ? null : totals[g]![0],
+					events: isShown ? totals[g]![0] : null,
 					...(g > 0 && isShown && { crude }),
 					...(g > 0 && design.factors.length > 1 && { mantelHaenszel: { ...pooled, strata: strata.length } }),
 				};

@@ -2,8 +2,7 @@
 import { gunzipSync } from "node:zlib";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { sumOf } from "#src/statistics/sumOf.ts";
-import { chooseHiddenGroups } from "#src/techniques/study/cells/counts.ts";
+import { hasSmallGroup } from "#src/techniques/study/cells/counts.ts";
 import type { Estimate } from "#src/techniques/study/contract/answer.ts";
 import type { StudySetting } from "#src/techniques/study/contract/table.ts";
 import type { EventRates } from "#src/techniques/study/eventRates/eventRates.ts";
@@ -158,7 +157,7 @@ describe("small cells", () => {
 	it.each([
 		[
 			[20, 9, 12, 30],
-			[20, null, null, 30],
+			[null, null, null, null],
 		],
 		[
 			[20, 10, 12, 30],
@@ -166,11 +165,11 @@ describe("small cells", () => {
 		],
 		[
 			[20, 3, 0, 30],
-			[null, null, null, 30],
+			[null, null, null, null],
 		],
 		[
 			[20, 12, 31, 30],
-			[20, null, null, 30],
+			[null, null, null, null],
 		],
 	])("among the events %j leave %j", (events, shown) => {
 		for (const analysis of [RATES, TABLE]) {
@@ -183,22 +182,12 @@ describe("small cells", () => {
 		}
 	});
 
-	it("never follow from the total", async () => {
+	it("are found in any group, with or without the event", async () => {
 		const setting = { smallestCell: 10 } as StudySetting;
 		const groups = fc.array(fc.tuple(fc.nat(25), fc.nat(25)), { minLength: 2, maxLength: 6 });
 		const property = fc.property(groups, (units) => {
-			const hidden = chooseHiddenGroups(Float64Array.from(units.flat()), true, setting, false);
 			const isSafe = (count: number) => count === 0 || count >= 10;
-			const rest = units.filter((_, g) => hidden[g]);
-			expect(
-				units
-					.filter((_, g) => !hidden[g])
-					.flat()
-					.every(isSafe),
-			).toBe(true);
-			expect(rest).not.toHaveLength(1);
-			if (rest.length < units.length)
-				expect([0, 1].every((side) => isSafe(sumOf(rest.map((one) => one[side]!))))).toBe(true);
+			expect(hasSmallGroup(Float64Array.from(units.flat()), true, setting)).toBe(!units.flat().every(isSafe));
 		});
 		await fc.assert(property, { seed: 1 });
 	});
@@ -235,7 +224,7 @@ describe("small cells", () => {
 	it("are counted in persons, whose further records get a warning", () => {
 		const rows = listRows(20, 18, 24).map((row, at) => ({ ...row, id: Math.floor(at / 2) }));
 		const { result } = publish<EventRates>(rows, RATES);
-		expect(result.groups.map(({ events }) => events)).toEqual([20, null, null]);
+		expect(result.groups.map(({ events }) => events)).toEqual([null, null, null]);
 		expect(result.warnings).toMatchObject([{ code: "study.repeated_persons" }]);
 	});
 
