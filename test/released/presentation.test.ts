@@ -15,6 +15,26 @@ import { openStore, readRecording, STORES } from "./presentation/recording.ts";
 
 const TEST_MS = 300_000;
 
+/** The table of a baseline hazard has gained a first column with its linear predictor. */
+function omitCentres(readings: Readings): Readings {
+	const centres = new Set<string>();
+	const withoutColumn = JSON.parse(JSON.stringify(readings), (_, value) => {
+		if (value?.columns?.[0] !== "Linear predictor") return value;
+		for (const [centre] of value.rows) centres.add(centre);
+		return { ...value, rows: value.rows.map((row: string[]) => row.slice(1)) };
+	});
+	const omitCells = (html: string) =>
+		html.replace(/(<tr[^>]*>)\s*<t[hd][^>]*>([^<]*)<\/t[hd]>/g, (row, start, cell) =>
+			centres.has(cell) ? start : row,
+		);
+	return Object.fromEntries(
+		Object.entries(withoutColumn).map(([name, one]) => [
+			name,
+			typeof one === "string" ? omitCells(one) : one,
+		]),
+	);
+}
+
 it("a reworded reading loses nothing, but a changed cell or a missing notice does", () => {
 	const show = (cell: string, notices: string[]) => ({ "north job.show 1": { rows: [[cell]], notices } });
 	const recorded = show("12 (4.0 percent)", ["Counts are small."]);
@@ -50,7 +70,7 @@ describe.each(STORES)("the stores of %s", { timeout: TEST_MS }, (store) => {
 		const comparable = JSON.parse(JSON.stringify(current), (key, value) =>
 			key === "items" ? value.filter(({ id }: { id?: string }) => id !== "flagged_job") : value,
 		);
-		expect(listLosses(hideRecordedValues(recorded), comparable)).toEqual([]);
+		expect(listLosses(hideRecordedValues(recorded), omitCentres(comparable))).toEqual([]);
 	});
 
 	const signed = Object.keys(recorded).filter((name) => (recorded[name] as ModelDetail).signature);

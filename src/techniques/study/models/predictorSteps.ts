@@ -75,9 +75,8 @@ class Compiler {
 	#read(column: StudyColumn): Term {
 		const { list } = this;
 		const code = list.column(column.name);
-		if (column.kind === "yes-no") return code;
-		if (column.kind === "category")
-			return list.apply("if", list.apply("less", code, 0), column.other ?? null, code);
+		const other = column.kind === "category" ? column.other : undefined;
+		if (!("bounds" in column)) return list.apply("if", list.apply("less", code, 0), other ?? null, code);
 
 		const value = "parts" in column ? list.apply("floor", code) : code;
 		return column.isUnclamped ? value : this.#clamp(value, ...column.bounds);
