@@ -26,5 +26,6 @@ export type AttestationResult = z.infer<typeof schemas.attestationView>;
 export interface AssessmentRequest {
 	readonly laws: readonly Law[];
 	readonly scope: Scope;
+	/** The caller supplies it, since a log cannot vouch for itself. */
 	readonly integrity: LogIntegrity;
 }

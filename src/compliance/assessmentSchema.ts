@@ -82,7 +82,7 @@ export const assessmentView = z.object({
 	asOf: time.nullable(),
 	/** Entries read, from index 0. */
 	logSize: index,
-	/** The result of verifying the entries against their checkpoints. The caller supplies it, since a log cannot vouch for itself. */
+	/** The result of verifying the entries against their checkpoints. */
 	integrity: z.union([
 		z.object({ verified: z.literal(true) }),
 		z.object({ verified: z.literal(false), problem: text }),

@@ -125,7 +125,16 @@ describe("one plan hash", () => {
 		const { stdout } = await run(command, args, { env: { ...env, PYTHONPATH }, cwd: fleet.base });
 
 		const { path: file } = await node.call("data.show", { name });
-		const flags = ["--label", "ill", "--epsilon", "2", "--output", join(fleet.base, `${name}-model`)];
+		const declared = ["--bounds", "age=0,110", "--categories", 'ill="no","yes","a, ""b"""'];
+		const flags = [
+			"--label",
+			"ill",
+			"--epsilon",
+			"2",
+			...declared,
+			"--output",
+			join(fleet.base, `${name}-model`),
+		];
 		expect(stdout.trim().split("\n").at(-1)!.trim().split(" ")).toEqual([
 			(await node.call("train.plan", { ...ALONE, federation: true })).hash,
 			JSON.parse((await cli("--json", "train", file!, ...flags)).stdout).planHash,

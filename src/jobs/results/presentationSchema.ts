@@ -76,7 +76,7 @@ export const resultView = z.object({
 		.optional()
 		.describe("The one-based numbers of a study's analyses that `model.predict` and `model.export` can use."),
 	/**
-	 * Paragraphs for the methods section of a paper (methods.ts). The last restates the disclosure statement, and the node
+	 * Paragraphs for the methods section of a paper. The last restates the disclosure statement, and the node
 	 * replaces it if another statement was approved.
 	 */
 	methods: texts.optional(),
@@ -90,7 +90,7 @@ export const presentation = z
 		method: z.string().optional(),
 		/** The settings that an approver should see first. */
 		settings: list(labeledValue).optional(),
-		/** The cohort, derived columns, label and features, if the job chooses any. The catalog fills it in. */
+		/** The cohort, derived columns, label and features, if the job chooses any. */
 		derivation: list(z.object({ label: z.string(), value: z.string() })).optional(),
 		/** Present once this organization has an answer. */
 		result: resultView.optional(),

@@ -134,24 +134,27 @@ test_that("car::vif() agrees", {
   expect_equal(c(suppressWarnings(car::vif(study$hazards))), c(suppressWarnings(car::vif(pooled$hazards))[1:2, ]), tolerance = 1e-5)
 })
 
+# The node rounds the means of the columns, at which emmeans predicts.
+AT_MEANS <- 5e-3
+
 test_that("emmeans agrees, at the pooled means", {
   skip_if_not_installed("emmeans")
-  expect_same_means <- function(name, ..., compute = emmeans::emmeans) {
+  expect_same_means <- function(name, ..., compute = emmeans::emmeans, tolerance = AT_MEANS) {
     means <- lapply(list(study, pooled), function(fits) quietly(as.data.frame(summary(compute(fits[[name]], ...), type = "response"))))
-    expect_equal(means[[1]], means[[2]], tolerance = 1e-5, ignore_attr = TRUE)
+    expect_equal(means[[1]], means[[2]], tolerance = tolerance, ignore_attr = TRUE)
     expect_identical(names(means[[1]]), names(means[[2]]))
   }
   expect_same_means("odds", ~tgrade)
-  expect_same_means("odds", ~ age | horTh, at = list(age = c(40, 60)))
+  expect_same_means("odds", ~ age | horTh, at = list(age = c(40, 60)), tolerance = 1e-5)
   expect_same_means("odds", ~horTh, var = "age", compute = emmeans::emtrends)
   expect_same_means("size", ~tgrade)
   expect_same_means("sites", ~site)
   expect_same_means("hazards", ~horTh)
-  expect_same_means("crossed", ~ tgrade | horTh, at = list(tsize = 25, pnodes = 2))
+  expect_same_means("crossed", ~ tgrade | horTh, at = list(tsize = 25, pnodes = 2), tolerance = 1e-5)
   expect_same_means("counts", ~tgrade, offset = 0)
   expect_equal(
     predict(emmeans::emmeans(study$counts, ~cens, at = list(tsize = 20))),
-    predict(emmeans::emmeans(pooled$counts, ~cens, offset = log(20))), tolerance = 1e-5
+    predict(emmeans::emmeans(pooled$counts, ~cens, offset = log(20))), tolerance = AT_MEANS
   )
   expect_same_means("odds", ~tgrade, data = g, weights = "proportional", cov.reduce = median)
 })
@@ -187,7 +190,7 @@ test_that("families with a dispersion agree too", {
   skip_if_not_installed("emmeans")
   for (name in names(known)) {
     means <- lapply(list(study, known), function(fits) as.data.frame(emmeans::emmeans(fits[[name]], ~horTh, type = "response")))
-    expect_equal(means[[1]], means[[2]], tolerance = 1e-5, ignore_attr = TRUE)
+    expect_equal(means[[1]], means[[2]], tolerance = AT_MEANS, ignore_attr = TRUE)
   }
 })
 
@@ -237,7 +240,7 @@ test_that("emmeans agrees for an outcome with several levels, and with strata", 
   expect_same_estimates <- function(name, known, ...) {
     means <- lapply(list(study[[name]], known), function(fit) quietly(summary(emmeans::emmeans(fit, ...))))
     columns <- seq_len(match("SE", names(means[[2]])))
-    expect_equal(as.list(means[[1]])[columns], as.list(means[[2]])[columns], tolerance = 1e-3)
+    expect_equal(as.list(means[[1]])[columns], as.list(means[[2]])[columns], tolerance = AT_MEANS)
   }
   grades <- MASS::polr(tgrade ~ horTh * age, g, Hess = TRUE, control = list(reltol = 1e-15))
   expect_same_estimates("grades", grades, ~horTh)
