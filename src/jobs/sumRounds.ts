@@ -1,5 +1,6 @@
 /** The interfaces of jobs whose rounds each aggregate one vector from every participant. */
 
+import type { ValidationRules } from "#crypto/aggregation/validationRules.ts";
 import type { FastInput, FastSet } from "../../crypto/aggregation/fastSums.ts";
 import { KEPT_INPUT_BYTES } from "../../crypto/aggregation/limits.ts";
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
@@ -48,7 +49,7 @@ export interface SumPlan extends JobPlan {
 	 * Returns the rules of input validation for the round that starts from a global state. Absent if inputs are
 	 * not validated.
 	 */
-	screening?(state: Uint8Array): InputRules;
+	screening?(state: Uint8Array): ValidationRules;
 	/** Extracts the job's answer from a global state. Returns undefined until the state has one. */
 	answer?(state: Uint8Array): object | undefined;
 	/** Whether large states are kept on disk although the job has an answer. Only its last state may then hold one. */
@@ -58,43 +59,7 @@ export interface SumPlan extends JobPlan {
 /** The shape of a round whose sum may not fit its ring. The round after a lost sum uses the plan's own ring. */
 export interface NarrowRound extends Pick<SumPlan, "length" | "modulusBits"> {
 	/** Replaces the plan's rules of input validation. */
-	readonly screening?: InputRules;
-}
-
-/** The rules of input validation for one round (protocols/aggregation/inputValidation). */
-export interface InputRules {
-	/** The number of leading coordinates that the bound applies to. */
-	readonly coordinates: number;
-	/** The maximum L2 norm of an honest input over these coordinates, in ring units, including rounding. */
-	readonly normBound: number;
-	/**
-	 * Whether each input is differentially private on its own. If not, projections may be revealed only for
-	 * inputs with enough coordinates (crypto/aggregation/leakageBound.ts).
-	 */
-	readonly privateInputs?: boolean | undefined;
-	/** Set when noise protects only the sum, so that not even a length class may be revealed. */
-	readonly hidesLengths?: boolean | undefined;
-	/**
-	 * Set when the projections of an honest input would wrap the ring. They are then taken mod 2^32, and compared with the
-	 * unmasked sum instead of the masked inputs.
-	 */
-	readonly isNarrow?: boolean | undefined;
-	/** Also excludes inputs whose alignment with earlier sums is persistently too low or too high. */
-	readonly reputation?: ReputationRules | undefined;
-}
-
-interface ReputationRules {
-	/** f: the maximum number of inputs to exclude. */
-	readonly attackers: number;
-	/** One score per member of the electorate, in order. */
-	readonly scores: Float64Array;
-	/** One standing per member. Absent in a job's first rounds. */
-	readonly standings?: Float64Array | undefined;
-	/**
-	 * The direction of the last certified aggregate, scaled to `DIRECTION_LENGTH`. Absent until there is
-	 * one.
-	 */
-	readonly direction?: Float64Array | undefined;
+	readonly screening?: ValidationRules;
 }
 
 /** The functions that a worker thread runs for such a job. */

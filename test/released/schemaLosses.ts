@@ -67,7 +67,9 @@ function valueLosses(before: Schema, now: Schema, direction: Direction): string[
 	const others = [narrow.type ?? []]
 		.flat()
 		.filter((type) => !types.includes(type) && !(type === "integer" && types.includes("number")));
-	if (others.length > 0) return [`was ${before.type} and is ${now.type}`];
+	// A list of values of several types has no type, and its values are compared below.
+	const isListed = direction === "input" && now.type === undefined && now.enum !== undefined;
+	if (others.length > 0 && !isListed) return [`was ${before.type} and is ${now.type}`];
 	const values = valuesOf(now);
 	if (values === undefined) return [];
 	const old = valuesOf(before);

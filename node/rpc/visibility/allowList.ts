@@ -70,7 +70,7 @@ const CELL = "interval value *list";
 const TABLE = `title columns rows{ ${CELL} }`;
 const PRESENTATION = `subject method settings{ label value{ ${CELL} } } derivation{ label value }
 	result{ caption warnings{ ${MESSAGE} } values{ label value{ ${CELL} } } tables{ ${TABLE} } summary details{ ${TABLE} }
-		sections{ title warnings{ ${MESSAGE} } summary tables{ title columns rows indented } notes caveats *shown *design } earlier models methods }`;
+		sections{ title warnings{ ${MESSAGE} } summary tables{ title columns rows indented } notes caveats *shown *design } models methods }`;
 const SCHEDULE = `name *spec every owner nextAt yearlyLimit{ ${COST} } committed{ ${COST} } yearEndsAt
 	problem{ ${MESSAGE} } missed runs{ ${COST} submittedAt job state }`;
 const MODEL_COST = `status ${COST} counted{ ${COST} method } parts{ kind id ${COST} gap } notProtected`;

@@ -1,10 +1,11 @@
 /** The rules and the outcome of input validation. */
+
+import type { ValidationRules } from "#crypto/aggregation/validationRules.ts";
 import type { ModulusBits } from "#crypto/masking/ringPacking.ts";
-import type { InputRules } from "#src/jobs/sumRounds.ts";
 import type { PeerId } from "../../contract.ts";
 import { LENGTH_CLASSES } from "../wire/limits.ts";
 
-export type ValidationRules = InputRules;
+export type { ValidationRules };
 
 /**
  * Whether each input's projections are public, as reputation requires. Otherwise inputs are proven short in

@@ -52,10 +52,7 @@ export function withTerms(kind: AnalysisKind): AnalysisKind {
 		...(kind.private && { private: noised }),
 		reveals: (spec, setting) => [
 			...knotsReveal(spec, setting),
-			...listOrthogonal(spec, setting).map(
-				({ described: { term, variable, columns } }) =>
-					`for ${term}, the numbers of records and persons with a value of ${variable}, and the sums of its first ${4 * columns.length} powers`,
-			),
+			...listOrthogonal(spec, setting).map(describeRevealedMoments),
 			...kind.reveals(spec, setting),
 			...callsReveal({ ...spec, clusters: kind.clusters }, setting),
 		],
@@ -205,4 +202,9 @@ function refuseOpenRanges(splines: readonly Spline[]): void {
 		"job.invalid",
 		`${textOf(open.argument)} has no finite bounds, and a differentially private study does not use the data to place knots. Specify Boundary.knots for ${open.name}.`,
 	);
+}
+
+function describeRevealedMoments({ described }: ReturnType<typeof listOrthogonal>[number]): string {
+	const { term, variable, columns } = described;
+	return `for ${term}, the numbers of records and persons with a value of ${variable}, and the sums of its first ${4 * columns.length} powers`;
 }

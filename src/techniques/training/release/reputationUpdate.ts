@@ -4,8 +4,8 @@
  */
 
 import { nextReputations, nextStandings } from "#crypto/aggregation/directionReputation.ts";
+import type { ValidationRules } from "#crypto/aggregation/validationRules.ts";
 import { AlthingError } from "#crypto/error.ts";
-import type { InputRules } from "#src/jobs/sumRounds.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import type { RobustnessChoice } from "../robustness/robustnessChoice.ts";
 import { norm } from "../robustness/vectors.ts";
@@ -25,7 +25,7 @@ function reputationOf({ robustness }: Pick<ResolvedJobSpec, "robustness">): Repu
 export function reputationRules(
 	{ attackers }: Reputation,
 	{ reputations, standings, lastAggregate }: Kept,
-): NonNullable<InputRules["reputation"]> {
+): NonNullable<ValidationRules["reputation"]> {
 	const before = {
 		scores: reputations ?? new Float64Array(),
 		...(standings === undefined ? {} : { standings }),

@@ -4,7 +4,7 @@
  * certified norms of the previous round (runningBound.ts).
  */
 
-import type { InputRules } from "#src/jobs/sumRounds.ts";
+import type { ValidationRules } from "#crypto/aggregation/validationRules.ts";
 import { blend } from "#src/learning/vectors/passes.ts";
 import { divided, forEachBlock, normOf, scaled, type Values, valuesOf } from "#src/privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
@@ -51,7 +51,7 @@ export function inputValidationRules(
 	spec: Choice & Pick<ResolvedJobSpec, "training">,
 	plan: TrainingPlan,
 	state: GlobalState,
-): InputRules {
+): ValidationRules {
 	const { robustness } = spec;
 	const { update } = plan.layout;
 	if (spec.privacy.mechanism === "distributed_gaussian")

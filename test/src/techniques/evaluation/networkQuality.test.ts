@@ -88,10 +88,11 @@ it.each([
 	const open = vi.spyOn(QualityTally.prototype, "openUnit");
 	expect(await exactTally({ ...records, grouping: { memoryMiB: 16 } }, question)).toEqual(inMemory);
 	// The second sum is the rehearsal, which must do the work of the real one.
-	expect(open.mock.calls[1]![2]).toBe(true);
+	const countsPersons = privacy.mechanism !== "none";
+	expect(open.mock.calls[1]![2]).toBe(countsPersons);
 	open.mockRestore();
 	const counted = inMemory.totals.subarray(0, 4).reduce((sum, count) => sum + count) / VALUE_STEPS;
-	expect(counted).toBeCloseTo(data.heldOut.personStarts!.length - 1, 2);
+	expect(counted).toBeCloseTo(countsPersons ? data.heldOut.personStarts!.length - 1 : heldOutRows, 2);
 });
 
 const HOUSES: DatasetSchema = {
