@@ -1,8 +1,8 @@
 /**
- * Gives a category the level "other" if some selected rows have a value that the schema does not list. An analysis
- * counts those rows first, so that it has no such level without them. From then on, it is a level like any other.
+ * Gives a category the level "other" for the values that the schema does not list. An exact analysis counts those rows
+ * first, so that it has no such level without them. A private one always has it, and shows it if it exceeds the noise.
  */
-import type { ExactSum, NoisedSum, RowWeights } from "../contract/analysis.ts";
+import type { ExactSum, RowWeights } from "../contract/analysis.ts";
 import { cachedView, carry, mapSteps, overView, type View } from "../contract/composition.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
@@ -13,12 +13,7 @@ import { parseTerm, unlessInvalid } from "../formula/termNames.ts";
 import { traceSet } from "../recoding/withExpressions.ts";
 import { countUnitsWhere } from "../regression/smallCounts.ts";
 import type { Selection } from "./selection.ts";
-import { type KindWithCohort, sumOver } from "./withCohort.ts";
-
-/** The share of a private analysis's mu² that the count takes. The noise of its other sums grows by 1%. */
-const COUNT_SHARE = 0.02;
-/** A noisy count shows unlisted values if it exceeds this many standard deviations. */
-const CLEAR = 4;
+import type { KindWithCohort } from "./withCohort.ts";
 
 const REVEALED =
 	"for each category, the number of records or persons with a value that the schema does not list, however small";
@@ -30,30 +25,20 @@ export function withOtherLevels(kind: KindWithCohort): KindWithCohort {
 		listCandidates(kind, spec, setting, (extended) => kind.exact(spec, extended) !== undefined);
 
 	const noised: KindWithCohort["private"] = (spec, setting, bounds) => {
-		const build = (names: readonly string[]) => kind.private!(spec, withOtherLevel(setting, names), bounds);
-		const plain = build([]);
-		// The noise is planned before the count is known.
-		const hasSameShares = (extended: StudySetting) =>
-			kind.private!(spec, extended, bounds).shares.join() === plain.shares.join();
-		const names = listCandidates(kind, spec, setting, hasSameShares);
-		if (names.length === 0) return plain;
+		const build = (extended: StudySetting) => kind.private!(spec, extended, bounds);
+		const otherLevels = listCandidates(kind, spec, setting, (extended) => build(extended) !== undefined);
+		const analysis = build(withOtherLevel(setting, otherLevels));
+		if (otherLevels.length === 0) return analysis;
 
+		const view = viewOtherLevels(setting, otherLevels);
 		return {
-			shares: [COUNT_SHARE, ...plain.shares.map((share) => share * (1 - COUNT_SHARE))],
-			maxLength: Math.max(plain.maxLength, ...listChoices(spec, names).map((some) => build(some).maxLength)),
+			...analysis,
 			*steps(mu) {
-				const count = sumOver(countWithNoise(names), kind.cohort(spec, setting).selection);
-				const totals = yield count;
-				const otherLevels = names.filter(
-					(_, at) => totals[at]! > (CLEAR * count.bound) / (mu * Math.sqrt(COUNT_SHARE)),
-				);
-				const view = viewOtherLevels(setting, otherLevels);
-				const steps = build(otherLevels).steps(mu * Math.sqrt(1 - COUNT_SHARE));
-				const result = yield* mapSteps(steps, (sum) => ({
+				const result = yield* mapSteps(analysis.steps(mu), (sum) => ({
 					...sum,
 					local: (table) => sum.local(view(table)),
 				}));
-				return { ...result, ...(otherLevels.length > 0 && { otherLevels }) };
+				return { ...result, otherLevels };
 			},
 		};
 	};
@@ -181,15 +166,4 @@ function countExactly(
 		});
 	};
 	return { name: "unlisted", length: names.length, span: "counts", local };
-}
-
-function countWithNoise(names: readonly string[]): NoisedSum {
-	const local: NoisedSum["local"] = (table) => {
-		const columns = names.map((name) => table.codes(name));
-		return (start, end, vector) => {
-			for (const [at, codes] of columns.entries())
-				for (let row = start; row < end; row++) if (codes[row]! < 0) vector[at] = 1;
-		};
-	};
-	return { name: "unlisted", length: names.length, bound: Math.sqrt(names.length), local };
 }

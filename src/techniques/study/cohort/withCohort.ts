@@ -151,7 +151,7 @@ function privateOver<Result extends AnalysisResult>(
 }
 
 /** A unit without a selected row adds zeros. */
-export function sumOver(sum: NoisedSum, { view, placesOf, stepCount }: Selection): NoisedSum {
+function sumOver(sum: NoisedSum, { view, placesOf, stepCount }: Selection): NoisedSum {
 	if (stepCount === 0) return sum;
 	return {
 		...sum,

@@ -13,7 +13,8 @@ export const MAX_LEVELS = 40;
 export const SITE = "site()";
 /** Joins the peer ids of organizations that form one group. */
 export const SITE_SEPARATOR = " + ";
-const OTHER = "other";
+/** The level of the values that the schema does not list. */
+export const OTHER = "other";
 const MAX_LISTED_NAMES = 12;
 /** The levels that name an event or a treatment, besides the words for yes, and those that name its absence. */
 const EVENT = /^(dead|death|deceased|died|event|case|treated|treatment)$/;

@@ -3,7 +3,7 @@
 import { AlthingError } from "#crypto/error.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findErrorClusters, findLocalStrata } from "./clusterCalls.ts";
-import { columnOf, findClusterColumn, findColumn, SITE } from "./columns.ts";
+import { columnOf, findClusterColumn, findColumn, OTHER, SITE, withOtherLevel } from "./columns.ts";
 import { expressionOf } from "./expressions.ts";
 import type { Factor } from "./factors.ts";
 import { columnAt, combined, type Numeric, numericColumn, numericOf } from "./numbers.ts";
@@ -52,7 +52,12 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 	const used = expansion.variables.filter((node) => inTerms.has(node));
 	const offsets = offsetsOf([...present], setting, options);
 	const weights = options.weights === undefined ? undefined : weightsOf(options.weights, setting);
-	const variables = used.map((node) => predictorOf(node, setting));
+	// A job is checked before its unlisted values are counted, so a reference that names their level must create it.
+	const againstOther = Object.entries(options.reference ?? {}).flatMap(([name, level]) =>
+		level === OTHER ? name : [],
+	);
+	const extended = withOtherLevel(setting, againstOther);
+	const variables = used.map((node) => predictorOf(node, extended));
 	const removed = expansion.variables
 		.filter((node) => !present.has(node))
 		.map((node) => removedOf(node, setting));
@@ -76,7 +81,7 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 	return {
 		formula,
 		...outcome,
-		variables: withReferences(variables, setting, Object.fromEntries(references)).map((one) =>
+		variables: withReferences(variables, extended, Object.fromEntries(references)).map((one) =>
 			withMerges(one, setting),
 		),
 		terms: terms.map((term) => term.map((node) => used.indexOf(node))),

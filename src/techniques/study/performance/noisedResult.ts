@@ -3,6 +3,7 @@ import type { PooledQuestion } from "#src/learning/performance/pooled/settings.t
 import type { CountedPerformance, Measures } from "#src/learning/performance/report.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { OTHER } from "../formula/columns.ts";
 import { describeEvaluation, type Evaluation, nameFigures } from "./evaluation.ts";
 import { performanceFindings } from "./findings.ts";
 import type { ModelPerformance, SiteFigures } from "./result.ts";
@@ -46,7 +47,7 @@ export function buildNoisedResult(
 	const groups = ofGroups.flatMap((own, at) =>
 		own ? { levels: [by!.levels[at]!], ...nameFigures(evaluation, own) } : [],
 	);
-	const hidden = by?.levels.filter((_, at) => ofGroups[at] === undefined) ?? [];
+	const hidden = by?.levels.filter((level, at) => level !== OTHER && !ofGroups[at]) ?? [];
 	return {
 		...describeEvaluation(evaluation),
 		...nameFigures(evaluation, overall),

@@ -110,17 +110,15 @@ export function countsText(result: AnalysisResult, context: Context): string {
 	const excluded = lost
 		? ` there, and ${bound ? "more than " : ""}${countLeftOut(bound ?? lost.records, "record", flowTexts?.dropped[0])} left out at ${count(sites, "excluded site")}`
 		: "";
-	// Unlisted categories form a level only if they stand out from the noise.
-	const causes = "missing or unlisted values";
 	if (countsOnlyPersons) {
 		// A noisy count is 0 unless it stands out from the noise, so 0 does not mean that nobody was left out.
 		const unscored =
 			result.dropped === 0
-				? `any persons who were left out for ${causes} are too few to count with noise`
-				: `${count(result.dropped, "person")} left out for ${causes}`;
+				? `any persons who were left out for missing values are too few to count with noise`
+				: `${count(result.dropped, "person")} left out for missing values`;
 		return `${count(result.records, "person")}${events}${from}; ${unscored}`;
 	}
-	return `${count(result.records, "record", size)}${persons}${events}${from}; ${dropped} dropped${isPrivate ? ` for ${causes}` : excluded}`;
+	return `${count(result.records, "record", size)}${persons}${events}${from}; ${dropped} dropped${isPrivate ? " for missing values" : excluded}`;
 }
 
 /** Such as `, where "dead" is the event`. A condition or a yes-no column needs no explanation. */

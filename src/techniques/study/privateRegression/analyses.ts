@@ -8,6 +8,7 @@ import type { PrivateAnalysis } from "../contract/analysis.ts";
 import type { CoxFit, Fit, GlmFit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
+import { OTHER } from "../formula/columns.ts";
 import type { Bounds, Design, DesignTerm } from "../formula/types.ts";
 import type { BasicGlmSpec } from "../regression/keys.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
@@ -17,7 +18,7 @@ import { startingBasis } from "./basis.ts";
 import { cutsResiduals, cutWarning, RESIDUAL_BINS, startGlm } from "./glmModel.ts";
 import { addSkewError, readBaseline, startGrouped } from "./groupedModel.ts";
 import { MAX_TABLE_LENGTH, measureLifeTable } from "./lifeTable.ts";
-import { locate, type Variable, WINDOW_BINS } from "./locate.ts";
+import { type Location, locate, type Variable, WINDOW_BINS } from "./locate.ts";
 import { Meter, type Needs, type Noised, scheduleOf } from "./meter.ts";
 import type { Start } from "./model.ts";
 import { solve } from "./noisyNewton.ts";
@@ -25,6 +26,11 @@ import { type Findings, fitOf } from "./report.ts";
 import { type Counts, countUnits, maxWeight, type Sample } from "./units.ts";
 
 const RATIOS = { gaussian: undefined, binomial: "odds", poisson: "rate" } as const;
+/**
+ * The terms of a level "other" that may be empty are shrunk toward the reference, as if by this many records / mu.
+ * Otherwise noise alone would move them, and cost the other coefficients their intervals.
+ */
+const PRIOR_RECORDS = 5;
 
 type Keys = Pick<BasicGlmSpec | CoxSpec, "errors" | "ridge">;
 
@@ -191,10 +197,33 @@ function* survey(meter: Meter, sample: Sample, variables: readonly Variable[], c
 
 type Survey = ReturnType<typeof survey> extends Noised<infer Result> ? Result : never;
 
+/** Returns the indices of the slopes that belong to a level "other" which does not stand out from the noise. */
+function listUnshownTerms(design: Design, locations: readonly Location[]): number[] {
+	const slopes = slopesOf(design);
+	const unshown = design.factors.flatMap(({ levels }, factor) => {
+		const own = [...slopes.keys()].filter((term) =>
+			slopes[term]!.levels.some((one) => one.factor === factor && levels[one.level] === OTHER),
+		);
+		const first = locations[own[0] ?? -1];
+		return levels.length > 2 && (first?.isHidden ?? first?.isAbsent) ? own : [];
+	});
+	return [...new Set(unshown)];
+}
+
 function* fitted(meter: Meter, keys: Keys, start: Start, { locations, ...found }: Survey): Noised<Findings> {
 	const ridge = new Float64Array(start.beta.length);
 	const factors = locations.map(({ spread }) => ((keys.ridge ?? 0) * spread ** 2) / maxWeight(found.sample));
 	ridge.set(factors, ridge.length - factors.length);
+	const unshown = listUnshownTerms(found.sample.design, locations);
+	const prior = (PRIOR_RECORDS / meter.mu) * start.sizes.information;
+	for (const term of unshown) ridge[ridge.length - factors.length + term]! += prior;
 	const problem = { ...start, ...found, ridge };
-	return { mu: meter.mu, problem, locations, solution: yield* solve(meter, problem) };
+	return {
+		mu: meter.mu,
+		problem,
+		locations,
+		unshown,
+		hasRidge: (keys.ridge ?? 0) > 0,
+		solution: yield* solve(meter, problem),
+	};
 }

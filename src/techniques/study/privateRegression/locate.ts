@@ -5,6 +5,7 @@
  */
 
 import type { Bounds, Frame } from "../formula/types.ts";
+import { CLEAR } from "../noisyCounts/estimates.ts";
 import { clamp, type Meter, type Noised, ZOOMS } from "./meter.ts";
 import { type Histogram, looksSkewed } from "./skewness.ts";
 import { overUnits, type Sample } from "./units.ts";
@@ -34,6 +35,8 @@ export interface Location {
 	readonly spread: number;
 	/** Whether the noise hides a number's spread, because its window is still far wider than its values. */
 	readonly isHidden?: boolean;
+	/** Whether the noise hides that any value is above the window's lower edge. */
+	readonly isAbsent?: boolean;
 	/** Whether most of a number's values lie on one side of their mean, so that the other side has a long tail. */
 	readonly isSkewed?: boolean;
 }
@@ -147,7 +150,7 @@ function* centered(meter: Meter, sample: Sample, framed: readonly Framed[], unit
 		const [low, high] = variable.window;
 		const position = clamp(total[index]! / units + 0.5, edge, 1 - edge);
 		const spread = (high - low) * Math.sqrt(position * (1 - position));
-		return { ...variable, center: low + position * (high - low), spread };
+		return { ...variable, center: low + position * (high - low), spread, isAbsent: position < CLEAR * edge };
 	});
 }
 

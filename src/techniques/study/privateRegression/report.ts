@@ -33,6 +33,9 @@ export interface Findings {
 	readonly solution: Solution;
 	/** One for each term but the intercept. */
 	readonly locations: readonly Location[];
+	/** The indices of those that the fit adjusts for, but does not report. */
+	readonly unshown: readonly number[];
+	readonly hasRidge: boolean;
 }
 
 /** @param warnings those of the kind of model, which come first */
@@ -40,7 +43,10 @@ export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonl
 	const { problem, solution } = findings;
 	const { design, hasPersons } = problem.sample;
 	const size = solution.beta.length;
-	const shown = design.terms.map((_, term) => size - design.terms.length + term);
+	const terms = design.terms.filter(
+		(_, term) => !findings.unshown.includes(term - Number(design.hasIntercept)),
+	);
+	const shown = terms.map((term) => size - design.terms.length + design.terms.indexOf(term));
 	const isRatio = ratio !== undefined;
 	const forAll = reasonToWithholdAll(findings, isRatio) ?? unadjusted(findings);
 	const withheld = shown.map((index) => forAll ?? reasonToWithhold(findings, index, isRatio));
@@ -54,7 +60,7 @@ export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonl
 				)
 			: withheld[term] !== undefined;
 	const table = waldTable(
-		design.terms.map(({ name }) => name),
+		terms.map(({ name }) => name),
 		shown.map((index, term) => (isUseless(term) ? Number.NaN : solution.beta[index]!)),
 		shown.flatMap((row) => shown.map((column) => widening * solution.covariance[row * size + column]!)),
 		{ hasRatio: isRatio, withheld },
@@ -75,7 +81,7 @@ export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonl
 		warnings: [
 			...warnings,
 			...skewed.map((term) => createFinding("study.skewed_term/fit", { term })),
-			...warningsOf(problem, table.coefficients),
+			...warningsOf(findings, table.coefficients),
 		],
 	};
 }
@@ -91,20 +97,25 @@ function skewedTerms({ problem, locations }: Findings): string[] {
 		.flatMap((term, at) => (locations[at]!.isSkewed && !isCovered(term) ? [term.name] : []));
 }
 
-function reasonToWithholdAll({ mu, problem, solution }: Findings, isRatio: boolean): Finding | undefined {
+function reasonToWithholdAll(
+	{ mu, problem, solution, unshown }: Findings,
+	isRatio: boolean,
+): Finding | undefined {
 	const { counts, meanWeight, eventShare, beta } = problem;
-	if (mu * counts.units * meanWeight < MIN_UNITS * pow(beta.length, 1.5))
+	const parameters = beta.length - unshown.length;
+	if (mu * counts.units * meanWeight < MIN_UNITS * pow(parameters, 1.5))
 		return createFinding("study.withheld/few_records");
-	const hasEvents = mu * counts.units * meanWeight * eventShare >= MIN_EVENTS * beta.length;
+	const hasEvents = mu * counts.units * meanWeight * eventShare >= MIN_EVENTS * parameters;
 	return !isRatio || (hasEvents && solution.predictorError <= MAX_PREDICTOR_ERROR)
 		? undefined
 		: createFinding("study.withheld/few_events");
 }
 
 /** A term whose values the noise hides is left out of the fit in effect, which confounds the other coefficients. */
-function unadjusted({ problem, solution, locations }: Findings): Finding | undefined {
+function unadjusted({ problem, solution, locations, unshown }: Findings): Finding | undefined {
 	const lost = locations.findIndex(
-		({ isHidden }, term) => isHidden && !(solution.support.at(term - locations.length)! >= MIN_SUPPORT),
+		({ isHidden }, term) =>
+			isHidden && !unshown.includes(term) && !(solution.support.at(term - locations.length)! >= MIN_SUPPORT),
 	);
 	if (lost < 0) return undefined;
 	const { name } = problem.sample.design.terms.at(lost - locations.length)!;
@@ -132,11 +143,14 @@ function smallerShare(terms: readonly DesignTerm[], locations: readonly Location
 	return Math.min(locations[term]!.center, reference);
 }
 
-function warningsOf({ sample, ridge }: Problem, coefficients: Fit["coefficients"]): readonly Finding[] {
+function warningsOf(
+	{ problem: { sample }, hasRidge }: Findings,
+	coefficients: Fit["coefficients"],
+): readonly Finding[] {
 	const terms = coefficients.filter((one) => one.withheld !== undefined).map(({ term }) => term);
 	return [
 		terms.length > 0 && createFinding("study.intervals_withheld", { terms }),
 		sample.hasPersons && createFinding("study.persons_weighted", { rowsPerPerson: sample.rowsPerUnit }),
-		ridge.some((factor) => factor > 0) && createFinding("study.private_ridge"),
+		hasRidge && createFinding("study.private_ridge"),
 	].filter((warning) => warning !== false);
 }

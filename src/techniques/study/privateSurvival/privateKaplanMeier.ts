@@ -10,6 +10,7 @@ import type { Finding } from "../contract/finding.ts";
 import type { Prospect } from "../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
+import { OTHER } from "../formula/columns.ts";
 import { CLEAR, shownIfClear } from "../noisyCounts/estimates.ts";
 import { type Summing, sumOfRows, weightedPersons } from "../noisyCounts/rowSums.ts";
 import { checkTimes, withTimes } from "../survival/chosenTimes.ts";
@@ -125,7 +126,8 @@ function* steps(summing: Summing, plan: Plan): Steps<NoisedSum, KaplanMeier> {
 		noisyCurve(counts, { noise, effect: effects?.curves[g] ?? 1, timeOf: grid.timeOf }),
 	);
 	const shown = groups.filter((_, g) => curves[g]!.points.length > 0);
-	const hidden = groups.filter((counts) => !shown.includes(counts)).map(({ group }) => group);
+	const listed = curves.filter(({ group, points }) => group !== OTHER || points.length > 0);
+	const hidden = listed.filter(({ points }) => points.length === 0).map(({ group }) => group);
 	const logRank = noisyLogRank(shown, noise, effects?.test ?? 1);
 	return {
 		kind: "kaplan_meier",
@@ -136,7 +138,7 @@ function* steps(summing: Summing, plan: Plan): Steps<NoisedSum, KaplanMeier> {
 		step: grid.step,
 		records: sumOf(curves.map((curve) => curve.records)),
 		dropped,
-		curves: curves.map((curve) => withTimes(curve, spec, 1)),
+		curves: listed.map((curve) => withTimes(curve, spec, 1)),
 		...(logRank && { logRank }),
 		warnings: [...warningsOf(plan, grid, noise, hidden), ...weightedPersons(summing)],
 	};

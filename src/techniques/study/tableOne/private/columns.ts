@@ -3,6 +3,8 @@
 import { clamp } from "#src/statistics/clamp.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { TableOneRow } from "../../contract/answer.ts";
+import { OTHER } from "../../formula/columns.ts";
+import { shownIfClear } from "../../noisyCounts/estimates.ts";
 import type { LevelColumn, NumberColumn } from "../layout.ts";
 import { type Comparison, compareMeans, compareShares } from "./comparisons.ts";
 import type { Residuals } from "./dependence.ts";
@@ -70,7 +72,16 @@ export function noisyNumber(
 	};
 }
 
-export function noisyCategory({ name, levels }: LevelColumn, records: ByGroup, main: ByGroup): NoisyColumn {
+export function noisyCategory(
+	{ name, levels }: Pick<LevelColumn, "name" | "levels">,
+	records: ByGroup,
+	main: ByGroup,
+): NoisyColumn {
+	const { totals, noise } = merged(main, [...main.groups.keys()]);
+	if (levels.length > 2 && levels.at(-1) === OTHER && shownIfClear(totals.at(-2)!, noise) === 0) {
+		const groups = main.groups.map((own) => own.filter((_, at) => at !== levels.length - 1));
+		return noisyCategory({ name, levels: levels.slice(0, -1) }, records, { ...main, groups });
+	}
 	return {
 		residuals(members) {
 			const own = sharesOf(merged(main, members));

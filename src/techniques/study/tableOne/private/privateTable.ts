@@ -8,6 +8,7 @@ import type { TableOne, TableOneRow } from "../../contract/answer.ts";
 import type { Finding } from "../../contract/finding.ts";
 import type { Prospect } from "../../contract/kind.ts";
 import { createFinding } from "../../findings/shared.ts";
+import { OTHER } from "../../formula/columns.ts";
 import { CLEAR, shownCount, shownIfClear, Z_95 } from "../../noisyCounts/estimates.ts";
 import { weightedPersons } from "../../noisyCounts/rowSums.ts";
 import type { Layout } from "../layout.ts";
@@ -90,7 +91,8 @@ function* steps(summing: TableSumming, shares: Shares): Steps<NoisedSum, TableOn
 		return noisyNumber(column, records, numbers[c]!, totals[c]!);
 	});
 	const [all, sizes] = [[...layout.groups.keys()], records.groups.map(([size]) => size!)];
-	const shown = layout.by === undefined ? [] : all;
+	const isShown = (group: number) => layout.groups[group] !== OTHER || sizes[group]! > CLEAR * records.noise;
+	const shown = layout.by === undefined ? [] : all.filter(isShown);
 	const sets = [all, ...shown.map((group) => [group])];
 	const residuals = columns.map((column) => [all, ...all.map((group) => [group])].map(column.residuals));
 	const effects = bounds && (yield* designEffects(summing, residuals, shares.persons));

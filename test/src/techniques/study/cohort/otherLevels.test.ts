@@ -5,7 +5,6 @@ import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { type ExactRun, runExact, runPrivate, splitStudy } from "../harness.ts";
 import { fitAll, PICKED, predictBoth, ROWS } from "../models/rotterdam.ts";
-import { finishedStudy } from "../presentation/studies.ts";
 import { category, numeric, sequence } from "../survival/tables.ts";
 
 const random = (row: number, salt: number) => Math.abs(1e4 * Math.sin(row * 12.9898 + salt * 78.233)) % 1;
@@ -75,6 +74,7 @@ describe("in an exact study", () => {
 		TABLE,
 		PERFORMANCE,
 		{ ...GLM, formula: "died ~ I(ward == 'surgery')", where: "days > 100" },
+		{ ...GLM, reference: { ward: "other" } },
 		{ ...GLM, formula: "died ~ age + ward", impute: { copies: 2 } },
 		{ ...GLM, formula: "died ~ drug", subgroups: { effect: "drug", by: ["ward"] } },
 		{ ...COX, formula: "Surv(days, died) ~ drug + strata(ward)" },
@@ -153,18 +153,41 @@ describe("in an exact study", () => {
 });
 
 describe("in a private study", { tags: "slow" }, () => {
-	it.each<Spec>([GLM, COX, CURVES, TABLE, PERFORMANCE])("%j has the level only if it needs it", (spec) => {
-		const result = analyzePrivately(spec, tabulate(LISTED));
-		expect(result.otherLevels).toEqual(["ward"]);
-		expect(Math.abs(result.records - 1500)).toBeLessThan(150);
-		expect(analyzePrivately(spec, tabulate(ALL))).not.toHaveProperty("otherLevels");
-	});
+	const withFew = (count: number) =>
+		sequence(1500, (row) => row).map((row) => (row < count ? "icu" : LISTED[row % 2]!));
 
-	it("the count of dropped records says that it includes those that the noise hides", () => {
-		const { job, answer } = finishedStudy([{ kind: "glm", formula: "cens ~ tgrade" }], 4);
-		const { result } = presentStudy(job, { answer, nameOf: String } as never);
-		expect(result!.sections![0]!.summary.join()).toContain("dropped for missing or unlisted values");
-	});
+	it.each<Spec>([GLM, COX, CURVES, TABLE, { ...TABLE, by: "ward", columns: ["drug"] }, PERFORMANCE])(
+		"%j shows the level only if it stands out",
+		(spec) => {
+			const result = analyzePrivately(spec, tabulate(LISTED));
+			expect(JSON.stringify(result)).toContain('other"');
+			expect(Math.abs(result.records - 1500)).toBeLessThan(150);
+			expect(JSON.stringify(analyzePrivately(spec, tabulate(LISTED, withFew(0))))).not.toContain('other"');
+		},
+	);
+
+	it.each<Spec>([GLM, COX, CURVES, { ...TABLE, by: "ward", columns: ["drug"] }])(
+		"%j keeps the records that the noise hides",
+		(spec) => {
+			// The seed is the same, so the noise cancels.
+			const [none, few] = [0, 20].map((count) => analyzePrivately(spec, tabulate(LISTED, withFew(count))));
+			expect(Math.abs(few!.records - none!.records)).toBeLessThan(10);
+			expect(few!.dropped).toBe(none!.dropped);
+		},
+	);
+
+	it.each(["died ~ drug * ward + grade", "risk ~ drug + ward:age"])(
+		"an empty level costs %s no interval",
+		(formula) => {
+			const family = formula.startsWith("risk") ? "gaussian" : "binomial";
+			const fit = analyzePrivately(
+				{ kind: "glm", formula, family },
+				tabulate(LISTED, withFew(0)),
+			) as AnalysisResult & Fit;
+			expect(fit.coefficients.filter(({ term, withheld }) => withheld || term.includes("other"))).toEqual([]);
+			expect(fit).toHaveProperty("predictor");
+		},
+	);
 });
 
 describe("a whole study", { tags: "slow" }, () => {
