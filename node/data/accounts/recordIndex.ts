@@ -57,6 +57,8 @@ export interface Related extends SketchedRecords {
 	readonly rows: Relation | "same";
 	/** Whether an id is known to be in both. */
 	readonly hasCommonPerson: boolean;
+	/** Whether none was found, but not all ids could be compared. A union leaves that to its deliveries. */
+	readonly hasUncomparedPersons: boolean;
 	/** The estimated number of equal rows, or 0 if chance explains them. In the same dataset, equal images count too. */
 	readonly equalRows: number;
 	/** For the same dataset: a column whose ids occur in both. */
@@ -184,8 +186,7 @@ export class RecordIndex {
 		if (isNewName && matches.size === 0 && (key ?? person) === undefined)
 			for (const match of alike) matches.set(match.account, match);
 		else doubts.push(...alike);
-		// A known name keeps its budget, which was chosen with the same doubt.
-		for (const match of isNewName ? unknown : []) matches.getOrInsert(match.account, match);
+		for (const match of unknown) matches.getOrInsert(match.account, match);
 		const uncompared = doubts.filter(({ account }) => !matches.has(account));
 		return { matches: [...matches.values()], uncompared };
 	}
@@ -207,9 +208,11 @@ export class RecordIndex {
 			const rows = isSame ? "same" : sharesImages(other, sketch) ? "overlaps" : relation;
 			const isOwn = records.dataset === added.name;
 			const equalRows = Math.max(isOwn ? equalImages : 0, countEqualRows(added, readings, other));
-			const hasCommonPerson = isCommon(personsIn(earlier));
+			const persons = personsIn(earlier);
+			const hasCommonPerson = isCommon(persons);
+			const hasUncomparedPersons = persons === "unknown" && records.union === undefined;
 			const sharedId = isOwn ? sharedIdColumn(await this.key(), added, [other, sketch]) : undefined;
-			related.push({ ...records, rows, hasCommonPerson, equalRows, sharedId });
+			related.push({ ...records, rows, hasCommonPerson, hasUncomparedPersons, equalRows, sharedId });
 		}
 		return related;
 	}
@@ -265,8 +268,8 @@ export class RecordIndex {
 	async withSamePersons({ persons }: Sketch): Promise<SketchedRecords[]> {
 		const matches: SketchedRecords[] = [];
 		if (persons === undefined) return matches;
-		for await (const { sketch, ...records } of this.#sketches.all())
-			if (sketch.persons && comparePersons(sketch.persons, persons) === "many") matches.push(records);
+		for await (const [records, others] of this.#sketches.allPersons())
+			if (comparePersons(others, persons) === "many") matches.push(records);
 		return matches;
 	}
 

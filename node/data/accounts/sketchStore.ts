@@ -180,10 +180,14 @@ export class SketchStore {
 	async *all(name?: string): AsyncGenerator<SketchedRecords & { readonly sketch: Sketch }> {
 		for await (const [id, stored] of this.#sketches.entries()) {
 			if (name !== undefined && stored.dataset !== name) continue;
-			const { dataset, account, deliveryAccounts, content, fingerprint, person, union } = stored;
-			const sketch = await this.#decoded(id, stored);
-			yield { dataset, account, deliveryAccounts, content, fingerprint, person, union, sketch };
+			yield { ...identifyRecords(stored), sketch: await this.#decoded(id, stored) };
 		}
+	}
+
+	/** Yields the ids of each sketch that has a person column, without reading its detail. */
+	async *allPersons(): AsyncGenerator<[SketchedRecords, PersonSketch]> {
+		for await (const [, stored] of this.#sketches.entries())
+			if (stored.persons) yield [identifyRecords(stored), sampleOf(stored.persons)];
 	}
 
 	/** Returns undefined also for a union of other records, which a crash during an extension can leave. */
@@ -255,6 +259,11 @@ export class SketchStore {
 		const version = [union ?? content, ...(person === undefined ? [] : [person])];
 		return `${dataset}/${toHex(hashFields("althing/sketch-id/1", await this.key(), ...version)).slice(0, 32)}`;
 	}
+}
+
+function identifyRecords(stored: z.infer<typeof sketchSchema>): SketchedRecords {
+	const { dataset, account, deliveryAccounts, content, fingerprint, person, union } = stored;
+	return { dataset, account, deliveryAccounts, content, fingerprint, person, union };
 }
 
 function storedSample({ threshold, digests }: PersonSketch): z.infer<typeof sampleSchema> {

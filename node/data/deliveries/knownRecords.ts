@@ -46,7 +46,8 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	const foreign = listForeignRecords(compared);
 	if (foreign.length > 0) {
 		const isExact = foreign.some(({ rows }) => rows === "same");
-		const has = foreign.every((one) => isAlike(one) && !one.hasCommonPerson) ? "may have" : "has";
+		const isDoubt = (one: Related) => (isAlike(one) || one.hasUncomparedPersons) && !one.hasCommonPerson;
+		const has = !isExact && foreign.every(isDoubt) ? "may have" : "has";
 		throw new AlthingError(
 			"data.several_budgets",
 			`The delivery ${has} records or persons of dataset ${namesOf(foreign)}, which has another privacy budget. Nothing was added. If that dataset was used only for validations, remove it with \`althing data rm\`, abort its jobs that have failed or not ended, and deliver the records again. The budget spent on them is then transferred with them. Otherwise, use the records under that dataset's name.${isExact ? "" : ` ${VOUCH}`}`,
@@ -61,6 +62,8 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	const accounts = accountsOfAll([added, ...own.map(paidBy)]);
 	const withSamePersons = related.filter((one) => isOwn(one) && isSingle(one) && one.hasCommonPerson);
 	if (!withSamePersons.every((one) => areNested(accounts, paidBy(one).accounts))) throw notDisjoint(dataset);
+	const unpaid = related.filter((one) => isOwn(one) && !areNested(accounts, paidBy(one).accounts));
+	requireComparedPersons(unpaid, compared);
 	const doubts = related.filter((one) => one.rows === "contains");
 	const doubt = `Every row of an earlier delivery to ${namesOf(doubts)} also appears in this delivery. This may be a coincidence, because the earlier delivery is small or its values are common. If the rows are duplicates, those records are now counted twice and are charged to two separate privacy budgets.`;
 	return {
@@ -70,9 +73,24 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	};
 }
 
+/** @param unpaid the records of the dataset's budget whose persons the delivery must not have */
+function requireComparedPersons(unpaid: readonly Related[], { dataset, kept, isVouched }: Compared): void {
+	// A pass over all files has compared the persons of the deliveries that stay.
+	const isCounted = (one: Related) =>
+		one.dataset === dataset.name && kept.some(({ content }) => content === one.content);
+	const uncompared = unpaid.filter((one) => one.hasUncomparedPersons && !isCounted(one));
+	if (uncompared.length === 0 || isVouched) return;
+	throw new AlthingError(
+		"data.not_disjoint",
+		`The new files may contain persons from earlier files of dataset ${namesOf(uncompared)}, because not all ids could be compared. Nothing was added. Add their rows without --disjoint and --replace, so that they keep their budget. If none of those persons has returned, repeat the command with \`--reason TEXT\`.`,
+		{ name: dataset.name },
+	);
+}
+
 /** Returns the records of other budget accounts that a delivery has, or probably has. */
 export function listForeignRecords({ dataset, related, isVouched }: Omit<Compared, "kept">): Related[] {
-	const isSuspected = (one: Related) => one.hasCommonPerson || one.equalRows > 0 || one.rows === "lostIds";
+	const isSuspected = (one: Related) =>
+		one.hasCommonPerson || one.hasUncomparedPersons || one.equalRows > 0 || one.rows === "lostIds";
 	return related.filter(
 		(one) =>
 			one.account !== accountOf(dataset) && (hasRows(one, isVouched) || (isSuspected(one) && !isVouched)),
