@@ -1,14 +1,18 @@
-/** Chooses the encoding of a delimited text file, and checks its bytes against that choice. */
+/**
+ * Chooses the encoding of a delimited text file, and checks its bytes against that choice. Other records can get a file
+ * refused, but never change how a record is read: a private job's sensitivity relies on that.
+ */
 import { isAscii, isUtf8 } from "node:buffer";
 import { AlthingError } from "#crypto/error.ts";
 import { type Encoding, encodingTitle, hidesAscii, isCodePage } from "#src/data/encodingNames.ts";
 import { caseless } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { detectEncoding, readByteOrderMark } from "#src/data/textEncoding.ts";
-import { CHUNK_BYTES } from "./fileCalls.ts";
+import { MAX_LINE_BYTES } from "./limits.ts";
 import { convertChunks, type PackedText, startOf, unpacked } from "./textBytes.ts";
 
 const MAX_SAMPLE_BYTES = 2 ** 15;
+const DEFAULT_CODE_PAGE = "windows-1252";
 
 export interface Choice {
 	readonly encoding: Encoding;
@@ -19,7 +23,7 @@ export interface Choice {
 /**
  * @param stated what the operator has declared
  * @param earlier the encoding of the dataset's earlier files
- * @throws AlthingError `data.unreadable`
+ * @throws AlthingError `data.unreadable`, `data.malformed`
  */
 export async function chooseEncoding(
 	text: PackedText,
@@ -30,18 +34,27 @@ export async function chooseEncoding(
 	const declared = readByteOrderMark(await startOf(text, 3)) ?? stated;
 	if (declared !== undefined) return { encoding: declared, isAssumed: false };
 
-	const lines = await sampleLetters(text);
-	// One record with a stray byte must not change how the others are read. The check of the bytes refuses such a file.
-	if (2 * lines.filter((line) => isUtf8(line)).length >= lines.length)
-		return { encoding: "utf-8", isAssumed: false };
+	const utf8 = { encoding: "utf-8", isAssumed: false } as const;
+	let sample = "";
+	for await (const lines of linesOutsideAscii(text)) {
+		// The check of the bytes then refuses the file unless all of it is UTF-8.
+		if (lines.some((line) => isUtf8(Buffer.from(line, "latin1")))) return utf8;
+		if (sample.length < MAX_SAMPLE_BYTES) sample += lines.join("");
+	}
+	if (sample === "") return utf8;
 
-	const detected = detectEncoding(Buffer.concat(lines).subarray(0, MAX_SAMPLE_BYTES));
-	if (!isCodePage(detected)) return { encoding: detected, isAssumed: false };
-	return { encoding: isCodePage(earlier) ? earlier : detected, isAssumed: detected !== earlier };
+	const guess = detectEncoding(Buffer.from(sample.slice(0, MAX_SAMPLE_BYTES), "latin1"));
+	if (isCodePage(earlier)) return { encoding: earlier, isAssumed: guess !== earlier };
+	if (guess === DEFAULT_CODE_PAGE) return { encoding: DEFAULT_CODE_PAGE, isAssumed: true };
+	throw new AlthingError(
+		"data.malformed",
+		`Data file ${text.path} is not in UTF-8, and does not look like Western European text. If it is in ${encodingTitle(guess)}, pass --encoding ${guess}. Otherwise, pass its encoding, such as ${DEFAULT_CODE_PAGE}, or save it in UTF-8.`,
+		{ path: text.path },
+	);
 }
 
 /**
- * Refuses a guessed code page in which the schema's names and categories cannot be written, and so would never match.
+ * Refuses an assumed code page in which the schema's names and categories cannot be written, and so would never match.
  * @throws AlthingError `data.malformed`
  */
 export function requireLetters(path: string, encoding: Encoding, schema: DatasetSchema): void {
@@ -60,18 +73,20 @@ export function requireLetters(path: string, encoding: Encoding, schema: Dataset
 	);
 }
 
-/** Returns the first lines that are not ASCII. They may come late in the file, and the others tell nothing. */
-async function sampleLetters(text: PackedText): Promise<Buffer[]> {
-	let window = "";
+/** Yields the lines that are not ASCII, chunk by chunk, with one character for each byte. */
+async function* linesOutsideAscii(text: PackedText): AsyncGenerator<string[]> {
+	const isOutsideAscii = (line: string) => /[\x80-\xff]/.test(line);
+	let unfinished = "";
 	for await (const chunk of unpacked(text, true)) {
-		if (window !== "" || !isAscii(chunk)) window += chunk.toString("latin1");
-		if (window.length > CHUNK_BYTES) break;
+		if (isAscii(chunk) && !isOutsideAscii(unfinished)) continue;
+		const lines = (unfinished + chunk.toString("latin1")).split(/[\r\n]/);
+		unfinished = lines.pop()!;
+		yield lines.filter(isOutsideAscii).map((line) => `${line}\n`);
+		// The scan refuses a file with such a line.
+		if (unfinished.length > 2 * MAX_LINE_BYTES) break;
 	}
-
-	// A line break shows that the last letter is complete. A window that was cut may end within one.
-	if (window.length <= CHUNK_BYTES) window += "\n";
-	const lines = window.split(/(?<=[\r\n])/).filter((line) => /[\x80-\xff]/.test(line));
-	return lines.map((line) => Buffer.from(line, "latin1"));
+	// A line break shows the detector that the last letter is complete.
+	if (isOutsideAscii(unfinished)) yield [`${unfinished}\n`];
 }
 
 /**

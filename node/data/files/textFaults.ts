@@ -43,7 +43,7 @@ export function swallowedRecords(path: string, [first, last]: readonly [number, 
 export function twoQuotings(path: string, line: number): AlthingError {
 	return notWellFormed(
 		path,
-		`quotes enclose some of its values, but line ${line} seems to have a stray one. Correct it, or pass --layout literal-quotes to read all quotes as ordinary characters`,
+		`line ${line} seems to have a stray quote. Correct it, or pass --layout literal-quotes to read all quotes as ordinary characters`,
 		line,
 	);
 }

@@ -21,7 +21,7 @@ import { sheetSchema } from "./workbook/sheet.ts";
 export const textFormatSchema = z.strictObject({
 	gzip: z.boolean(),
 	encoding: z.enum(ENCODINGS),
-	/** The encoding is a code page that was guessed. */
+	/** The encoding is a code page that the operator has not stated. */
 	isEncodingAssumed: z.literal(true).optional(),
 	separator: z.string().length(1),
 	/** See PackedText. */
@@ -57,10 +57,7 @@ export const textFormatSchema = z.strictObject({
 });
 export type TextFormat = z.infer<typeof textFormatSchema>;
 
-export type InheritedFormat = Pick<
-	TextFormat,
-	"separator" | "encoding" | "header" | "trailingSeparator" | "literalQuotes"
->;
+export type InheritedFormat = Pick<TextFormat, "separator" | "encoding" | "header" | "trailingSeparator">;
 
 export interface TextExpectation {
 	/** The schema. Its column names identify the header, or name the columns of a headerless file. */
@@ -113,8 +110,6 @@ export async function textFormat(
 	const headerLine = sample.text.split(/\r\n?|\n/, first.headerRow + 1)[first.headerRow] ?? "";
 	const { layout, ...checked } = await checkText({ ...file, blankSeparated, encoding }, first, {
 		isLiteral,
-		wasLiteral: inherited?.literalQuotes === true,
-		description,
 		hasQuotedHeader: /^\ufeff?"/.test(headerLine),
 		layoutWith: (literalQuotes) => layoutFor(separator, literalQuotes),
 	});

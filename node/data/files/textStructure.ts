@@ -1,9 +1,6 @@
 /** Full scans of a delimited text file that determine its faults and the line number of each record. */
 import type { Encoding } from "#src/data/encodingNames.ts";
-import { caseless } from "#src/data/features/text.ts";
-import type { DatasetSchema } from "#src/data/schema.ts";
 import { scannedBytes } from "./encodingChoice.ts";
-import { hasValidCell, typedColumn } from "./schemaFit.ts";
 import { judgeSpans } from "./strayQuotes.ts";
 import { inUtf8, type PackedText } from "./textBytes.ts";
 import { malformed, swallowedRecords, twoQuotings } from "./textFaults.ts";
@@ -16,18 +13,11 @@ type StoredText = Omit<EncodedText, "path"> & ScannedLayout;
 export interface Quoting {
 	/** The operator has declared the quotes ordinary characters. */
 	readonly isLiteral: boolean;
-	/** They were in the dataset's earlier files. */
-	readonly wasLiteral: boolean;
-	readonly description: DatasetSchema | undefined;
 	/** The writer quotes cells, and so leaves no quote unescaped. */
 	readonly hasQuotedHeader: boolean;
 	/** Infers the layout of a tab-separated text again, with its quoting known. */
 	layoutWith(literalQuotes: boolean): TextLayout;
 }
-
-const QUOTED_CELL = /^"[^"]*(?:""[^"]*)*"$/;
-/** Fewer may all be quotations, even if their column has nothing else. */
-const MIN_QUOTED_CELLS = 3;
 
 export interface CheckedText {
 	readonly structure: TextStructure;
@@ -39,8 +29,8 @@ export interface CheckedText {
 
 /**
  * Checks the whole text. The TSV format has no quoting (IANA, text/tab-separated-values), although many
- * programs add it. If the quotes in such a file are inconsistent and every line is complete without them,
- * they are treated as ordinary characters. If that would leave quotes around values, the operator must say so.
+ * programs add it. Quotes are ordinary characters only if the operator says so. Otherwise, one record's stray quote
+ * would change how the quoted cells of all others are read.
  * @param layout inferred from the first rows, which may not show the quoting
  * @throws AlthingError `data.malformed`, `data.past_limit`, `data.unreadable`
  */
@@ -66,38 +56,16 @@ export async function checkText(
 	const isJudged = faults.length === 0;
 	const { swallowing, doubtful } = await judgeSpans(text, text.encoding, layout, isJudged ? spans : []);
 	const isSuspect = faults.length > 0 || swallowing !== undefined || doubtful.length > 0;
-	if (isTabbed && !quoting.hasQuotedHeader && (isSuspect || (quoting.wasLiteral && spans.length === 0))) {
+	if (isTabbed && !quoting.hasQuotedHeader && isSuspect) {
 		const literal = await scanLiterally();
-		if (literal.structure.faults.length === 0) {
-			if (!quotesValues(literal.layout, quoting.description)) return literal;
-			if (isSuspect) throw twoQuotings(text.path, faults[0]?.lines[0] ?? spans[0]![0]);
-		}
+		if (literal.structure.faults.length === 0)
+			throw twoQuotings(text.path, faults[0]?.lines[0] ?? (swallowing ?? doubtful)[0]!);
 	}
 
 	if (layout.literalQuotes) return checkText(text, quoting.layoutWith(false), quoting);
 	if (faults.length > 0) throw malformed(text.path, faults, layout.header !== "none");
 	if (swallowing !== undefined) throw swallowedRecords(text.path, swallowing);
 	return { structure, doubtfulLines: doubtful, layout };
-}
-
-/**
- * Whether the text's writer quotes cells, so that ordinary quotes would spoil values. A quotation in a note is no sign
- * of that, and the quotes of a column that the schema ignores do no harm.
- * Takes the layout in which quotes are ordinary characters.
- */
-function quotesValues({ names, records }: TextLayout, description: DatasetSchema | undefined): boolean {
-	const ignored = new Set(description?.ignore?.map(caseless));
-	return names.some((name, place) => {
-		if (ignored.has(caseless(name))) return false;
-		const cells = records.map((row) => row[place]?.trim() ?? "").filter((cell) => cell !== "");
-		const contents = cells.filter((cell) => QUOTED_CELL.test(cell)).map((cell) => cell.slice(1, -1));
-		if (contents.length === 0) return false;
-
-		const column = typedColumn(description, name);
-		const isCustom = contents.length >= MIN_QUOTED_CELLS && 2 * contents.length > cells.length;
-		const hasEscapes = contents.some((content) => content.includes('""'));
-		return isCustom || hasEscapes || (column !== undefined && hasValidCell(column, contents));
-	});
 }
 
 async function scan(text: EncodedText, layout: ScannedLayout): Promise<TextStructure> {

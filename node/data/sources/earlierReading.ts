@@ -36,8 +36,8 @@ export function readingAt(location: StreamedLocation): EarlierReading {
 export function inheritedFormatAt(location: StreamedLocation): InheritedFormat | undefined {
 	const format = textFormatsOf(location).at(-1);
 	if (format === undefined) return undefined;
-	const { separator, encoding, header, trailingSeparator, literalQuotes } = format;
-	return { separator, encoding, header, trailingSeparator, literalQuotes };
+	const { separator, encoding, header, trailingSeparator } = format;
+	return { separator, encoding, header, trailingSeparator };
 }
 
 /** @param hasTypedNumbers whether the new files write numbers with a point, whatever their texts have */

@@ -55,7 +55,6 @@ export function inheritanceFrom(registration: DatasetDetail | undefined): {
 		encoding,
 		...(layout.includes("row-names") && { header: "short" }),
 		...(layout.includes("trailing-separator") && { trailingSeparator: true }),
-		...(layout.includes("literal-quotes") && { literalQuotes: true }),
 	};
 	return {
 		inherited,

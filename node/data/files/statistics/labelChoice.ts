@@ -2,12 +2,12 @@
 
 import { isMissingWord, valueReader } from "#src/data/features/cellCodes.ts";
 import { unlistedClusters } from "#src/data/features/clusterColumns.ts";
+import { isEmbedded } from "#src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
 import { idColumnsOf } from "#src/data/features/keyColumns.ts";
 import { LIMIT_SIGNS, numberIn } from "#src/data/features/numberTexts.ts";
 import { caseless, normalText } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
-import { typedColumn } from "../schemaFit.ts";
 
 /** A stored code and its label. */
 export type CodedValue = readonly [code: string, label: string];
@@ -81,5 +81,16 @@ export function renumbers([code, label]: CodedValue): boolean {
 /** Returns the schema's feature or label of a name. */
 export function findColumn(schema: DatasetSchema, name: string): FeatureColumn | undefined {
 	const isNamed = (column: FeatureColumn) => caseless(column.name) === caseless(name);
-	return typedColumn(schema, name) ?? columnsOf(schema.features).find(isNamed);
+	return findTypedColumn(schema, name) ?? columnsOf(schema.features).find(isNamed);
+}
+
+/** Returns the schema's column of a name, unless any text is valid in it. */
+function findTypedColumn(schema: DatasetSchema, name: string): FeatureColumn | undefined {
+	const { features, label } = schema;
+	const columns: FeatureColumn[] = columnsOf(features).filter(
+		(column) => !isEmbedded(column) && !(column.kind === "category" && column.codes),
+	);
+	if (label.kind === "number") columns.push({ ...label, name: label.column });
+	if (label.kind === "class") columns.push({ kind: "category", name: label.column, values: label.classes });
+	return columns.find((column) => caseless(column.name) === caseless(name));
 }

@@ -116,7 +116,12 @@ describe("a stored format", { tags: "slow" }, () => {
 
 	it("is shown to the operator, and gives its literal quotes to a delivery", async () => {
 		const path = await site.write("jan.tsv", tsv(0, '"p3'));
-		const { fileFormats } = await site.datasets.add({ name: "visits", path, description });
+		const { fileFormats } = await site.datasets.add({
+			name: "visits",
+			path,
+			description,
+			layout: ["literal-quotes"],
+		});
 		await site.extend("visits", { path: await site.write("feb.tsv", tsv(1000, '"p"')) });
 
 		expect(fileFormats).toEqual([

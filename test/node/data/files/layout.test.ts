@@ -220,35 +220,31 @@ describe("quotes", () => {
 		);
 	const PAIR = { 10: '"feels dizzy', 40: 'scar of 2"' };
 
+	const LITERAL = { stated: { layout: ["literal-quotes" as const] } };
+
 	it.each([PAIR, { 10: '"feels dizzy' }, { 10: '"fine" he says' }])(
-		"%j are ordinary characters between tabs",
+		"%j between tabs are refused until they are declared ordinary characters",
 		async (strays) => {
-			const { rows, warnings } = await tableIn(notes("\t", strays));
+			const path = notes("\t", strays);
+			await expect(tableIn(path)).rejects.toMatchObject(
+				refusal("data.malformed", /line 12 .* --layout literal-quotes/),
+			);
+			const { rows, warnings } = await tableIn(path, LITERAL);
 			expect([rows.length, rows[10]]).toEqual([50, ["30", strays[10]]]);
 			expect(warnings).toEqual([expect.stringMatching(/ordinary characters/)]);
 		},
 	);
 
-	it.each(['"icu"', '""', ' "a"', '"a" '])("that are stray leave %j as it is", async (cell) => {
-		const { rows } = await tableIn(notes("\t", { 3: cell, 49: '"fine" he says' }));
-		expect([rows.length, rows[3], rows[49]]).toEqual([50, ["23", cell], ["69", '"fine" he says']]);
-	});
-
-	it.each([
-		["an escaped quote", { 3: '"a ""b"""' }, undefined],
-		[
-			"a listed value",
-			{ 3: '"icu"' },
-			schemaOf({ age: NUMBER, note: { kind: "category", values: ["icu"] } }),
-		],
-		["most of a column", Object.fromEntries(Array.from({ length: 26 }, (_, i) => [i, '"icu"'])), undefined],
-	])("that are stray need --layout if others enclose %s", async (_, cells, description) => {
-		const path = notes("\t", { ...cells, 49: '"fine" he says' });
-		await expect(tableIn(path, description && { description })).rejects.toMatchObject(
+	it("of one record do not change how those of another are read", async () => {
+		expect((await tableIn(notes("\t", { 3: '"icu"' }))).rows[3]).toEqual(["23", "icu"]);
+		await expect(tableIn(notes("\t", { 3: '"icu"', 49: '"fine" he says' }))).rejects.toMatchObject(
 			refusal("data.malformed", /line 51 .* --layout literal-quotes/),
 		);
-		const ignoring = schemaOf({ age: NUMBER }, { ignore: ["note"] });
-		expect((await tableIn(path, { description: ignoring })).rows).toHaveLength(50);
+	});
+
+	it.each(['"icu"', '""', ' "a"', '"a" '])("that are ordinary characters leave %j as it is", async (cell) => {
+		const { rows } = await tableIn(notes("\t", { 3: cell, 49: '"fine" he says' }), LITERAL);
+		expect([rows.length, rows[3], rows[49]]).toEqual([50, ["23", cell], ["69", '"fine" he says']]);
 	});
 
 	it("are ordinary characters with --layout literal-quotes, whether or not one is stray", async () => {

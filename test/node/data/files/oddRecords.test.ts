@@ -6,6 +6,7 @@ import { NUMBER, refusal, schemaOf, scratch } from "./tables.ts";
 
 const { saved } = scratch();
 const HEADER = ["note", "dose, mg", "seen", "age"];
+const LITERAL = { layout: ["literal-quotes"] };
 const description = schemaOf({ "dose, mg": NUMBER, age: NUMBER }, { ignore: ["note", "seen"] });
 const records = (count: number) =>
 	Array.from({ length: count }, (_, i) => [
@@ -28,11 +29,12 @@ describe.each([400, 12_000])("an unclosed quote in the first of %i records betwe
 	it.each([
 		["without a schema", [HEADER], {}],
 		["with a schema", [HEADER], { description }],
-		["with --layout", [HEADER], { layout: ["literal-quotes"] }],
 		["below a title", [["Visits"], [], HEADER], {}],
 		["with row names", [HEADER.slice(1)], { description }],
-	])("changes nothing else %s", async (_, above, expectation) => {
-		const format = await formatOf([...above, stray, ...others], expectation);
+	])("needs --layout, and changes nothing else %s", async (_, above, expectation) => {
+		const rows = [...above, stray, ...others];
+		await expect(formatOf(rows, expectation)).rejects.toThrow("--layout literal-quotes");
+		const format = await formatOf(rows, { ...expectation, ...LITERAL });
 		expect(format).toMatchObject({
 			literalQuotes: true,
 			records: count,
@@ -43,7 +45,7 @@ describe.each([400, 12_000])("an unclosed quote in the first of %i records betwe
 	});
 
 	it("changes nothing else without a header", async () => {
-		const format = await formatOf([first.with(2, '"1/03/2020'), ...others]);
+		const format = await formatOf([first.with(2, '"1/03/2020'), ...others], LITERAL);
 		expect(format).toMatchObject({ separator: "\t", header: "none", records: count, cells: 4, decimal: "," });
 	});
 });

@@ -1,4 +1,5 @@
 /** Files for the tests of this folder, and their cells as the engine reads them. */
+
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,6 +7,7 @@ import { afterAll, expect } from "vitest";
 import { textSql } from "#node/data/sources/engine/tableTexts.ts";
 import { openTable } from "#node/data/sources/fileSource.ts";
 import { recognized } from "#node/data/sources/location.ts";
+import type { StatedFormats } from "#src/data/features/columnFormat.ts";
 import { type DatasetSchema, datasetSchemaShape } from "#src/data/schema.ts";
 
 /** Written by fixtures/make.py. */
@@ -42,9 +44,10 @@ export async function tableIn(
 		description,
 		sheet,
 		copiesFolder,
-	}: { description?: DatasetSchema; sheet?: string; copiesFolder?: string } = {},
+		stated,
+	}: { description?: DatasetSchema; sheet?: string; copiesFolder?: string; stated?: StatedFormats } = {},
 ): Promise<{ names: string[]; rows: unknown[][]; warnings: readonly string[] }> {
-	const location = await recognized({ path, sheet }, description);
+	const location = await recognized({ path, sheet, stated }, description);
 	const { table, engine } = await openTable(location, {
 		limits: { threads: 1, memoryMiB: 256 },
 		copiesFolder,

@@ -9,6 +9,7 @@ import { scratch, tableIn } from "../files/tables.ts";
 
 const { saved } = scratch();
 const POLISH = "647a69656369ea6379";
+const RUSSIAN = "f2e5f0e0efe8ff";
 const CAFE_IN_UTF8 = "636166c3a9";
 /** More rows than one chunk holds. */
 const LATE = 110_000;
@@ -35,6 +36,14 @@ describe("a code page", () => {
 		["shift_jis", "93e089c8 8fac8e9989c8", ["内科", "小児科"]],
 		["gbk", "c4dabfc6 cde2bfc6 b6f9bfc6", ["内科", "外科", "儿科"]],
 		["euc-kr", "b3bbb0fa bfdcb0fa bcd2bec6b0fa", ["내과", "외과", "소아과"]],
+	] as const)("is refused until it is stated: %s", async (encoding, bytes, words) => {
+		const { path } = wardsIn(bytes);
+		await expect(tableIn(path)).rejects.toThrow(/--encoding/);
+		const { rows } = await tableIn(path, { stated: { encoding } });
+		expect(rows.slice(0, words.length).map(([, ward]) => ward)).toEqual(words);
+	});
+
+	it.each([
 		[
 			"windows-1252",
 			"50e464696174726965 4772f6df65 b5672f6c 6db2 6eb031 c0206a65756e d8",
@@ -48,7 +57,7 @@ describe("a code page", () => {
 		["windows-1252", "8467726fdf93", ["„groß“"]],
 		["windows-1252", "aba0636166e9a0bb", ["«\u00a0café\u00a0»"]],
 		["windows-1252", "9377656c6c94 4f92427269656e", ["“well”", "O’Brien"]],
-	])("is detected and named: %s", async (encoding, bytes, words) => {
+	])("is assumed and named: %s", async (encoding, bytes, words) => {
 		const { rows, warnings } = await tableIn(wardsIn(bytes).path);
 		expect(rows.slice(0, words.length).map(([, ward]) => ward)).toEqual(words);
 		expect(warnings.join().toLowerCase()).toContain(`assumed to be ${encoding}`);
@@ -108,9 +117,18 @@ describe("a code page", () => {
 		expect((await textFormat({ path, gzip: false }, { description })).encoding).toBe("windows-1252");
 	});
 
-	it("is detected after many lines of ASCII", async () => {
-		const file = wardsIn("f2e5f0e0efe8ff", { asciiRows: LATE });
-		expect(await textFormat(file)).toMatchObject({ encoding: "windows-1251", isEncodingAssumed: true });
+	it("is suggested after many lines of ASCII", async () => {
+		const file = wardsIn(RUSSIAN, { asciiRows: LATE });
+		await expect(textFormat(file)).rejects.toThrow("pass --encoding windows-1251");
+	});
+
+	it("is not changed by one more record", async () => {
+		const lines = "age,ward\n20,café\n";
+		const readWith = (line: string) =>
+			textFormat({ path: saved(Buffer.from(lines + line, "latin1")), gzip: false });
+		const russian = Buffer.from(`${RUSSIAN}20f5e8f0f3f0e3e8ff`, "hex").toString("latin1");
+		expect((await readWith("")).encoding).toBe("windows-1252");
+		await expect(readWith(`21,${russian}\n`)).rejects.toThrow(/--encoding/);
 	});
 
 	it("is detected from a last letter without a line break", async () => {
@@ -127,6 +145,7 @@ describe("a code page", () => {
 	it("is inherited from the dataset's earlier files", async () => {
 		const inherited = { separator: ",", encoding: "windows-1257" } as const;
 		expect((await textFormat(wardsIn(POLISH), { inherited })).encoding).toBe("windows-1257");
+		expect((await textFormat(wardsIn(RUSSIAN), { inherited })).encoding).toBe("windows-1257");
 		expect((await textFormat(wardsIn(CAFE_IN_UTF8), { inherited })).encoding).toBe("utf-8");
 	});
 
@@ -160,11 +179,17 @@ describe("Unicode", () => {
 		await expect(read(Buffer.concat([Buffer.from(TEXT), late]))).rejects.toThrow(/not UTF-8.*--encoding/);
 	});
 
-	it("is refused in UTF-8 unless most lines outside ASCII are in a code page", async () => {
-		const mixWith = (lines: number) =>
-			Buffer.concat([Buffer.from(TEXT), Buffer.from("21,café\n".repeat(lines), "latin1")]);
-		await expect(read(mixWith(1))).rejects.toThrow(/not UTF-8.*--encoding/);
-		expect(await read(mixWith(2))).toMatchObject({ isEncodingAssumed: true });
+	it("is refused in UTF-8 if one record in a code page comes much earlier", async () => {
+		const early = Buffer.from(`age,ward\n21,café\n${"20,surgery\n".repeat(3 * LATE)}`, "latin1");
+		await expect(read(Buffer.concat([early, Buffer.from("22,терапия")]))).rejects.toThrow(
+			/not UTF-8.*--encoding/,
+		);
+	});
+
+	it.each([1, 2, 200])("is refused in UTF-8 beside %i lines in a code page", async (lines) => {
+		const mixed = Buffer.concat([Buffer.from(TEXT), Buffer.from("21,café\n".repeat(lines), "latin1")]);
+		await expect(read(mixed)).rejects.toThrow(/not UTF-8.*--encoding/);
+		expect(await read(mixed, "windows-1252")).toMatchObject({ records: lines + 1 });
 	});
 
 	it("follows a byte order mark, whatever is stated", async () => {
