@@ -98,6 +98,21 @@ const analyses = Object.entries(ANALYSES).map(([name, analysis]) => {
 		buildJob({ technique: "study", privacy: EXACT, analyses: [analysis] }, shape),
 	] as const;
 });
+/** A false total can show or hide the level "other", or move the cap on errors. */
+const GAPS = { cells: "gaps", units: 400 } as const;
+const NOISED_ANALYSES: Readonly<Record<string, Mapping>> = {
+	"table of unlisted wards": { kind: "table_one", by: "ward", columns: ["age", "died"] },
+	"curves of unlisted wards": { kind: "kaplan_meier", time: "days", event: "died", by: "ward" },
+	"regression on unlisted wards": { kind: "glm", formula: "died ~ ward" },
+	"capped errors": { kind: "model_performance", score: "age", outcome: "cost", by: "ward", sites: true },
+};
+const noisedAnalyses = Object.entries(NOISED_ANALYSES).map(
+	([name, analysis]) =>
+		[
+			`private ${name}`,
+			buildJob({ technique: "study", privacy: NOISED, analyses: [analysis] }, GAPS),
+		] as const,
+);
 const trainings = Object.entries(LABELS).map(([name, [data, shape]]) => {
 	const keys = { data: { features: ["age"], ...data }, privacy: EXACT, leaveSitesOut: true };
 	return [
@@ -121,25 +136,27 @@ function chooseLies(turn: number): [string, Lie][] {
 	return IS_FULL ? all : [all[turn % all.length]!];
 }
 
-test.for([...studies, ...trainings, ...analyses].map(([name, job], index) => ({ name, job, index })))(
-	"$name survives false totals",
-	{ tags: "slow", timeout: 900_000 },
-	async ({ job, index }) => {
-		const starts: RoundStart[] = [];
-		const honest = await runInProcess(job, sites, { alter: (start) => void starts.push(start) });
-		expect(honest).toEqual({ end: "completed" });
+test.for(
+	[...studies, ...trainings, ...analyses, ...noisedAnalyses].map(([name, job], index) => ({
+		name,
+		job,
+		index,
+	})),
+)("$name survives false totals", { tags: "slow", timeout: 900_000 }, async ({ job, index }) => {
+	const starts: RoundStart[] = [];
+	const honest = await runInProcess(job, sites, { alter: (start) => void starts.push(start) });
+	expect(honest).toEqual({ end: "completed" });
 
-		const isWide = job.file.privacy === EXACT;
-		for (const [turn, from] of chooseRounds(starts, job).entries())
-			for (const [name, lie] of chooseLies(index + turn)) {
-				const alter: Cheating["alter"] = ({ round }, sum, own) => {
-					if (round === from.round) applyLie(lie, sum, own, isWide);
-				};
-				const finding = await runInProcess(job, sites, { from, alter }).then(
-					() => undefined,
-					(error: Error) => error.stack,
-				);
-				expect.soft(finding, `${name} in round ${from.round}`).toBeUndefined();
-			}
-	},
-);
+	const isWide = job.file.privacy === EXACT;
+	for (const [turn, from] of chooseRounds(starts, job).entries())
+		for (const [name, lie] of chooseLies(index + turn)) {
+			const alter: Cheating["alter"] = ({ round }, sum, own) => {
+				if (round === from.round) applyLie(lie, sum, own, isWide);
+			};
+			const finding = await runInProcess(job, sites, { from, alter }).then(
+				() => undefined,
+				(error: Error) => error.stack,
+			);
+			expect.soft(finding, `${name} in round ${from.round}`).toBeUndefined();
+		}
+});

@@ -81,6 +81,17 @@ export function jobCase(
 	return { ...caseOf(name, tables, act, options), file };
 }
 
+/** Makes it a finding if the job's answer lacks what its case is meant to exercise. */
+export function showing(pattern: RegExp, audited: Case): Case {
+	const act: Case["act"] = async (run) => {
+		await audited.act(run);
+		if (run.lastJob === undefined) return;
+		const { answer } = await run.nodes[0]!.admin.call("job.show", { job: run.lastJob });
+		if (!pattern.test(JSON.stringify(answer))) run.refusals.push(`The answer lacks ${pattern}.`);
+	};
+	return { ...audited, act };
+}
+
 /** A job file with some keys changed, at any depth; undefined removes a key. */
 export function merged(file: JobFile, changes: JobFile): JobFile {
 	const isMap = (value: unknown): value is JobFile =>

@@ -1,8 +1,8 @@
 /** Studies, per record and per person. A regression takes over 30 rounds, so the cases that have one are slow. */
-import { type Case, type CaseOptions, type JobFile, jobCase, merged } from "./case.ts";
+import { type Case, type CaseOptions, type JobFile, jobCase, merged, showing } from "./case.ts";
 import { exactStudyCases } from "./exactStudies.ts";
 import { DIVIDING, job, personCase, TWO_SITES, twice, WHOLE_COHORT } from "./persons/common.ts";
-import { clinic } from "./tables.ts";
+import { clinic, withUnlistedWard } from "./tables.ts";
 
 const [classes, numbers] = [clinic(), clinic("number")];
 
@@ -50,6 +50,24 @@ const HUGE = { kind: "table_one", columns: ["huge", "smoker"] };
 const recordCase = (name: string, file: JobFile, options?: CaseOptions, tables = classes) =>
 	jobCase(`study/${name}`, tables, file, options);
 
+/** The level "other" is shown only if it exceeds the noise. Nothing else may tell whether a record has it. */
+const BY_WARD = [SMALL_TABLE, { kind: "table_one", columns: ["ward"] }, { ...FIXED_CURVES, by: "ward" }];
+const UNLISTED = { only: /category that nobody else has/, mustMove: true, checksCharge: true };
+const unlistedCases = [
+	recordCase("unlisted category, of one record", study(...BY_WARD), UNLISTED),
+	showing(
+		/"other"/,
+		recordCase("unlisted category, of many", study(...BY_WARD), UNLISTED, withUnlistedWard(classes)),
+	),
+	recordCase("unlisted category, in a regression", study(glm("binomial", "outcome ~ ward")), {
+		...UNLISTED,
+		...SLOW,
+	}),
+	personCase("study, unlisted category", perPerson({ ...SMALL_TABLE, by: "insurer" }), {
+		checksCharge: true,
+	}),
+];
+
 export const studyCases: readonly Case[] = [
 	recordCase("counts", study(SMALL_TABLE, FIXED_CURVES), EXTREME),
 	recordCase(
@@ -71,6 +89,7 @@ export const studyCases: readonly Case[] = [
 		job("study", { privacy: { mechanism: "none" }, analyses: [SMALL_TABLE, FIXED_CURVES] }),
 	),
 	...exactStudyCases,
+	...unlistedCases,
 	personCase("study, counts", perPerson(SMALL_TABLE, FIXED_CURVES)),
 	personCase(
 		"study, one row each",

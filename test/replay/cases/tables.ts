@@ -93,6 +93,15 @@ export function clinic(
 	};
 }
 
+/** Gives every third row a ward that the schema does not list. */
+export function withUnlistedWard(tables: Tables): Tables {
+	return async (node) => {
+		const table = await tables(node);
+		const place = table.header.indexOf("ward");
+		return { ...table, rows: table.rows.map((row, at) => (at % 3 === 0 ? row.with(place, "hospice") : row)) };
+	};
+}
+
 const WORDS = ["pain", "fever", "calm", "cough", "dizzy", "stable"];
 
 /** Adds a column of free text, whose words are hashed. Some notes are empty, and some are equal. */

@@ -1,6 +1,6 @@
 /** The analysis `model_performance`, for each task and each source of predictions, with and without noise. */
 import type { ParamsOf } from "#node/rpc/methods/index.ts";
-import { type Case, type CaseOptions, caseOf, type JobFile, jobCase, merged } from "./case.ts";
+import { type Case, type CaseOptions, caseOf, type JobFile, jobCase, merged, showing } from "./case.ts";
 import { exactCase } from "./exactStudies.ts";
 import { job, personCase, TWO_SITES, twice } from "./persons/common.ts";
 import { clinic, type Tables, withPersons } from "./tables.ts";
@@ -42,7 +42,17 @@ const EVERY_TASK = merged(
 );
 const CHARGED = { mustMove: true, checksCharge: true };
 
+/** The errors are below 6, except the added record's or person's, which is far beyond the cap. */
+const COSTS = "case when abs(age) > 1000 then 10000 else age + coalesce(months, 0) / 10 end";
+const CAPPED = merged(
+	study(measure({ ...published("linear", "cost ~ age", { intercept: 0, terms: { age: 1 } }), sites: true })),
+	{ data: { derive: [{ name: "cost", expression: COSTS, bounds: [0, 10_000] }] } },
+);
+const SMALL_CAP = /"errorCap":\d{1,3}\D/;
+
 const noised = [
+	showing(SMALL_CAP, jobCase("validation/capped errors", classes, CAPPED, { ...CHARGED, only: /extreme/ })),
+	showing(SMALL_CAP, personCase("validation, capped errors", perPerson(CAPPED), CHARGED)),
 	jobCase("validation/coefficients and scores", classes, EVERY_TASK, CHARGED),
 	personCase("validation, coefficients and scores", perPerson(EVERY_TASK), CHARGED),
 	personCase("two sites, validation", merged(perPerson(study(LOGISTIC)), { privacy: twice }), TWO_SITES),
