@@ -9,7 +9,7 @@ import type { JobsOptions } from "./jobsOptions.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
 
-interface Parts extends Pick<SharedParts, "known" | "notes"> {
+interface Parts extends Pick<SharedParts, "known" | "notes" | "setAside"> {
 	open(jobId: string): Promise<JobRuntime | undefined>;
 }
 
@@ -28,35 +28,42 @@ export class ShownStudies {
 	async compare(job: JobRuntime, answer: object | undefined): Promise<Comparisons | undefined> {
 		if (job.spec.technique !== "study" || answer === undefined) return undefined;
 		return this.#inTurn(async () => {
-			if (!this.#isNoted(job.jobId)) await this.#noteCompleted(job.spec.data.set);
-			if (!this.#isNoted(job.jobId)) await this.#note(job, answer);
+			const unread = this.#isNoted(job.jobId) ? undefined : await this.#noteCompleted(job.spec.data.set);
+			if (!this.#isNoted(job.jobId)) await this.#note(job, answer, unread);
 			return this.#read(job.jobId);
 		});
 	}
 
-	/** Another node may have shown a study that nobody has read here, so all nodes take them in the order of their proposal. */
-	async #noteCompleted(own: string): Promise<void> {
-		const { known, notes, open } = this.#parts;
+	/**
+	 * Another node may have shown a study that nobody has read here, so all nodes take them in the order of their proposal.
+	 * Returns the first that cannot be read.
+	 */
+	async #noteCompleted(own: string): Promise<string | undefined> {
+		const { known, notes, setAside, open } = this.#parts;
 		const hasPart = (jobId: string) => Number(notes.of(jobId).part !== undefined);
-		const studies = known
-			.completed()
+		const lost = setAside.withExactResults().filter(({ state }) => state === "completed");
+		const studies = [...known.completed(), ...lost.map((one) => ({ ...one, jobId: one.id }))]
 			.filter(({ jobId, technique }) => technique === "study" && !this.#isNoted(jobId))
 			.filter(({ dataset }) => this.#haveSameRecords(dataset, own))
 			.sort((a, b) => a.createdAt.localeCompare(b.createdAt) || hasPart(a.jobId) - hasPart(b.jobId));
+		let unread: string | undefined;
 		for (const { jobId } of studies) {
 			try {
 				const job = await open(jobId);
 				await job?.wake();
 				const answer = job?.run?.view().answer;
-				if (answer !== undefined) await this.#note(job!, answer);
+				if (answer !== undefined) await this.#note(job!, answer, unread);
+				else if (job === undefined || job.lastError !== undefined) unread ??= jobId;
 			} catch (error) {
 				if (hasCode(error, "rpc.stopping") || this.#isNoted(jobId)) throw error;
 				this.#options.log.error({ job: jobId, err: error }, "could not compare the study with later ones");
+				unread ??= jobId;
 			}
 		}
+		return unread;
 	}
 
-	async #note({ jobId, spec }: JobRuntime, answer: object): Promise<void> {
+	async #note({ jobId, spec }: JobRuntime, answer: object, unread: string | undefined): Promise<void> {
 		const { notes } = this.#parts;
 		const shown = notes.listShown();
 		const earlier = shown
@@ -67,7 +74,7 @@ export class ShownStudies {
 				isPart: notes.wholeOf(job) === notes.wholeOf(jobId),
 			}));
 		const comparisons = JSON.stringify(
-			compareAnalyses(spec as ResolvedStudyJob, (answer as StudyAnswer).analyses, earlier),
+			compareAnalyses(spec as ResolvedStudyJob, (answer as StudyAnswer).analyses, earlier, unread),
 			(_, value) => (typeof value === "number" && !Number.isFinite(value) ? String(value) : value),
 		);
 		await notes.add(jobId, { shown: { dataset: spec.data.set, turn: shown.length, comparisons } });

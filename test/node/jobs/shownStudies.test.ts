@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { openStore } from "#node/store/index.ts";
-import type { StudyAnswer } from "#src/techniques/study/contract/answer.ts";
+import type { AnalysisResult, StudyAnswer } from "#src/techniques/study/contract/answer.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { certify } from "../../src/techniques/study/gate/fetching.ts";
 import { generateCohort } from "../../src/techniques/study/gate/patients.ts";
@@ -72,11 +72,40 @@ it("leaves the studies of an earlier version exact, and compares new ones with t
 	expect((await Promise.all(ids.map((id) => node.show(id)))).map(isRounded)).toEqual([false, false, true]);
 });
 
-it("logs a study that it cannot read, and shows the others", async () => {
+it.each(["damaged", "set aside"])(
+	"rounds the studies after one that is %s, and no earlier one",
+	async (fault) => {
+		const node = await new ShowingNode().start();
+		const first = node.complete(...fitCox("cd4 + bmi"));
+		const summary = {
+			technique: "study",
+			dataset: "t",
+			state: "completed",
+			createdAt: new Date(0).toISOString(),
+		};
+		if (fault === "damaged") node.complete(CRUDE[0], {} as StudyAnswer);
+		else node.setAside.push({ ...summary, id: "0".repeat(11).padEnd(64, "2") });
+
+		const { analyses } = await node.show(node.complete(...ADJUSTED));
+		expect(analyses[0]).toMatchObject({ events: null, bounds: { events: "*", size: "359" } });
+		expect((analyses[0] as AnalysisResult).warnings.at(-1)!.message).toContain(
+			"cannot read job 000000000002",
+		);
+		expect(node.errors).toHaveLength(Number(fault === "damaged"));
+		expect(isRounded(await node.show(first))).toBe(false);
+	},
+);
+
+it("gives no exact size, events or means after a study that it cannot read", async () => {
 	const node = await new ShowingNode().start();
-	const damaged = node.complete(CRUDE[0], {} as StudyAnswer);
-	expect(isRounded(await node.show(node.complete(...ADJUSTED)))).toBe(false);
-	expect(node.errors).toMatchObject([{ job: damaged }]);
+	node.complete(CRUDE[0], {} as StudyAnswer);
+	const analyses = [{ kind: "table_one", by: "obese", columns: ["age", "died"] }, ...ADJUSTED[0].analyses];
+	const job = jobOf(schemaOf(TABLE), { analyses });
+	const shown = await node.show(node.complete(job, certify(job, TABLE)));
+	expect(shown.analyses).toMatchObject([
+		{ bounds: { size: "351–368" }, warnings: [{ code: "study.rounded_table" }] },
+		{ bounds: { size: "351–368" }, events: null },
+	]);
 });
 
 it("opens each of hundreds of studies once", async () => {

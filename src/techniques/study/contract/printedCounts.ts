@@ -96,6 +96,10 @@ export interface Rules extends Bounds {
 	readonly hiddenMissing?: readonly string[];
 	/** Whether the sums of some analyses of the study may be over nearly the same records. */
 	readonly hasNearSets?: boolean;
+	/** The digest of the job's derived columns and cohort. */
+	readonly derivation?: string;
+	/** An earlier study that the node cannot read. Every count may be near one of its counts. */
+	readonly unreadJob?: string | undefined;
 	/** As in {@link PrintedCounts}. */
 	readonly externalRecords?: number | undefined;
 }

@@ -91,7 +91,7 @@ export function curvesReveal(
 		`for every single record, its ${time}${until}, ${resolution}, ${status}${group} (anyone who knows a person's ${time} may learn the rest)`,
 	];
 	const ofGroupedTimes = [
-		`to choose the intervals, each group's numbers of records and persons in ranges of ${time}${until}, without their status. A range is cut in two only if it holds at least ${cell}, and no part is shorter than a fiftieth of its time (these counts can be 1)`,
+		`to choose the intervals, each group's numbers of records and persons in ranges of ${time}${until}, without their status. A range is cut in two only if it holds at least ${cell}, and no part is shorter than a fiftieth of its time. A part is a single time only if the range holds at least ${4 * smallestCell} (these counts can be 1)`,
 		`for each group, in intervals that hold at least ${cell}, how many there are with each status, that is, ${status} (these counts can be 1)`,
 		"by subtraction, the few records between an end of these ranges and one of another analysis, even if they are a day apart (the answer is rounded, but the sums are not)",
 		...(by === undefined ? [] : ["for the test, each group's observed minus expected events"]),

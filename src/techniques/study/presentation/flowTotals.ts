@@ -9,21 +9,38 @@ import { boundOnExcluded, isFewDropped, type Rules } from "./smallCells.ts";
 /** The records that remain after some steps of a cohort flow. */
 export interface Total {
 	readonly records: number;
+	/** Known only after the last step. */
+	readonly persons?: number | undefined;
 	/** The conditions that they meet. */
 	readonly conditions: readonly string[];
-	/** The same with their thresholds. */
-	readonly written: readonly string[];
+	/** Those among them that compare a column with a constant. */
+	readonly limits: readonly Limit[];
+	/** The earlier totals of the flow that have the records of at least the smallest cell of units more. */
+	readonly wider: readonly number[];
 	/** The columns for which records have been dropped. */
 	readonly columns: readonly string[];
 	/** Present if the step that leads here is hidden: how many records it may leave out. */
 	readonly hiddenStep?: Range | undefined;
 }
 
-export type Conditioned = Pick<Total, "conditions">;
+type Limit = readonly [column: string, operator: string, value: string];
 
-/** Whether one set of records may contain the other. Separate subgroups may have similar sizes. */
-export function areNested({ conditions: one }: Conditioned, { conditions: other }: Conditioned): boolean {
-	return one.every((part) => other.includes(part)) || other.every((part) => one.includes(part));
+/** Only a proof that two sets share no record, such as `age < 65` and `age >= 65`, exempts them from comparison. */
+export function mayOverlap(one: Total, other: Total): boolean {
+	return !one.limits.some((own) => other.limits.some((its) => excludes(own, its) || excludes(its, own)));
+}
+
+function excludes([column, below, high]: Limit, [other, above, low]: Limit): boolean {
+	if (column !== other || below.startsWith(">") || above.startsWith("<")) return false;
+	if (below === "=" && above === "=") return high !== low;
+	return Number(high) < Number(low) || (high === low && (below === "<" || above === ">"));
+}
+
+/** One person can have any number of records, and may keep some of them in both sets. */
+export function mayDifferByFewPersons(one: Total, other: Total, { setting }: Rules): boolean {
+	if (one.records === other.records || !mayOverlap(one, other)) return false;
+	if (one.wider.includes(other.records) || other.wider.includes(one.records)) return false;
+	return Math.abs(one.persons! - other.persons!) < setting.smallestCell;
 }
 
 /**
@@ -33,18 +50,19 @@ export function areNested({ conditions: one }: Conditioned, { conditions: other 
 export function flowTotals(
 	flow: CohortFlow,
 	{ where = [] }: AnalysisSpec,
-	{ cohort, ...rules }: Rules & { readonly cohort: number },
+	{ cohort, persons, ...rules }: Rules & Pick<Total, "persons"> & { readonly cohort: number },
 ): Total[] {
 	const unmet = [where].flat();
-	let last: Total = { records: cohort, conditions: [], written: [], columns: [] };
+	let last: Total = { records: cohort, conditions: [], limits: [], wider: [], columns: [] };
 	const totals = [last];
 
 	for (const { steps, records } of flow.exclusions) {
 		const met = unmet.splice(0, steps);
 		last = {
 			records: records === null ? flow.selected : last.records - records,
-			conditions: [...new Set([...last.conditions, ...met.flatMap(comparedParts)])],
-			written: [...last.written, ...met.flatMap(splitCondition)],
+			conditions: [...last.conditions, ...met.flatMap((one) => one.replace(/[()]/g, "").split(" and "))],
+			limits: [...last.limits, ...met.flatMap((one) => listLimits(one, rules))],
+			wider: records ? totals.map((one) => one.records) : last.wider,
 			columns: [],
 			hiddenStep: records === null ? fewRecords(rules) : undefined,
 		};
@@ -53,25 +71,26 @@ export function flowTotals(
 
 	for (const step of flow.dropped) {
 		const bound = boundOnExcluded(step, rules);
+		const isHidden = bound || isFewDropped(step, rules);
 		last = {
 			...last,
+			wider: isHidden ? last.wider : totals.map((one) => one.records),
 			records: last.records - step.records,
 			columns: [...last.columns, ...step.reasons.flatMap(({ subject }) => subject ?? [])],
-			hiddenStep:
-				bound || isFewDropped(step, rules) ? plus(exactly(bound ?? 0), fewRecords(rules)) : undefined,
+			hiddenStep: isHidden ? plus(exactly(bound ?? 0), fewRecords(rules)) : undefined,
 		};
 		totals.push(last);
 	}
-	return totals;
+	return totals.with(-1, { ...last, persons });
 }
 
-/** Splits a canonical condition at `and`. Without their thresholds, `age > 18` and `age >= 20` count as nested. */
-export function comparedParts(condition: string): string[] {
-	return splitCondition(condition.replace(/([<>])=? *(-?[\d.]+|"[^"]*"|'[^']*')/g, "$1"));
-}
-
-function splitCondition(condition: string): string[] {
-	return condition.replace(/[()]/g, "").split(" and ");
+/** Two jobs can derive different columns of the same name, so a limit names the derivation too. */
+function listLimits(condition: string, { derivation }: Rules): Limit[] {
+	if (/[(]| or |\bcase /.test(condition)) return [];
+	return condition.split(" and ").flatMap((part): Limit[] => {
+		const [, column, operator, value] = /^(\w+) (=|[<>]=?) (-?[\d.]+|"[^"]*"|'[^']*')$/.exec(part) ?? [];
+		return column ? [[`${derivation} ${column}`, operator!, value!]] : [];
+	});
 }
 
 export function fewRecords({ setting: { hasPersons, smallestCell } }: Rules): Range {

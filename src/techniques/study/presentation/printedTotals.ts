@@ -5,8 +5,8 @@
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { Bounds, CellCounts, EventTotal, PrintedCounts, Range } from "../contract/printedCounts.ts";
-import { areNested, flowTotals, type Total } from "./flowTotals.ts";
-import { groupEvents, groupSizes, type KeyedCount } from "./groupCounts.ts";
+import { flowTotals, mayDifferByFewPersons, mayOverlap, type Total } from "./flowTotals.ts";
+import { groupEvents, groupSizes, type KeyedCount, listModelEvents } from "./groupCounts.ts";
 import { exactly, findMiddle, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
 import { listRemainders } from "./remainders.ts";
 import { roundPart } from "./sizes.ts";
@@ -59,9 +59,9 @@ export function boundTotals(
 ): BoundedTotals[] {
 	const cohort = analyses.flatMap(({ result }) => result.flow?.records ?? [])[0] ?? Number.NaN;
 	const flows = analyses.map((one): Flow | undefined => {
-		const [{ flow }, { externalRecords }] = [one.result, one.counts];
+		const [{ flow, persons }, { externalRecords }] = [one.result, one.counts];
 		if (flow === undefined || one.first) return undefined;
-		const totals = flowTotals(flow, one.spec, { ...rules, cohort, externalRecords });
+		const totals = flowTotals(flow, one.spec, { ...rules, cohort, persons, externalRecords });
 		return { ...one, totals, selectedAt: flow.exclusions.length };
 	});
 
@@ -108,12 +108,14 @@ class PrintedTotals {
 		// What one subgroup excludes may be what another selects, so their totals cannot be kept back.
 		const isSubgroup = hasSubgroups && !cells && selectedAt > 0 && !totals[1]!.hiddenStep;
 		const hasExact = totals.some((total) => this.#exactBeside(total).includes(total.records));
-		const shown = hasExact || isSubgroup ? this.#countDown(totals) : this.#countUp(totals);
+		const isUnknown = this.#rules.unreadJob !== undefined;
+		const shown = hasExact || isSubgroup || isUnknown ? this.#countDown(totals) : this.#countUp(totals);
 		this.#totals.push(...totals.map((total, at) => ({ total, shown: shown[at]! })));
 
 		const [total, analyzed] = [totals.at(-1)!, shown.at(-1)!];
 		const isRounded =
 			analyzed.unknown !== undefined ||
+			isUnknown ||
 			this.#tellsGroup(groupSizes(result, counts), total) ||
 			(cells !== undefined &&
 				(this.#tellsMissing(cells, total) ||
@@ -123,6 +125,9 @@ class PrintedTotals {
 		if (!isRounded && cells) this.#addTable(counts, cells, total);
 
 		const events = cells ? undefined : this.#addEvents(counts, total);
+		// A model that prints no events gives them by its null deviance or covariance. NaN stands for that count.
+		if (!isRounded && counts.events.length === 0 && "formula" in result)
+			this.#events.push({ ...listModelEvents({ ...result, events: Number.NaN })[0]!, total });
 		const flowTexts = this.#flowTexts(flow, shown);
 		const isOwn = (one: { total: Total }) => totals.includes(one.total);
 		return {
@@ -150,7 +155,7 @@ class PrintedTotals {
 
 	/** Whether a group's count is close to the same group's in another analysis. */
 	#tellsGroup(counts: readonly KeyedCount[], own: Total): boolean {
-		const others = this.#groups.filter(({ total }) => areNested(total, own));
+		const others = this.#groups.filter(({ total }) => mayOverlap(total, own));
 		return counts.some(({ key, count }) => {
 			const printed = others.flatMap((one) => one.counts[key] ?? []).map((one) => one.count);
 			return rangeBeside(count, printed, this.#rules.setting.smallestCell) !== undefined;
@@ -179,7 +184,7 @@ class PrintedTotals {
 				...this.#totals.flatMap(({ total, shown }) =>
 					!shown.unknown && total.columns.includes(column) ? { total, range: shown } : [],
 				),
-			].flatMap((one) => (areNested(one.total, own) ? one.range : []));
+			].flatMap((one) => (mayOverlap(one.total, own) ? one.range : []));
 			const counts = others.flatMap(({ low, high }) => (low === high ? low : []));
 			const isClose = range.low === range.high && rangeBeside(range.low, counts, smallestCell) !== undefined;
 			return isClose || others.some((other) => fills(other, range) || fills(range, other));
@@ -192,7 +197,7 @@ class PrintedTotals {
 			const counts = levels.flatMap((one) => (one.column === column ? one.count : []));
 			return (
 				level === undefined &&
-				areNested(total, own) &&
+				mayOverlap(total, own) &&
 				rangeBeside(count, counts, this.#rules.setting.smallestCell) !== undefined
 			);
 		});
@@ -222,10 +227,10 @@ class PrintedTotals {
 		return shown;
 	}
 
-	/** An equal total may be that of other records, which was not compared with all that these are nested with. */
+	/** An equal total may be that of other records, which was not compared with all that these may overlap. */
 	#known(own: Total): Shown | undefined {
 		const equal = this.#totals.find(
-			({ total }) => Object.is(total.records, own.records) && areNested(total, own),
+			({ total }) => Object.is(total.records, own.records) && mayOverlap(total, own),
 		);
 		if (equal === undefined || equal.shown.unknown) return equal?.shown;
 
@@ -234,41 +239,42 @@ class PrintedTotals {
 		return range ? inexact(range) : equal.shown;
 	}
 
-	#rangeBesideRemainders(own: Total): Range | undefined {
-		const exact = this.#totals.filter(({ shown }) => !shown.unknown);
-		const counts = listRemainders(own, exact).map(({ read }) => read(({ total }) => total.records));
-		return rangeBeside(own.records, counts, this.#rules.setting.smallestCell);
-	}
-
 	#exactBeside(own: Total): number[] {
 		return this.#totals.flatMap(({ total, shown }) =>
-			!shown.unknown && areNested(total, own) ? total.records : [],
+			!shown.unknown && mayOverlap(total, own) ? total.records : [],
 		);
 	}
 
 	/** A total stays exact unless it is close to a printed one, or may be a count that a Table 1 hides. */
 	#judge(own: Total): Shown {
-		const { records, columns, conditions } = own;
+		const { records, columns } = own;
 		const { smallestCell } = this.#rules.setting;
 		const present = this.#present.filter(
-			({ total, column }) => columns.includes(column) && areNested(total, own),
+			({ total, column }) => columns.includes(column) && mayOverlap(total, own),
 		);
 		const hidden = present.find(
-			({ total, range: { low, high } }) =>
-				total.conditions.length === conditions.length && low < high && low <= records && records <= high,
+			({ range: { low, high } }) => low < high && low <= records && records <= high,
 		);
 		if (hidden && Number.isFinite(hidden.range.low)) return inexact(hidden.range);
-		if (hidden && new Set(columns).size === 1) {
-			const low = smallestCell * Math.floor(records / smallestCell);
-			return inexact({ low, high: low + smallestCell - 1 });
-		}
+		const low = smallestCell * Math.floor(records / smallestCell);
+		const coarse = inexact({ low, high: low + smallestCell - 1 });
+		if (hidden && new Set(columns).size === 1) return coarse;
 
 		const counts = present.flatMap(({ range: { low, high } }) => (low === high ? low : []));
+		const exact = this.#totals.filter(({ shown }) => !shown.unknown);
+		const remainders = listRemainders(own, exact).map(({ read }) => read(({ total }) => total.records));
 		const range =
 			rangeBeside(records, this.#exactBeside(own), smallestCell) ??
 			rangeBeside(records, counts, smallestCell) ??
-			this.#rangeBesideRemainders(own);
-		return range ? inexact(range) : exactly(records);
+			rangeBeside(records, remainders, smallestCell);
+		if (range) return inexact(range);
+		return this.#mayBeNear(own, exact) ? coarse : exactly(records);
+	}
+
+	/** Whether a count needs hiding although no printed count is close to it. */
+	#mayBeNear(own: Total, printed: readonly { total: Total }[]): boolean {
+		if (this.#rules.unreadJob) return true;
+		return printed.some(({ total }) => mayDifferByFewPersons(total, own, this.#rules));
 	}
 
 	/** Returns what stands for the events, if they or those of a group are close to printed ones. */
@@ -278,7 +284,7 @@ class PrintedTotals {
 		);
 		const [range] = events.flatMap(({ column, level, count }) => {
 			const same = this.#events.filter((one) => one.column === column);
-			const others = same.filter(({ total }) => areNested(total, own));
+			const others = same.filter(({ total }) => mayOverlap(total, own));
 			const remainders = listRemainders(
 				own,
 				same.filter((one) => one.level === level),
@@ -286,7 +292,8 @@ class PrintedTotals {
 				total: { records: read(({ total }) => total.records) },
 				count: read((one) => one.count),
 			}));
-			return this.#boundEvents(count, own, others) ?? this.#boundEvents(count, own, remainders) ?? [];
+			const bound = this.#boundEvents(count, own, others) ?? this.#boundEvents(count, own, remainders);
+			return bound ?? (this.#mayBeNear(own, others) ? UNBOUNDED : []);
 		});
 		if (range) return events.length === 1 ? range : UNBOUNDED;
 
@@ -317,14 +324,10 @@ class PrintedTotals {
 			});
 		});
 		const near = isPrinted ? undefined : ranges.find(({ low, high }) => low <= count && count <= high);
-		return (
-			near ??
-			rangeBeside(
-				count,
-				others.map((one) => one.count),
-				smallestCell,
-			)
-		);
+		if (near) return near;
+		if (!isPrinted && ranges.some(({ low }) => Number.isNaN(low))) return UNBOUNDED;
+		const counts = others.map((one) => one.count);
+		return rangeBeside(count, counts, smallestCell);
 	}
 
 	/** Returns nothing if the flow can be printed as it would be alone. */

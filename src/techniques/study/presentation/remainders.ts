@@ -48,13 +48,12 @@ function listUnions<One extends Counted>(parts: readonly One[]): One[][] {
 }
 
 function nameOf({ total }: Counted): string {
-	return total.written.toSorted().join();
+	return total.conditions.toSorted().join();
 }
 
-/** Returns the columns by which `part` is narrower than `whole`, or an empty text if it is no subgroup of it. */
+/** Returns the columns of the conditions that `part` adds. It need not repeat those of `whole` in the same words. */
 function nameSplit(whole: Total, part: Total): string {
-	if (!whole.conditions.every((one) => part.conditions.includes(one))) return "";
-	const further = part.written.filter((one) => !whole.written.includes(one));
+	const further = part.conditions.filter((one) => !whole.conditions.includes(one));
 	const columns = further.map((one) => /^(?:not )?("[^"]*"|`[^`]*`|[^\s<>=!]*)/.exec(one)![1]);
 	return [...new Set(columns)].sort().join();
 }

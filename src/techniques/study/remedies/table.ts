@@ -29,6 +29,7 @@ import {
 /** The records or the schema must change, so the refusal ends with the command that shows the columns and their bounds. */
 const NO_CHANGE: readonly Remedy[] = [];
 const independent = set({ correlation: undefined });
+const firstRecord: Remedy = (_, spec) => ({ onePerPerson: { first: (spec as { time?: string }).time } });
 const linear = set({ family: "gaussian", link: undefined });
 
 /** By the finding's key, in the order of preference. If none applies, the refusal is treated as with {@link NO_CHANGE}. */
@@ -52,6 +53,7 @@ export const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	"study.disclosive/table_group": [merge, ungroup],
 	"study.disclosive/curve_sites": [ungroup],
 	"study.disclosive/curve_strata": [set({ strata: undefined })],
+	"study.disclosive/curve_persons": [firstRecord],
 	"study.disclosive/table_site": [ungroup],
 	"study.disclosive/rare_combination": [dropSubject],
 	"study.disclosive/rare_value": [dropSubject],

@@ -1,4 +1,5 @@
 /** Decides what each analysis must hide because of the others in its study, and of those that the node has shown before. */
+import { derivationKeysOf } from "#src/data/derivation/effectiveSchema.ts";
 import type { AnalysisAnswer } from "../contract/answer.ts";
 import type { CellCounts, Rules } from "../contract/printedCounts.ts";
 import { kindOf } from "../job/analyses.ts";
@@ -22,7 +23,10 @@ export interface Comparison extends BoundedTotals {
 
 export type Comparisons = readonly (Comparison | null)[];
 
-/** @param shown the studies that the node has shown of these records, oldest first. They keep what they showed */
+/**
+ * @param shown the studies that the node has shown of these records, oldest first. They keep what they showed
+ * @param unread the id of one that it cannot read
+ */
 export function compareAnalyses(
 	job: ResolvedStudyJob,
 	analyses: readonly AnalysisAnswer[],
@@ -31,10 +35,14 @@ export function compareAnalyses(
 		readonly comparisons: Comparisons;
 		readonly isPart: boolean;
 	}[] = [],
+	unread?: string,
 ): Comparisons {
-	const common = { setting: recallSetting(job), isPrivate: job.privacy.mechanism !== "none" };
+	const [setting, isPrivate] = [recallSetting(job), job.privacy.mechanism !== "none"];
 	// The version that ran a stored study has shown it without regard to any job but its own parts.
-	const compared = shown.filter(({ isPart }) => isPart || common.setting.earlier === undefined);
+	const compared = shown.filter(({ isPart }) => isPart || setting.earlier === undefined);
+	const unreadJob = isPrivate || setting.earlier ? undefined : unread;
+	const derivation = digestOf(derivationKeysOf(job.data.description));
+	const common = { setting, isPrivate, unreadJob, derivation };
 	// A private analysis adds nothing to what a reader can subtract, and neither does a rounded repetition.
 	const earlier = compared.flatMap(({ job, comparisons }) =>
 		comparisons.flatMap((one, at) => (one?.printed || one?.exact.length ? { ...one, job, at } : [])),
@@ -42,7 +50,7 @@ export function compareAnalyses(
 	const own = analyses.flatMap((result, at) => {
 		if ("refused" in result) return [];
 		const spec = job.analyses[at]!;
-		const rules = { ...common, setting: restoreSetting(common.setting, spec, result) };
+		const rules = { ...common, setting: restoreSetting(setting, spec, result) };
 		const counts = kindOf(result).smallCells.listCounts(result, rules);
 		const candidates = listCandidates(result, spec, counts, rules);
 		const key = digestOf([spec, job.smallestCell, result.flow, counts, candidates]);
@@ -54,9 +62,7 @@ export function compareAnalyses(
 	// A Table 1 that is still held may hide anything.
 	const isEarly = job.partOf !== undefined;
 	const hasNearSets = isEarly || totals.some(({ bounds }) => bounds.size !== undefined);
-	const near = findNear(own, earlier, common);
-	for (const { at, candidates, first } of own)
-		if (hasNearSets && !first?.exact.length && candidates[0]?.givesEvents) near.getOrInsert(at, {});
+	const near = findNear(own, earlier, { ...common, hasNearSets });
 
 	const comparisons: (Comparison | null)[] = analyses.map(() => null);
 	for (const [turn, { at, result, key, first, counts, candidates }] of own.entries()) {

@@ -4,7 +4,7 @@ import type { AnalysisSpec } from "../contract/kind.ts";
 import type { Averaged, PrintedCounts, Rules } from "../contract/printedCounts.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
-import { areNested, flowTotals, type Total } from "../presentation/flowTotals.ts";
+import { flowTotals, mayDifferByFewPersons, mayOverlap, type Total } from "../presentation/flowTotals.ts";
 import { listRemainders } from "../presentation/remainders.ts";
 import { isFew } from "../presentation/smallCells.ts";
 import { givesTotals } from "../summedSets.ts";
@@ -20,7 +20,7 @@ export interface Candidate extends Averaged {
 
 /** The analysis that stays exact, from 1. It has a `job` if it belongs to an earlier study. */
 export interface Near {
-	/** Absent if the fit is rounded because it gives its number of events. */
+	/** Absent if the node cannot read `job`, or if the fit is rounded because it gives its number of events. */
 	readonly other?: number;
 	readonly job?: string;
 	/** Present if it takes a cohort and several of its subgroups to leave a few records. */
@@ -44,16 +44,17 @@ export function listCandidates(
 	counts: PrintedCounts,
 	rules: Rules,
 ): Candidate[] {
-	if (result.flow === undefined) return [];
-	const total = flowTotals(result.flow, spec, { ...rules, cohort: Number.NaN }).at(-1)!;
+	const { flow, persons } = result;
+	if (flow === undefined) return [];
+	const total = flowTotals(flow, spec, { ...rules, cohort: flow.records ?? Number.NaN, persons }).at(-1)!;
 	const fit = findFit(result);
 	if (fit === undefined) return (counts.averaged ?? []).map((one) => ({ ...one, total, givesTotals: true }));
 
-	const { records, persons, means, ratio, formula } = fit;
+	const { records, means, ratio, formula } = fit;
 	const columns = namesIn(parseFormula(formula).response).map(({ name }) => name);
 	const outcome = [ratio, spec.weights, ...new Set(columns.sort())].join();
 	const givesEvents = ratio === "odds" && means?.length === 0;
-	return [{ records, persons, means, total, outcome, givesEvents, givesTotals: givesTotals(fit) }];
+	return [{ records, means, total, outcome, givesEvents, givesTotals: givesTotals(fit) }];
 }
 
 /**
@@ -72,34 +73,32 @@ export function findNear(
 	const tables: Exact[] = [];
 	const rounded = new Map<number, Near>();
 	for (const { at, first, one } of own.sort((a, b) => a.one.records - b.one.records)) {
-		const isNear = (other: Candidate) => canSubtract(one, other) && differByFew(one, other, rules);
 		// Beside a fit of its own study, a table is rounded anyway because of their near sizes.
 		const peers = one.outcome ? fits : tables;
-		const others = first?.exact.length ? [] : [...peers, ...earlier];
-		const near = others.find(({ exact }) => exact.some(isNear));
-		const source = near ?? findNearSplit(one, others, rules);
-		if (source !== undefined) {
-			const { smallestCell } = rules.setting;
-			const hasFewer = near !== undefined && near.exact.find(isNear)!.records < one.records;
-			rounded.set(at, {
-				other: source.at + 1,
-				...(source.job && { job: source.job }),
-				...(near === undefined && { isSplit: true }),
-				...(!hasFewer && { smallestCell }),
-			});
-		} else peers.push({ at, exact: [one] });
+		const near = first?.exact.length ? undefined : findReason(one, [...peers, ...earlier], rules);
+		if (near) rounded.set(at, near);
+		else peers.push({ at, exact: [one] });
 	}
 	return rounded;
 }
 
-/** Returns one of the analyses of a cohort and its subgroups that leave a few records together with this one. */
-function findNearSplit(one: Candidate, others: readonly Exact[], rules: Rules): Exact | undefined {
-	const subtractable = others.flatMap((analysis) =>
-		analysis.exact.filter((other) => canSubtract(one, other)).map((other) => ({ ...other, analysis })),
+function findReason(one: Candidate, others: readonly Exact[], rules: Rules): Near | undefined {
+	const subtractable = others.flatMap(({ at, job, exact }) =>
+		exact
+			.filter((other) => canSubtract(one, other))
+			.map((other) => ({ ...other, name: { other: at + 1, ...(job && { job }) } })),
 	);
-	return listRemainders(one.total, subtractable).find(({ read }) =>
-		isFew(Math.abs(one.records - read(({ records }) => records)), rules),
-	)?.source.analysis;
+	const name = ({ name }: (typeof subtractable)[number], records: number) =>
+		records < one.records ? name : { ...name, smallestCell: rules.setting.smallestCell };
+	const near = subtractable.find((other) => differByFew(one, other, rules));
+	if (near) return name(near, near.records);
+
+	for (const { source, read } of listRemainders(one.total, subtractable)) {
+		const records = read((other) => other.records);
+		if (isFew(Math.abs(one.records - records), rules)) return { ...name(source, records), isSplit: true };
+	}
+	if (rules.unreadJob) return { job: rules.unreadJob };
+	return rules.hasNearSets && one.givesEvents ? {} : undefined;
 }
 
 /** Returns the result itself if it is a fit, or else the fit that a validation contains. */
@@ -119,10 +118,10 @@ function canSubtract(one: Candidate, other: Candidate): boolean {
 }
 
 function differByFew(one: Candidate, other: Candidate, rules: Rules): boolean {
-	if (!areNested(one.total, other.total)) return false;
-	const { records, persons = 0, means = [] } = other;
-	if (one.records !== records)
-		return [one.records - records, (one.persons ?? 0) - persons].some((gap) => isFew(Math.abs(gap), rules));
+	if (!mayOverlap(one.total, other.total)) return false;
+	const { records, means = [] } = other;
+	if (mayDifferByFewPersons(one.total, other.total, rules)) return true;
+	if (one.records !== records) return isFew(Math.abs(one.records - records), rules);
 
 	// Each of the two may lack other records, but equally many.
 	return means.some(({ column, mean, standardDeviation = mean }) =>

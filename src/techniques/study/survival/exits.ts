@@ -184,6 +184,10 @@ function* sumGrouped(
 		});
 	// The curves get intervals of their own, because those of the strata are wider.
 	const byGroup = yield* sumParts(records.groups.length);
+	// The gate hides a small count of records, but cannot tell that a larger one belongs to only a few persons.
+	const steps = byGroup.flatMap(({ grouped }) => grouped!.steps.flat());
+	if (steps.some(({ rows, units }) => rows >= setting.smallestCell && units < setting.smallestCell))
+		throw curveFindings.refuse("study.disclosive/curve_persons", { smallestCell: setting.smallestCell });
 	const byPart = spec.strata === undefined ? byGroup : yield* sumParts(records.parts);
 	const groups = occupied.map((g) => ({ group: records.groups[g]!, ...byGroup[g]! }));
 	// A test compares the groups with each other, so a tie in one of them must be a tie in all.

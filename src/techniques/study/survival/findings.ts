@@ -9,6 +9,7 @@ export const curveFindings = defineFindings(
 		"study.short_follow_up/restricted_mean": { time: z.number() },
 		"study.short_follow_up/grouped_mean": { time: z.number() },
 		"study.disclosive/curve_strata": { smallestCell },
+		"study.disclosive/curve_persons": { smallestCell },
 	},
 	{
 		"study.short_follow_up/restricted_mean": ({ time }) =>
@@ -17,6 +18,8 @@ export const curveFindings = defineFindings(
 			`A group has no restricted mean, because its curve ends before ${time}, or because it has so few events by then that the mean would reveal their times. Set \`restrictedMean\` to another time, or merge groups.`,
 		"study.disclosive/curve_strata": ({ smallestCell }) =>
 			`In one of the strata, a group has fewer than ${smallestCell} records or persons. Merge strata, or use the score test of a Cox model with strata().`,
+		"study.disclosive/curve_persons": ({ smallestCell }) =>
+			`In one group, all records with an event, or all without one, belong to fewer than ${smallestCell} persons. Keep one record per person with \`onePerPerson\`, or merge groups.`,
 	},
 );
 

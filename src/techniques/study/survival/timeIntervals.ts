@@ -113,7 +113,10 @@ function cutIntervals(intervals: readonly Counted[], pass: number, search: Searc
 	return intervals.flatMap((interval) => {
 		const { from, to, units } = interval;
 		const distance = (cell: number) => Math.abs(2 * cell - from - to);
-		const isWide = (cell: number, scale = cell) => Math.min(cell - from, to - cell) > MIN_WIDTH * scale;
+		// One cell is usually a single time. Only a crowded range needs that, and its parts are rarely small.
+		const least = Number(units < 4 * smallestCell);
+		const isWide = (cell: number, scale = cell) =>
+			Math.min(cell - from, to - cell) > Math.max(least, MIN_WIDTH * scale);
 		const [time] = chosen
 			.filter((cell) => isWide(cell))
 			.sort((one, other) => distance(one) - distance(other));

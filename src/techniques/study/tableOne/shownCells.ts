@@ -53,7 +53,9 @@ function roundRow(row: TableOneRow, table: TableOne, { size, hasNearSets }: Rule
 /** Of n values, one moves a mean by about 1/n standard deviations, and the root of a test statistic by about 1/√n. */
 function roundNumbers(row: NumberRow, table: TableOne, hidesSize: boolean): TableOneRow {
 	const summaries = [row.overall, ...row.groups];
-	const counts = [table, ...table.groups].map(({ records }, at) => summaries[at]?.count || records);
+	// A person moves a mean by all of their records.
+	const share = (table.persons ?? table.records) / table.records;
+	const counts = [table, ...table.groups].map(({ records }, at) => share * (summaries[at]?.count || records));
 	const [place, fewest] = [-chooseDecimals(summaries, row), Math.min(...counts)];
 	const [overall, ...groups] = summaries.map((summary, at) => {
 		const shift = (summary.standardDeviation ?? 0) / counts[at]!;

@@ -1,7 +1,6 @@
 /** Tells the differences that a study would reveal from those that accepted jobs already reveal among themselves. */
 
 import { sumOf } from "#src/statistics/sumOf.ts";
-import { areNested } from "../presentation/flowTotals.ts";
 import type { Census } from "./census.ts";
 import type { Part } from "./parts.ts";
 
@@ -72,8 +71,7 @@ function isSameModel({ values }: Part, other: Part): boolean {
  */
 function isGated(one: Part, other: Part): boolean {
 	if (one.gives === "time" || other.gives === "time") return false;
-	if (one.gated === undefined || one.gated.dataset !== other.gated?.dataset) return false;
-	return areNested(one.gated, other.gated);
+	return one.gated !== undefined && one.gated === other.gated;
 }
 
 /** A subtraction reveals only the registered columns that every side reads. */

@@ -19,7 +19,6 @@ import { buildClampingSetting, kindOf } from "../job/analyses.ts";
 import { findWeightSource } from "../job/kinds.ts";
 import { recallSetting } from "../job/storedSetting.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
-import { type Conditioned, comparedParts } from "../presentation/flowTotals.ts";
 import { type Coding, hasUnion, isUnionOfLevels } from "../recoding/codings.ts";
 import { placeInRecord, studyTable } from "../rounds/studyTable.ts";
 import { digestOf } from "./digest.ts";
@@ -51,8 +50,8 @@ export interface Part {
 	readonly isCurve: boolean;
 	readonly isFallback: boolean;
 	readonly gives: Summed["gives"];
-	/** Its dataset's name, and how the gate reads its `where`. Absent if the gate cannot round it. */
-	readonly gated?: (Conditioned & { readonly dataset: string }) | undefined;
+	/** Its dataset's name. Absent if the gate cannot round it. */
+	readonly gated?: string | undefined;
 	readonly values: readonly Value[];
 	/** The registered columns that its values are computed from. */
 	readonly sources: ReadonlySet<string>;
@@ -179,7 +178,6 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 		const { columns, selection } = kindOf(spec).cohort(spec, setting);
 		const weightsFrom = findWeightSource(spec, job.analyses);
 		const sources = weightsFrom === undefined ? [] : job.analyses.slice(0, weightsFrom + 1);
-		const conditions = [spec.where ?? []].flat().flatMap(comparedParts);
 		return {
 			definition: [spec, sources, job.levels, job.revision, job.smallestCell],
 			name: {
@@ -191,7 +189,7 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 			sets: summedBy(spec, setting, columns),
 			selection,
 			conditions: conditionsOf(spec, setting),
-			gated: kindOf(spec).staysExact ? undefined : { dataset: job.data.set, conditions },
+			gated: kindOf(spec).staysExact ? undefined : job.data.set,
 			mergesRare: spec.smallLevels !== undefined,
 			weightsFrom,
 		};

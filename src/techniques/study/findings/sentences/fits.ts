@@ -51,13 +51,15 @@ export const FIT_SENTENCES = {
 	"study.rounded_fit": ({ other, job, smallestCell, isSplit }) => {
 		const source = job ? `analysis ${other} of job ${job.slice(0, 12)}` : `analysis ${other}`;
 		const rounded = "This fit is rounded, by about as much as one record changes it, and has no likelihood.";
+		if (other === undefined && job)
+			return `${rounded} This node cannot read job ${job.slice(0, 12)}, an earlier study that may have nearly the same records. Another participant's node may show exact estimates.`;
 		if (other === undefined)
 			return `${rounded} It would give its number of events, and another analysis has nearly the same records. For exact estimates, give both the same records, with a \`where\` such as \`bmi is not null\`.`;
-		if (isSplit)
-			return `${rounded} With ${source}, it is one of the fits of a cohort and its subgroups, and a few records of that cohort are in no subgroup. Their values would follow by subtraction. Next time, leave them out of the cohort, with a \`where\` such as \`smoker is not null\`.`;
 		const remedy = smallestCell
-			? `leave out at least ${smallestCell} more records or persons with a \`where\`. Next time, run the analysis with fewer records first`
-			: "fit it to the records of that analysis, with a `where` such as `bmi is not null`";
+			? `leave out at least ${smallestCell} more records, or whole persons if the schema names them, with a \`where\`. Next time, run the analysis with fewer records first`
+			: `fit it to the records of ${isSplit ? "the subgroups" : "that analysis"}, with a \`where\` such as \`bmi is not null\``;
+		if (isSplit)
+			return `${rounded} With ${source}, it is one of the fits of a cohort and its subgroups, and a few records of that cohort are in no subgroup. Their values would follow by subtraction. For exact estimates, ${remedy}.`;
 		return `${rounded} Its records differ from those of ${source} by only a few, whose values would follow by subtraction. For exact estimates, ${remedy}.`;
 	},
 	"study.ridge": () =>

@@ -22,7 +22,11 @@ export function certify(job: ResolvedStudyJob, table: Table): StudyAnswer {
 			"levels" in column && cell !== null ? column.levels.indexOf(String(cell)) : Number(cell ?? Number.NaN),
 		),
 	}));
-	const { setting, tables } = splitStudy(columns, { sites: SITES, siteOf: (row: number) => row % SITES });
+	const { setting, tables } = splitStudy(columns, {
+		sites: SITES,
+		siteOf: (row: number) => Number(table.id?.[row] ?? row) % SITES,
+		...(table.id && { persons: table.id.map(Number) }),
+	});
 	const run = new StudyRun(studyOf(job, setting.organizations), { modulusBits: 64 });
 	while (run.answer === undefined) {
 		const total = new Uint32Array(run.usedWords);

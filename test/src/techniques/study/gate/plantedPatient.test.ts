@@ -198,6 +198,108 @@ it("no two results of a random sequence of studies give the patient's values", a
 	await fc.assert(property, { seed: SEED, numRuns: 15 });
 });
 
+describe.each([
+	["age >= 40", "not (age < 40) and cd4 < 1500"],
+	["days > 0", "age < 100"],
+	["arm = 'drug' or arm = 'control'", "obese = 'yes' or obese = 'no'"],
+	["not (age < 40 and age > 200 and cd4 > 0)", "age < 100"],
+])("the cohorts %s and %s, which differ by the patient,", (...conditions) => {
+	it.each([TABLE, LINEAR[0], PAIRS["Cox model"]![0], PAIRS["survival curve"]![0]])(
+		"give no role the patient's values or death in a $kind",
+		async (analysis) => {
+			const studies = conditions.map((where) => [{ ...analysis, where }]);
+			const [first, second] = await runInTurn(ONE, studies);
+			const whole = first!.shown[0]!;
+			for (const { answer } of await fetchAsEachRole(second!.job, second!.answer)) {
+				const lacking = answer.analyses[0] as AnalysisResult;
+				expect(subtractResults(whole, lacking, whole.records)).toEqual([]);
+				expect(whole.records - lacking.records).not.toBe(1);
+				expect(countEvents(whole)! - countEvents(lacking)!).not.toBe(1);
+			}
+		},
+	);
+});
+
+describe.each(["died ~ arm", "died ~ age"])("after an exact logistic model %s", (formula) => {
+	it.each(["survival curve", "Cox model"])("a %s does not tell whether the patient died", async (name) => {
+		const studies = [[{ kind: "glm", formula }], [PAIRS[name]![1]]];
+		const [model, later] = await runInTurn(ONE, studies);
+		expect(model!.shown[0]).toMatchObject({ nullDeviance: (model!.exact[0] as GlmFit).nullDeviance });
+		for (const { answer } of await fetchAsEachRole(later!.job, later!.answer))
+			expect(countEvents(answer.analyses[0]!)).toBeFalsy();
+	});
+});
+
+describe("a patient with twelve visits", () => {
+	// Every other patient has one visit. The planted one has a BMI only at the last.
+	const rows = [...ONE.age!.keys()].flatMap((row) => Array<number>(row === 1 ? 13 : 1).fill(row));
+	const visits = Object.fromEntries(
+		Object.entries(ONE).map(([name, cells]) => [name, rows.map((row) => cells[row]!)]),
+	);
+	const table: Table = {
+		...visits,
+		id: rows,
+		bmi: visits.bmi!.with(13, 25),
+		visit: rows.map((row, at) => (row === 1 ? 14 - at : 1)),
+	};
+	const listCodes = ({ warnings }: AnalysisResult) => warnings.map(({ code }) => code).join();
+
+	it.each<[string, Pair]>([
+		["linear models", LINEAR],
+		["Cox models", PAIRS["Cox model"]!],
+		[
+			"tables",
+			[
+				{ ...TABLE, where: "age > 0" },
+				{ ...TABLE, where: "visit < 2" },
+			] as unknown as Pair,
+		],
+		[
+			"subgroups",
+			[
+				{ ...LINEAR[0], where: "age > 50" },
+				{ ...LINEAR[0], where: "visit < 2 and age > 50" },
+			] as unknown as Pair,
+		],
+	])("is not the difference between two %s", async (_, pair) => {
+		for (const order of [pair, pair.toReversed()]) {
+			const [first, second] = await runInTurn(
+				table,
+				order.map((one) => [one]),
+			);
+			for (const { answer } of await fetchAsEachRole(second!.job, second!.answer)) {
+				const [one, other] = [first!.shown[0]!, answer.analyses[0] as AnalysisResult];
+				expect(listCodes(other)).toContain("study.rounded_");
+				expect(other.bounds!.size).toMatch(/[–<>]/);
+				expect(Math.abs(countEvents(one)! - countEvents(other)!)).not.toBe(12);
+			}
+		}
+	});
+
+	it("leaves a fit exact that drops visits of many persons", async () => {
+		const twice = Object.fromEntries(
+			Object.entries(ONE).map(([name, cells]) => [name, cells.flatMap((one) => [one, one])]),
+		);
+		const bmi = twice.age!.map((_, row) => (row % 8 ? 20 + (row % 11) : null));
+		const studies = await runInTurn(
+			{ ...twice, bmi, id: bmi.map((_, row) => row >> 1) },
+			LINEAR.map((one) => [one]),
+		);
+		expect(studies.map(({ shown }) => listCodes(shown[0]!)).join()).not.toContain("study.rounded_");
+	});
+
+	it("is not the events of a curve, whose remedy works", async () => {
+		const alone = { ...table, died: rows.map((row) => Number(row === 1)) };
+		const curve = PAIRS["survival curve"]![0];
+		const [refused, repaired] = await runInTurn(alone, [
+			[curve],
+			[{ ...curve, onePerPerson: { first: "days" } }],
+		]);
+		expect(JSON.stringify(refused!.shown[0])).toMatch(/refused.*fewer than 10 persons.*onePerPerson: .*days/);
+		expect(repaired!.shown[0]).toMatchObject({ curves: [{ events: null }] });
+	});
+});
+
 describe("a fit whose covariance gives its columns' totals", () => {
 	it("gives nothing away beside a Table 1 or a Cox model", () => {
 		const [table, cox, linear] = runStudy([TABLE, PAIRS["Cox model"]![0], LINEAR[1]]).shown;
@@ -450,11 +552,6 @@ describe("two fits whose records differ by the patient", () => {
 		}
 
 		it.each<[string, Job, Job]>([
-			[
-				"unrelated conditions",
-				study({ ...crude, where: "days > 0" }),
-				study({ ...adjusted, where: "age > 0" }),
-			],
 			["meta-analyses", study(meta), study({ ...meta, ...COMPLETE })],
 			["two names of the dataset", study(crude), renamed],
 			["rates", study(PAIRS.rates![0]), study(PAIRS.rates![1])],
@@ -485,6 +582,11 @@ describe("two fits whose records differ by the patient", () => {
 
 		it.each<[string, Job, Job]>([
 			["linear models", study(crude), study(adjusted)],
+			[
+				"unrelated conditions",
+				study({ ...crude, where: "days > 0" }),
+				study({ ...adjusted, where: "age > 0" }),
+			],
 			["one logistic model", study(logistic[0]), study(logistic[1])],
 			["tables", study(TABLE), study({ ...TABLE, ...BY_BMI })],
 			["a table and a linear model", study(TABLE), study(adjusted)],

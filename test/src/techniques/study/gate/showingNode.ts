@@ -14,6 +14,8 @@ export class ShowingNode {
 	/** The ids of the jobs that were opened for a comparison. */
 	readonly opened: string[] = [];
 	readonly errors: unknown[] = [];
+	/** The summaries of the jobs that failed to open at the start. */
+	readonly setAside: object[] = [];
 	readonly #jobs = new Map<string, JobRuntime>();
 	#studies: ShownStudies | undefined;
 
@@ -28,6 +30,7 @@ export class ShowingNode {
 		this.#studies = new ShownStudies(options as never, {
 			notes: await StudyNotes.open(store ?? (forgetful as never)),
 			known: { completed: () => [...this.#jobs.values()].map(completedJobOf) } as never,
+			setAside: { withExactResults: () => this.setAside } as never,
 			open: async (jobId) => {
 				this.opened.push(jobId);
 				return this.#jobs.get(jobId);

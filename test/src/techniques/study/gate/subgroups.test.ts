@@ -52,9 +52,46 @@ describe.each(Object.keys(ORDERS))("with %s", (order) => {
 		});
 	});
 
+	it("the remedy of the rounded fit gives exact estimates", async () => {
+		const analyses = [undefined, "obese = 'yes'", "obese = 'no'"].map((where) => ({
+			...LINEAR,
+			...(where && { where }),
+		}));
+		const [table, studies] = [generateCohort(1, ONE), ORDERS[order]!(analyses)];
+		const shown = (await runInTurn(table, studies)).flatMap((study) => study.shown);
+		const rounded: { where?: string } = studies.flat()[shown.findIndex(isRounded)]!;
+		const { message } = shown.find(isRounded)!.warnings.at(-1)!;
+		expect(message).toContain(rounded.where ? "leave out at least 10 more" : "the records of the subgroups");
+
+		const where = rounded.where ? `${rounded.where} and age > 36` : "obese is not null";
+		const repaired = (await runInTurn(table, [...studies, [{ ...rounded, where }]])).at(-1)!;
+		expect(isRounded(repaired.shown[0]!)).toBe(false);
+	});
+
 	it("subgroups that cover the cohort stay exact", async () => {
 		const shown = await show(COX, ["arm = 'drug'", "arm = 'control'"], order, ONE);
 		expect(shown.filter(isRounded)).toEqual([]);
 		expect(shown.map((one) => (one as { bounds?: object }).bounds)).toEqual([{}, {}, {}]);
 	});
+});
+
+it("compares a cohort with subgroups that word its condition differently", async () => {
+	const conditions = ["not (age < 40)", "age >= 40 and obese = 'yes'", "age >= 40 and obese = 'no'"];
+	const studies = await runInTurn(
+		generateCohort(1, ONE),
+		conditions.map((where) => [{ ...LINEAR, where }]),
+	);
+	expect(studies.map(({ shown }) => isRounded(shown[0]!))).toEqual([false, false, true]);
+});
+
+it.each([
+	["rank < 178", "rank >= 178", false],
+	["rank >= 100 and rank < 200", "rank >= 200 and rank < 303", false],
+	["rank <= 178", "rank >= 178", true],
+	["rank < 178 or rank > 400", "rank >= 178", true],
+])("takes %s and %s for near unless they provably share no record", async (one, other, isNear) => {
+	const table = generateCohort(1, ONE);
+	const studies = [one, other].map((where) => [{ ...LINEAR, where }]);
+	const [, later] = await runInTurn({ ...table, rank: [...table.age!.keys()] }, studies);
+	expect(isRounded(later!.shown[0]!)).toBe(isNear);
 });

@@ -120,9 +120,9 @@ it("conditions that `and` joins are nested like a list", () => {
 	expect(printed(cohort(0), fits)).toMatch(/\n100 records.*\n91–99 records/s);
 });
 
-it("a size that equals one subgroup's still does not differ by a few from another's", () => {
+it("overlapping subgroups do not differ by a few, although neither condition includes the other", () => {
 	const subgroups = ["days > 2", "days < 27"].map((where) => ({ ...TABLE, columns: ["stage"], where }));
-	expect(printed(cohort(14), [...subgroups, FIT])).toMatch(/189 records.*182 records.*183–191 records/s);
+	expect(printed(cohort(14), [...subgroups, FIT])).toMatch(/189 records.*180–188 records.*189 records/s);
 });
 
 /** 12 records of arm a lack an age, and 2 of arm b. */

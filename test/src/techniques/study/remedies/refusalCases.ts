@@ -119,6 +119,12 @@ const CAUSED: readonly Row[] = [
 	["disclosive/curve_groups", curves({ by: "route" }), MERGE],
 	["disclosive/curve_groups", curves({ by: "ward" }), CHANGED],
 	["disclosive/curve_strata", curves({ by: "grade", strata: "route" }), CHANGED],
+	[
+		"disclosive/curve_persons",
+		curves(),
+		{ onePerPerson: { first: "days" } },
+		makePersons(repeat(40, 6), { died: (_: number, at: number) => Number(at < 3) }),
+	],
 	["disclosive/table_group", tableOne({ by: "route" }), MERGE],
 	["disclosive/curve_sites", curves({ by: "site()" }), CHANGED, SMALL_SITE],
 	["disclosive/rare_combination", glm("y ~ grade * I(x > 9.5)"), to("y ~ grade + I(x > 9.5)")],

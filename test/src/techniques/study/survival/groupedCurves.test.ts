@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { KaplanMeier } from "#src/techniques/study/contract/answer.ts";
 import { atRiskTexts, timeTables } from "#src/techniques/study/kaplanMeier/section.ts";
 import type { Context } from "#src/techniques/study/presentation/context.ts";
+import { searchIntervals } from "#src/techniques/study/survival/timeIntervals.ts";
 import { sampleSize } from "#test/sampleSize.ts";
 import { splitStudy } from "../harness.ts";
 import {
@@ -39,6 +40,30 @@ describe("curves of grouped times", () => {
 				expect(points.length).toBeGreaterThan(2);
 				expect([...counts, ...left].filter(isSmall)).toEqual([]);
 			}
+	});
+
+	test("give the other nodes no count of a few records on a single day", () => {
+		const times = sequence(30, (row) => (row === 0 ? 7 : 8));
+		const { tables } = tabulate(times, Array(30).fill(1));
+		const cell = Float64Array.from(times);
+		const rows = {
+			series: cell.map(() => 0),
+			cell,
+			weight: cell,
+			unitStarts: Uint32Array.from([...times.keys(), 30]),
+		};
+		const search = searchIntervals(1, () => rows, {
+			lastCell: 60,
+			chosen: [6, 7, 8],
+			smallestCell: 10,
+			maxIntervals: 200,
+		});
+		let step = search.next();
+		while (!step.done) step = search.next(step.value.local(tables[0]!) as Float64Array);
+		expect(step.value.searched[0]!.length).toBeGreaterThan(1);
+		expect(step.value.searched[0]!.filter(({ from, to, rows }) => to - from === 1 && isSmall(rows))).toEqual(
+			[],
+		);
 	});
 
 	test("give a median that many records share an interval that includes it", () => {
