@@ -34,10 +34,7 @@ export class ShownStudies {
 		});
 	}
 
-	/**
-	 * Another node may have shown a study that nobody has read here, so all nodes take them in the order of their proposal.
-	 * Returns the first that cannot be read.
-	 */
+	/** Another node may have shown them, so all take them in the order of proposal. Returns the first that cannot be read. */
 	async #noteCompleted(own: string): Promise<string | undefined> {
 		const { known, notes, setAside, open } = this.#parts;
 		const hasPart = (jobId: string) => Number(notes.of(jobId).part !== undefined);

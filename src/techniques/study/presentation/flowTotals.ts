@@ -9,7 +9,6 @@ import { boundOnExcluded, isFewDropped, type Rules } from "./smallCells.ts";
 /** The records that remain after some steps of a cohort flow. */
 export interface Total {
 	readonly records: number;
-	/** Known only after the last step. */
 	readonly persons?: number | undefined;
 	/** The conditions that they meet. */
 	readonly conditions: readonly string[];

@@ -323,9 +323,8 @@ class PrintedTotals {
 				high: smallestCell - 1,
 			});
 		});
-		const near = isPrinted ? undefined : ranges.find(({ low, high }) => low <= count && count <= high);
-		if (near) return near;
-		if (!isPrinted && ranges.some(({ low }) => Number.isNaN(low))) return UNBOUNDED;
+		const near = ranges.find(({ low, high }) => low <= count && count <= high);
+		if (!isPrinted && (near || ranges.some(({ low }) => Number.isNaN(low)))) return near ?? UNBOUNDED;
 		const counts = others.map((one) => one.count);
 		return rangeBeside(count, counts, smallestCell);
 	}

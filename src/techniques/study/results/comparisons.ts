@@ -23,10 +23,7 @@ export interface Comparison extends BoundedTotals {
 
 export type Comparisons = readonly (Comparison | null)[];
 
-/**
- * @param shown the studies that the node has shown of these records, oldest first. They keep what they showed
- * @param unread the id of one that it cannot read
- */
+/** @param shown the studies that the node has shown of these records, oldest first. They keep what they showed */
 export function compareAnalyses(
 	job: ResolvedStudyJob,
 	analyses: readonly AnalysisAnswer[],
@@ -35,12 +32,12 @@ export function compareAnalyses(
 		readonly comparisons: Comparisons;
 		readonly isPart: boolean;
 	}[] = [],
-	unread?: string,
+	firstUnread?: string,
 ): Comparisons {
 	const [setting, isPrivate] = [recallSetting(job), job.privacy.mechanism !== "none"];
 	// The version that ran a stored study has shown it without regard to any job but its own parts.
 	const compared = shown.filter(({ isPart }) => isPart || setting.earlier === undefined);
-	const unreadJob = isPrivate || setting.earlier ? undefined : unread;
+	const unreadJob = isPrivate || setting.earlier ? undefined : firstUnread;
 	const derivation = digestOf(derivationKeysOf(job.data.description));
 	const common = { setting, isPrivate, unreadJob, derivation };
 	// A private analysis adds nothing to what a reader can subtract, and neither does a rounded repetition.

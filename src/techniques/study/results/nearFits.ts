@@ -119,12 +119,11 @@ function canSubtract(one: Candidate, other: Candidate): boolean {
 
 function differByFew(one: Candidate, other: Candidate, rules: Rules): boolean {
 	if (!mayOverlap(one.total, other.total)) return false;
-	const { records, means = [] } = other;
 	if (mayDifferByFewPersons(one.total, other.total, rules)) return true;
-	if (one.records !== records) return isFew(Math.abs(one.records - records), rules);
+	if (one.records !== other.records) return isFew(Math.abs(one.records - other.records), rules);
 
 	// Each of the two may lack other records, but equally many.
-	return means.some(({ column, mean, standardDeviation = mean }) =>
+	return (other.means ?? []).some(({ column, mean, standardDeviation = mean }) =>
 		one.means?.some(
 			(own) => own.column === column && Math.abs(own.mean - mean) > SAME_MEAN * Math.abs(standardDeviation),
 		),
