@@ -9,7 +9,6 @@ export const STEPS = [
 	"screening",
 	"vote",
 	"opening",
-	"cohorts",
 	"beacon",
 	"result",
 	// Steps that replace a sum.

@@ -5,9 +5,7 @@
 
 import { AlthingError } from "../crypto/error.ts";
 import { requireCharter } from "../node/jobs/admission/charterFloor.ts";
-import { cohortTreeOf } from "../node/jobs/admission/cohortTree.ts";
 import { participationOf } from "../node/jobs/admission/selection.ts";
-import { cohortShapes } from "../protocols/aggregation/cohort/cohortShapes.ts";
 import { countNeeded } from "../protocols/aggregation/index.ts";
 import { rulesSchema } from "../protocols/federation/charter/rules.ts";
 import { type Charter, corruptionOf } from "../protocols/federation/index.ts";
@@ -19,7 +17,7 @@ import { MAX_NODES, MIN_NODES } from "./options.ts";
 
 /** The properties of a job that the charter must allow. */
 export interface FoundedFor {
-	readonly traits: Pick<JobTraits, "promise" | "cohortSize" | "countsRecordsLate">;
+	readonly traits: Pick<JobTraits, "promise" | "countsRecordsLate">;
 	readonly spec?: { readonly aggregation: { readonly minimumSurvivors?: number | undefined } };
 	readonly training?: { readonly name?: string; readonly robustness?: RobustnessChoice | undefined };
 	/**
@@ -31,18 +29,16 @@ export interface FoundedFor {
 }
 
 /**
- * Returns the charter rules for a federation of this size. The survivor fraction allows for one absent member
- * per cohort, or for those that the job's robustness rule excludes. The testnet's small cohorts tolerate one
- * corrupt member.
+ * Returns the charter rules for a federation of this size. The survivor fraction allows for one absent member,
+ * or for those that the job's robustness rule excludes.
  */
 export function rulesFor(members: number, job: FoundedFor): Record<string, unknown> {
 	if (job.charter !== undefined) return job.charter.rules;
-	const { promise, cohortSize } = job.traits;
-	const { corruption = cohortSize === undefined ? undefined : 1 } = job;
-	const summed = Math.min(cohortSize ?? members, members);
-	const spared = summed - Math.max(1, leftOutBy(job.training?.robustness));
+	const { corruption, traits } = job;
+	const { promise } = traits;
+	const spared = members - Math.max(1, leftOutBy(job.training?.robustness));
 	// A job may ask for more survivors than the charter, but not for fewer.
-	const surviving = Math.min(spared, job.spec?.aggregation.minimumSurvivors ?? spared) / summed;
+	const surviving = Math.min(spared, job.spec?.aggregation.minimumSurvivors ?? spared) / members;
 	return {
 		minimumCohort: Math.min(3, members),
 		// Many Flower and FLARE projects are written for two sites.
@@ -162,18 +158,11 @@ export function mayBeDown(spec: ResolvedSpecification, job: FoundedFor, members:
 	if (localMetrics) return members > 2 ? 1 : 0;
 	if (schedule === "none") return 0;
 	const charter = charterFor(members, job);
-	const tree = cohortTreeOf(spec, charter, members);
 	const { corruption, minimumSurvivors } = participationOf(spec, charter, members);
-	const sums =
-		tree === undefined
-			? [{ members, corruption, minimumSurvivors }]
-			: cohortShapes({ ...tree, members, corruption: corruptionOf(charter) });
-	const robustness = job.training?.robustness;
-	const spare = sums.map((sum) => {
-		const electorate = { members: new Array<string>(sum.members).fill(""), corruption: sum.corruption };
-		const needs = countNeeded({ electorate, minimumSurvivors: sum.minimumSurvivors + leftOutBy(robustness) });
-		// A buffer that cannot be filled delays every round by several timeouts.
-		return sum.members - Math.max(needs.members, buffer?.(members)?.capacity ?? 0);
+	const needs = countNeeded({
+		electorate: { members: new Array<string>(members).fill(""), corruption },
+		minimumSurvivors: minimumSurvivors + leftOutBy(job.training?.robustness),
 	});
-	return Math.max(0, Math.min(...spare));
+	// A buffer that cannot be filled delays every round by several timeouts.
+	return Math.max(0, members - Math.max(needs.members, buffer?.(members)?.capacity ?? 0));
 }

@@ -17,7 +17,6 @@ import {
 	Endings,
 	fromStatements,
 	fromStates,
-	randomCohorts,
 	randomSituation,
 } from "../../testnet/simulate/decisions/situations.ts";
 import { exploreByIteration, exploreStatements } from "../../testnet/simulate/decisions/statementSets.ts";
@@ -155,7 +154,7 @@ function orders(worlds: number): Table[] {
 }
 
 function runs(count: number): Table[] {
-	const [endings, cohorts] = [new Endings(), new Endings()];
+	const endings = new Endings();
 	let [steps, early] = [0, 0];
 	for (let seed = 1; seed <= count; seed++) {
 		const { contest, steps: taken } = randomSituation(seed);
@@ -163,13 +162,8 @@ function runs(count: number): Table[] {
 		if (contest.decided !== undefined) early++;
 		endings.add(contest, contest.calm());
 	}
-	for (let seed = 1; seed <= count / 20; seed++) {
-		const contest = randomCohorts(seed);
-		cohorts.add(contest, contest.calm());
-	}
 	const rows = [
 		{ electorate: "3 to 13 members", steps, "decided before the calm": early, ...endingsRow(endings) },
-		{ electorate: "5 cohorts of 4", ...endingsRow(cohorts) },
 	];
 	return [{ title: "random runs under an adversary", rows }];
 }

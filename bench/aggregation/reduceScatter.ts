@@ -4,7 +4,7 @@ import { MAX_FAST_MEMBERS, MIN_SCATTERED_LENGTH } from "../../crypto/aggregation
 import { AlthingError } from "../../crypto/error.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
 import { PairKeys } from "../../protocols/aggregation/fast/pairKeys.ts";
-import type { RoundMessage } from "../../protocols/aggregation/index.ts";
+import type { SumMessage } from "../../protocols/aggregation/index.ts";
 import { vectorTimeMs } from "../../protocols/aggregation/runtime/vectorTime.ts";
 import type { FastOptions } from "../../protocols/aggregation/sum/fastPath.ts";
 import { DEFAULT_TIMING } from "../../protocols/aggregation/sum/sumDecision.ts";
@@ -71,7 +71,7 @@ function measure({ sites, parameters, scale, megabits, rtt }: Setting) {
 	const unseenMs = (vectors: number) => (scale - 1) * vectorTimeMs(ring, vectors);
 	const { heartbeatMs, suspicionMs, stallMs } = DEFAULT_TIMING;
 	const timing = { heartbeatMs, suspicionMs: suspicionMs + unseenMs(1), stallMs: stallMs + unseenMs(sites) };
-	let links!: SharedLinks<RoundMessage>;
+	let links!: SharedLinks<SumMessage>;
 	let endMs = 0;
 	const sums = sumInOneProcess({
 		keys,

@@ -7,10 +7,10 @@ import { Worker } from "node:worker_threads";
 import { signingKeyFromSeed, verifySignature } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
-	type RoundEffects,
-	type RoundMessage,
 	runAggregationTask,
 	type SecureSum,
+	type SumEffects,
+	type SumMessage,
 } from "../../protocols/aggregation/index.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { ThreadMemory } from "./secaggMemory.ts";
@@ -182,8 +182,8 @@ class Coordination {
 		traffic.delays = Math.max(traffic.delays, delays);
 	}
 
-	#perform(effects: RoundEffects): void {
-		let last: { readonly message: RoundMessage; readonly body: Uint8Array } | undefined;
+	#perform(effects: SumEffects): void {
+		let last: { readonly message: SumMessage; readonly body: Uint8Array } | undefined;
 		const { send = [] } = effects;
 		for (const [i, { to, message, blob }] of send.entries()) {
 			// Encode a broadcast once, as a node does.

@@ -12,10 +12,10 @@ import {
 	type AggregationTask,
 	type AggregationTaskResult,
 	type PublicComputation,
-	type RoundEffects,
-	type RoundMessage,
 	runAggregationTask,
 	type SecureSum,
+	type SumEffects,
+	type SumMessage,
 } from "../../protocols/aggregation/index.ts";
 import type { PeerId } from "../../protocols/contract.ts";
 import { type ComputationCost, SharedComputations } from "./secaggComputations.ts";
@@ -225,10 +225,10 @@ function countBytes(participant: Participant, direction: "sent" | "received", by
 function perform(
 	peer: PeerId,
 	participant: Participant,
-	effects: RoundEffects,
+	effects: SumEffects,
 	delays = participant.delays,
 ): void {
-	let last: { readonly message: RoundMessage; readonly body: Uint8Array } | undefined;
+	let last: { readonly message: SumMessage; readonly body: Uint8Array } | undefined;
 	for (const { to, message, blob } of effects.send ?? []) {
 		if (last?.message !== message)
 			last = { message, body: metered(participant, participant.phase, () => encodeSumMessage(message)) };

@@ -8,8 +8,8 @@ import {
 	cohortParameters,
 	graphSeedOf,
 	type PublicComputations,
-	type RoundMessage,
 	SecureSum,
+	type SumMessage,
 	sumMessages,
 } from "../../protocols/aggregation/index.ts";
 import type { PeerId, RandomBytes } from "../../protocols/contract.ts";
@@ -123,16 +123,16 @@ export function createAggregation(
 	});
 }
 
-export function encodeSumMessage(message: RoundMessage): Uint8Array {
+export function encodeSumMessage(message: SumMessage): Uint8Array {
 	return encodeCanonical(message as never);
 }
 
-export function decodeSumMessage(bytes: Uint8Array): RoundMessage {
+export function decodeSumMessage(bytes: Uint8Array): SumMessage {
 	return sumMessageSchema.parse(decodeCanonical(bytes, bytes.length));
 }
 
 /** Returns the kind of a message, or of the session's message inside it. */
-export function kindOf(message: RoundMessage): string {
+export function kindOf(message: SumMessage): string {
 	if (message.kind !== "session") return message.kind;
 	return (decodeCanonical(message.body, message.body.length) as { kind: string }).kind;
 }

@@ -4,11 +4,11 @@ import { randomBytes } from "../../crypto/primitives/random.ts";
 import {
 	type AggregationTask,
 	type AggregationTaskResult,
-	type RoundEffects,
-	type RoundMessage,
 	runAggregationTask,
 	SecureSum,
 	type SessionRules,
+	type SumEffects,
+	type SumMessage,
 	type SumOutput,
 } from "../../protocols/aggregation/index.ts";
 import type { SecureSumOptions } from "../../protocols/aggregation/sum/sumOptions.ts";
@@ -19,7 +19,7 @@ import { decodeSumMessage, encodeSumMessage } from "./secaggSetting.ts";
 const LIMIT_MS = 600_000;
 
 export type ReleasedSum = Extract<SumOutput, { kind: "released" }>;
-type Simulation = MachineSimulation<RoundMessage, AggregationTask, AggregationTaskResult, SumOutput>;
+type Simulation = MachineSimulation<SumMessage, AggregationTask, AggregationTaskResult, SumOutput>;
 
 export interface SumSetting {
 	/** The members' keys, in the order of their peer ids. The last member leads. */
@@ -90,7 +90,7 @@ export function sumInOneProcess(setting: SumSetting): (ReleasedSum | undefined)[
 	return peers.map(released);
 }
 
-function machineOf(sum: SecureSum): Machine<RoundMessage, AggregationTask, AggregationTaskResult, SumOutput> {
+function machineOf(sum: SecureSum): Machine<SumMessage, AggregationTask, AggregationTaskResult, SumOutput> {
 	return {
 		start: (nowMs) => {
 			const started = withoutRecords(sum.start(nowMs));
@@ -115,6 +115,6 @@ function machineOf(sum: SecureSum): Machine<RoundMessage, AggregationTask, Aggre
 function withoutRecords({
 	persist: _,
 	...effects
-}: RoundEffects): Effects<RoundMessage, AggregationTask, SumOutput> {
+}: SumEffects): Effects<SumMessage, AggregationTask, SumOutput> {
 	return effects;
 }

@@ -8,7 +8,7 @@ import { generatedAgreement } from "./agreeing.ts";
 import type { Cost, Replay } from "./aloneThread.ts";
 import { keyCost } from "./keyCost.ts";
 import { STEPS, type Step, scenarioOf } from "./steps.ts";
-import { COORDINATES, mostCohorts } from "./summing.ts";
+import { COORDINATES } from "./summing.ts";
 import { runWhole, type Trace } from "./wholeRun.ts";
 
 type Options = {
@@ -64,8 +64,7 @@ export const members: Bench<Options> = {
 	},
 };
 
-function titleOf(step: Step, size: number): string {
-	if (step === "tree") return `One-round job, ${mostCohorts(size)} cohorts`;
+function titleOf(step: Step): string {
 	return { join: "Admit a member", agree: "Agree on a job", sum: "One-round job, one sum" }[step];
 }
 
@@ -80,7 +79,7 @@ async function wholeRows(step: Step, size: number): Promise<Cells[]> {
 		return cost;
 	};
 	const costs = [await again(traces[traces.length >> 1] as Trace), await again(traces.at(-1) as Trace)];
-	const rows = [rowOf(titleOf(step, size), size, "whole", costs)];
+	const rows = [rowOf(titleOf(step), size, "whole", costs)];
 	if (newcomer !== undefined)
 		rows.push(rowOf("Join, as the newcomer", size, "whole", [await again(newcomer)]));
 	return rows;
@@ -92,7 +91,7 @@ async function sampledRow(size: number): Promise<Cells> {
 		await alone({ step: "agree", size, ...typical }),
 		await alone({ step: "agree", size, ...busiest }),
 	];
-	return rowOf(titleOf("agree", size), size, "sampled", costs);
+	return rowOf(titleOf("agree"), size, "sampled", costs);
 }
 
 async function alone(workerData: Replay): Promise<Cost> {

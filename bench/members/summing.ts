@@ -1,12 +1,8 @@
 /** A job of one round: the members add a vector each, and certify the result. Nothing is trained. */
 
 import { equalBytes } from "../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../crypto/error.ts";
 import type { SigningKey } from "../../crypto/primitives/identity.ts";
-import { cohortShapes } from "../../protocols/aggregation/cohort/cohortShapes.ts";
-import { cohortTrees } from "../../protocols/aggregation/hierarchy/index.ts";
 import { runAggregationTask } from "../../protocols/aggregation/index.ts";
-import { corruptionAt } from "../../protocols/federation/charter/charter.ts";
 import {
 	decodeTrainingMessage,
 	encodeTrainingMessage,
@@ -20,22 +16,6 @@ import { generatedKeys, seededBytesForTests } from "../../testnet/simulate/gener
 import { electorateOfKeys, RULES, type Scenario } from "./scenario.ts";
 
 export const COORDINATES = 1000;
-
-function treeOf(size: number, cohorts: number) {
-	return { cohortSize: Math.ceil(size / cohorts), toleratedDropout: 1 - RULES.minimumSurvivorFraction };
-}
-
-/** Returns the most cohorts that the default rules allow. */
-export function mostCohorts(size: number): number {
-	for (let cohorts = 1; ; cohorts++) {
-		try {
-			cohortShapes({ members: size, corruption: corruptionAt(RULES, size), ...treeOf(size, cohorts + 1) });
-		} catch (error) {
-			if (error instanceof AlthingError) return cohorts;
-			throw error;
-		}
-	}
-}
 
 /** Member i contributes i + c in coordinate c. The job's state is the sum. */
 function runTask(task: TrainingTask, index: number): TrainingTaskResult {
@@ -53,11 +33,7 @@ function runTask(task: TrainingTask, index: number): TrainingTaskResult {
 	}
 }
 
-/** @param cohorts 1 for a single sum */
-export function summing(
-	size: number,
-	cohorts: number,
-): Scenario<TrainingMessage, TrainingTask, TrainingTaskResult> {
+export function summing(size: number): Scenario<TrainingMessage, TrainingTask, TrainingTaskResult> {
 	const keys = generatedKeys(size);
 	const electorate = electorateOfKeys(keys);
 	const seed = new Uint8Array(32);
@@ -76,8 +52,6 @@ export function summing(
 				jobId: "be".repeat(16),
 				configHash: seed,
 				electorate,
-				tree: cohorts > 1 ? treeOf(size, cohorts) : undefined,
-				treeProtocol: cohortTrees,
 				rounds: 1,
 				roundsPerEpoch: 10,
 				minimumSurvivors: Math.ceil(RULES.minimumSurvivorFraction * size),

@@ -29,23 +29,20 @@ export { MAX_SLICES } from "./fast/messages.ts";
 export { PairKeys } from "./fast/pairKeys.ts";
 export { lacksKeyHolders } from "./sum/beaconKey.ts";
 export type { FastOptions } from "./sum/fastPath.ts";
-export type { RoundEffects, RoundSum, SumOutput } from "./sum/roundSum.ts";
 export { SecureSum, type SumEffects } from "./sum/secureSum.ts";
 export {
 	DEFAULT_TIMING,
 	type LeaderTiming,
-	SumDecision,
-	type SumDecisionOptions,
 	type SumWriteAhead,
 } from "./sum/sumDecision.ts";
 export {
-	type RoundMessage,
 	type SumMessage,
 	type SumRecord,
 	sumMessages,
 	sumRecordSchema,
 } from "./sum/sumMessages.ts";
 export type { SecureSumOptions, SessionRules } from "./sum/sumOptions.ts";
+export type { SumOutput } from "./sum/sumOutput.ts";
 export { type SumValue, sumValueSchema, valueHash } from "./sum/sumValue.ts";
 export { buffersOf, type PieceResult, runPiece, type VectorPiece } from "./tasks/pieces.ts";
 export {

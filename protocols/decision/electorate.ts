@@ -41,18 +41,3 @@ export function quorumOfAll(electorate: Electorate): QuorumRule {
 	const q = quorum(electorate);
 	return (signers) => signers.size >= q;
 }
-
-/**
- * Requires a quorum in each of a majority of cohorts. Two such sets share a cohort, and therefore an honest
- * member.
- * @throws AlthingError `decision.electorate`
- */
-export function quorumOfMostCohorts(cohorts: readonly Electorate[]): QuorumRule {
-	const sizes = cohorts.map(quorum);
-	return (signers) => {
-		const agreeing = cohorts.filter(
-			({ members }, i) => members.filter((member) => signers.has(member)).length >= (sizes[i] as number),
-		);
-		return 2 * agreeing.length > cohorts.length;
-	};
-}

@@ -34,7 +34,6 @@ export {
 	type QuorumRule,
 	quorum,
 	quorumOfAll,
-	quorumOfMostCohorts,
 } from "./electorate.ts";
 export { type DecisionMessage, decisionMessageSchema } from "./messages.ts";
 export { Pace, type PaceOptions } from "./pace.ts";

@@ -13,21 +13,19 @@ import {
 import type { Fault } from "../contract.ts";
 import { decodeMembers, encodeMembers } from "../memberSet.ts";
 import { bytesUpTo, hashBytes, peerId, signatureBytes } from "../wire.ts";
-import type { QuorumRule } from "./electorate.ts";
+import { MAX_ELECTORATE, type QuorumRule } from "./electorate.ts";
 
 /** Identifies one consensus instance. */
 export interface Slot {
 	/** Federation id (hex). */
 	readonly scope: string;
-	/** The kind of decision: `charter`, `start`, `step`, `root`. */
+	/** The kind of decision: `charter`, `start`, `step`. */
 	readonly subject: string;
 	/** Identifies the instance within its subject, e.g. a version number or `job/step`. */
 	readonly instance: string;
 }
 
 const SIGNATURE_BYTES = 64;
-/** The maximum number of signers across all cohorts of a tree, limited by the message size. */
-const MAX_SIGNERS = 16_384;
 const iteration = z.int().min(0).max(1_000_000);
 
 const statementSchema = z.discriminatedUnion("kind", [
@@ -49,9 +47,9 @@ export const signedStatementSchema = z.strictObject({
 export const certificateSchema = z.strictObject({
 	statement: statementSchema,
 	/** One bit for each member of the electorate, in its order. */
-	signers: bytesUpTo(MAX_SIGNERS / 8),
+	signers: bytesUpTo(MAX_ELECTORATE / 8),
 	/** The signers' signatures, in the same order, 64 bytes each. */
-	signatures: bytesUpTo(SIGNATURE_BYTES * MAX_SIGNERS),
+	signatures: bytesUpTo(SIGNATURE_BYTES * MAX_ELECTORATE),
 });
 
 /** A write-ahead record of consensus: this member's own statement, or a certificate. */

@@ -10,8 +10,8 @@ import {
 	certificateSchema,
 	type Electorate,
 	isCertified,
-	type QuorumRule,
 	quorumCertificateSchema,
+	quorumOfAll,
 	type Slot,
 } from "../decision/index.ts";
 import { resultHash, roundResultSchema } from "./result.ts";
@@ -45,10 +45,10 @@ export function proofOf(next: SumValue, certificate: Certificate): CertifiedResu
 
 /** Whether a quorum of the job's participants certifies the result. Only a stored job can have a proof of format 1. */
 export function isCertifiedResult(
-	job: JobName & { readonly electorate: Electorate; readonly isQuorum: QuorumRule },
+	job: JobName & { readonly electorate: Electorate },
 	{ content, proof }: CertifiedResult,
 ): boolean {
-	const { jobId, electorate, isQuorum } = job;
+	const { jobId, electorate } = job;
 	if (content.jobId !== jobId || "votes" in proof) return false;
 	const { next, certificate } = proof;
 	const { statement } = certificate;
@@ -56,6 +56,6 @@ export function isCertifiedResult(
 		statement.kind === "final" &&
 		equalBytes(next.from, resultHash(content)) &&
 		equalBytes(statement.value, valueHash(next)) &&
-		isCertified(electorate.members, isQuorum, stepSlot(job, content.round + 1), certificate)
+		isCertified(electorate.members, quorumOfAll(electorate), stepSlot(job, content.round + 1), certificate)
 	);
 }

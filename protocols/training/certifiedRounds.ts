@@ -35,8 +35,8 @@ export class CertifiedRounds {
 	#last = -1;
 
 	/**
-	 * @param hasCohorts whether the job uses a cohort tree; a node that crashed early in a round has no record
-	 *   of that
+	 * @param hasCohorts whether this is a stored job that summed over cohorts, which ran up to version 0.5.0. A node that
+	 *   crashed early in a round has no record of that
 	 */
 	constructor(hasCohorts = false) {
 		this.#hasCohorts = hasCohorts;

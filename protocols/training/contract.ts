@@ -21,7 +21,6 @@ import type {
 	FastOptions,
 	LeaderTiming,
 } from "../aggregation/index.ts";
-import type { TreeProtocol } from "../aggregation/sum/treeProtocol.ts";
 import type { Effects, PersistedStep, RandomBytes } from "../contract.ts";
 import type { Electorate } from "../decision/index.ts";
 import type { EffectCollector } from "../effects.ts";
@@ -123,10 +122,7 @@ export type TrainingOutput =
 			readonly resultHash: Uint8Array;
 			/** The generation that ran the round. */
 			readonly generation: number;
-			/**
-			 * The only iteration that can have unmasked this node's input. Undefined in a cohort tree if this node
-			 * missed its cohort's decision, in which case any iteration may have.
-			 */
+			/** The only iteration that can have unmasked this node's input. */
 			readonly opened: number | undefined;
 			/** Whether `opened` comes from a decision that this node verified. Only then may other iterations be refunded. */
 			readonly isVerified: boolean;
@@ -232,17 +228,13 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly recipient?: PeerId | undefined;
 	/** Whether an unknown peer may have become a participant. Defaults to false. */
 	readonly mayHaveJoined?: ((peer: PeerId) => boolean) | undefined;
-	/** Cohort tree: the maximum cohort size, and the fraction of a cohort that may drop out. */
-	readonly tree?: { readonly cohortSize: number; readonly toleratedDropout: number } | undefined;
-	/** Required with {@link tree}. */
-	readonly treeProtocol?: TreeProtocol | undefined;
 	/** Buffered rounds: the number of contributions per round, and their maximum staleness in rounds. */
 	readonly buffer?: { readonly capacity: number; readonly maximumStaleness: number } | undefined;
 	/** The maximum number of rounds. A result that is `finished` ends the job earlier. */
 	readonly rounds: number;
 	/**
 	 * Whether every sum must hold all participants, whatever `minimumSurvivors` says (specification, RND-9). It excludes
-	 * later generations, selection, buffered rounds and cohort trees.
+	 * later generations, selection and buffered rounds.
 	 */
 	readonly fixedSet?: boolean | undefined;
 	/** Whether training that failed with this error is repeated when an iteration of its round fails. By default none is. */
@@ -252,7 +244,7 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly phaseTimeoutMs: number;
 	/** The timeout for contributions, which includes training. Defaults to the phase timeout. */
 	readonly contributionTimeoutMs?: number | undefined;
-	/** Makes deadlines wait for participants that are still working (patience.ts). It excludes cohort trees. */
+	/** Makes deadlines wait for participants that are still working (patience.ts). */
 	readonly patience?: PatienceOptions | undefined;
 	/** The beacon of the job's start. */
 	readonly seed: Uint8Array;

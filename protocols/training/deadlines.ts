@@ -89,7 +89,7 @@ export class Deadlines {
 		const { chain, rounds } = this.#parts;
 		const sum = rounds.get(chain.head.round)?.sum;
 		// A leader that is still busy with the previous round sends no heartbeats in this one.
-		sum?.excuse?.(0, [peer], nowMs);
+		sum?.excuse(0, [peer], nowMs);
 		if (notice !== "waiting") this.#patience.note(peer, notice, nowMs);
 		else if (peer === sum?.leader) this.#patience.noteLeaderWaits(nowMs);
 	}
@@ -120,7 +120,7 @@ export class Deadlines {
 		const { excusedMs, moving, notice: activity } = this.#patience.tick(now, nowMs);
 
 		// A member that has nothing to offer yet cannot blame the leader for an empty buffer.
-		round?.sum.excuse?.(this.#runs(PREPARATION) ? Infinity : excusedMs, moving, nowMs);
+		round?.sum.excuse(this.#runs(PREPARATION) ? Infinity : excusedMs, moving, nowMs);
 		if (round?.decidedMs !== undefined) round.decidedMs += excusedMs;
 		if (activity === undefined) return;
 		out.sendAll(

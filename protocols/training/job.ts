@@ -50,7 +50,6 @@ import { CatchUp } from "./recovery/catchUp.ts";
 import { Recovery } from "./recovery/recovery.ts";
 import type { RoundResult } from "./result.ts";
 import { COMPARISON_TIMER, ResultComparison } from "./resultComparison.ts";
-import { quorumOf } from "./roundRules.ts";
 import { Consent } from "./rounds/consent.ts";
 import { RoundLifecycle } from "./rounds/lifecycle.ts";
 import { OpenRounds } from "./rounds/openRounds.ts";
@@ -88,18 +87,13 @@ export class TrainingJob
 		const { sums, closed, lost, lostHead, agreed, ...checkpoints } = restore(options);
 		const membership = new Membership(options);
 		const chain = new CheckpointChain(options, membership, { ...checkpoints, lost });
-		// This is called only for its check, which throws if the participants cannot be assigned to cohorts.
-		quorumOf(options);
-		const participants = (generation = membership.count - 1) => {
-			const known = membership.of(generation);
-			return known && { electorate: known.electorate, isQuorum: quorumOf(known) };
-		};
+		const electorateOf = (generation = membership.count - 1) => membership.of(generation)?.electorate;
 		const catchUp = new CatchUp(
 			{
 				federationId,
 				jobId,
 				self: self.peer,
-				participants,
+				electorateOf,
 				isFinishing: () => this.#deadlines?.isFinishing === true,
 			},
 			() => chain,
@@ -183,8 +177,8 @@ export class TrainingJob
 	 * The requirements of the round in flight, from which `findShortfall` determines the participants that it
 	 * lacks.
 	 */
-	get sums(): readonly SumTerms[] {
-		return (this.#rounds.get(this.roundInFlight)?.rules ?? this.#rounds.rulesFor(this.#chain.head)).sums;
+	get terms(): SumTerms {
+		return (this.#rounds.get(this.roundInFlight)?.rules ?? this.#rounds.rulesFor(this.#chain.head)).terms;
 	}
 
 	/** Whether the job is waiting for this organization's consent ({@link agree}). */

@@ -19,8 +19,7 @@ import {
 	type SessionRules,
 	type SumTerms,
 } from "../aggregation/index.ts";
-import type { AssignedCohort, TreeProtocol, TreeRound } from "../aggregation/sum/treeProtocol.ts";
-import { type Electorate, type QuorumRule, quorumOfAll, quorumOfMostCohorts } from "../decision/index.ts";
+import type { Electorate } from "../decision/index.ts";
 import { rankMembers } from "../election/index.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { TrainingJobOptions } from "./contract.ts";
@@ -39,7 +38,6 @@ export class RoundRules {
 	/** Whether the organization consented to continue after a sum without noise was lost. */
 	readonly #isAgreed: () => boolean;
 	readonly #leaders: readonly PeerId[];
-	readonly #cohortLeaders = new WeakMap<Electorate, readonly PeerId[]>();
 	/** Caches the invited participants by iteration. */
 	readonly #invited: (readonly PeerId[])[] = [];
 
@@ -70,21 +68,16 @@ export class RoundRules {
 		return this.#options.joined;
 	}
 
-	get isQuorum(): QuorumRule {
-		return quorumOf(this.#options);
-	}
-
 	get minimumSurvivors(): number {
 		return this.#options.minimumSurvivors;
 	}
 
-	/** The terms of the round's sum, or of each cohort's. A repeated sum also needs its survivors or consent (RND-7). */
-	get sums(): readonly SumTerms[] {
+	/** The terms of the round's sum. A repeated sum also needs its survivors or consent (RND-7). */
+	get terms(): SumTerms {
 		const { electorate, minimumSurvivors, minimumRoster } = this.#options;
 		const { excluded } = this.#checkpoint;
 		const isLast = isFinal(this.#options, this.#checkpoint);
-		const sums = cohortsOf(this.#options) ?? [{ electorate, minimumSurvivors, minimumRoster }];
-		return sums.map((sum) => ({ ...sum, excluded, ...(isLast && { minimumSurvivors: 0 }) }));
+		return { electorate, minimumSurvivors: isLast ? 0 : minimumSurvivors, minimumRoster, excluded };
 	}
 
 	leaderOf(iteration: number): PeerId {
@@ -148,27 +141,6 @@ export class RoundRules {
 	 */
 	askedIn(iteration: number, survivors: readonly PeerId[]): readonly PeerId[] {
 		return this.#options.buffer === undefined ? this.invitedTo(iteration) : survivors;
-	}
-
-	/**
-	 * In a cohort tree: the cohort assignment, which is fixed for the job, and the rules of the cohorts' sums.
-	 */
-	get tree(): TreeRound | undefined {
-		const cohorts = cohortsOf(this.#options);
-		if (cohorts === undefined) return undefined;
-		const { federationId, jobId, configHash, length, modulusBits, phaseTimeoutMs, random } = this.#options;
-		const { round, excluded } = this.#checkpoint;
-		const rules = { federationId, round, configHash, length, modulusBits, phaseTimeoutMs, random };
-		const cohortLeaderOf = (cohort: Electorate, iteration: number) =>
-			this.#leadersIn(cohort)[iteration % cohort.members.length] as PeerId;
-		return { federationId, jobId, round, cohorts, excluded, cohortLeaderOf, rules };
-	}
-
-	#leadersIn(cohort: Electorate): readonly PeerId[] {
-		return this.#cohortLeaders.getOrInsertComputed(cohort, () => {
-			const members = new Set(cohort.members);
-			return this.#leaders.filter((peer) => members.has(peer));
-		});
 	}
 
 	/**
@@ -236,35 +208,6 @@ function evaluationOptions(options: TrainingJobOptions): TrainingJobOptions {
 		publicBytes: undefined,
 		buffer: buffer && { ...buffer, maximumStaleness: 0 },
 	};
-}
-
-/**
- * Cohorts are assigned once, from the start's beacon. Sums over different groupings of the same participants
- * would reveal more.
- */
-const dealt = new WeakMap<Uint8Array, AssignedCohort[]>();
-
-/** @throws AlthingError `hierarchy.bad_size`, `aggregation.no_parameters` */
-function cohortsOf(options: TrainingJobOptions): AssignedCohort[] | undefined {
-	const { tree, electorate, seed } = options;
-	if (tree === undefined) return undefined;
-	return dealt.getOrInsertComputed(seed, () =>
-		treeProtocolOf(options).assignCohorts({ ...tree, ...electorate, seed: graphSeedOf(seed) }),
-	);
-}
-
-export function treeProtocolOf({ treeProtocol }: TrainingJobOptions): TreeProtocol {
-	if (treeProtocol === undefined)
-		throw new TypeError("a job with a cohort tree needs the option treeProtocol");
-	return treeProtocol;
-}
-
-/** Returns the quorum rule: q of all participants, or a quorum in more than half of the cohorts. */
-export function quorumOf(options: TrainingJobOptions): QuorumRule {
-	const cohorts = cohortsOf(options);
-	return cohorts === undefined
-		? quorumOfAll(options.electorate)
-		: quorumOfMostCohorts(cohorts.map(({ electorate }) => electorate));
 }
 
 /**

@@ -11,7 +11,6 @@ const EXTENSIONS: Readonly<Record<string, readonly string[]>> = {
 		"protocols/gossip/",
 		...under("node/jobs/runs/training/", "gossipRun gossipWork"),
 	],
-	"cohort trees": ["protocols/aggregation/hierarchy/"],
 	"vertical learning": ["src/techniques/vertical/"],
 	"MPC and garbled circuits": ["crypto/mpc/", "src/techniques/mpc/", "protocols/mpc/", "node/jobs/runs/mpc/"],
 	"training under MPC": [

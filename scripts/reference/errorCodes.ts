@@ -37,7 +37,6 @@ const AREAS: Readonly<Record<string, string>> = {
 	file: "The folders whose files the dashboard offers.",
 	gossip: "Gossip training.",
 	health: "The listener for health checks and metrics.",
-	hierarchy: "Cohort trees.",
 	inbox: "Requests that await approval.",
 	job: "Job files, job planning and job states.",
 	keys: "The federation's threshold key.",

@@ -376,7 +376,7 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "robustness",
 		minutes: 4,
-		tests: ["daemon/{clear,cohortTree*,fastTurnedOff,normBound,reputation,selection*}"],
+		tests: ["daemon/{clear,fastTurnedOff,normBound,reputation,selection*}"],
 		sources: ["{crypto,protocols}/aggregation", "src/techniques/training/{robustness,selection}"],
 	},
 	{

@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { withMiddles } from "../data/features/middles.ts";
 import type { DatasetSchema } from "../data/schema.ts";
+import { refuseCohortSize } from "../jobs/keys/cohortSize.ts";
 import type { Specification } from "../jobs/specification.ts";
 import { checkSpecification, readSpecification } from "../jobs/specification.ts";
 import { isMapping } from "../yaml/schemaForms.ts";
@@ -50,6 +51,7 @@ export const jobHeadSchema = z.preprocess(withTechnique, headKeys);
 export function parseAnyJob(text: string, file: string): Specification {
 	const technique = techniqueOf(readSpecification(text, file, jobHeadSchema));
 	const spec = technique.validated(readSpecification(text, file, technique.schema), file);
+	refuseCohortSize(spec, file);
 	technique.refuseRemovedOptions?.(spec, file);
 	return spec;
 }
@@ -60,6 +62,7 @@ export function parseAnyJob(text: string, file: string): Specification {
  */
 export function checkAnyJob(value: unknown): Specification {
 	const spec = checkSignedJob(withMiddles(value));
+	refuseCohortSize(spec);
 	techniqueOf(spec).refuseRemovedOptions?.(spec, "job");
 	return spec;
 }

@@ -12,6 +12,7 @@ import { type DerivationFact, derivationFacts } from "../data/derivation/derivat
 import { assuming, withChosenCohort, withLocalTrial, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import { type Disclosure, withCorruption, withRecipientNamed } from "../jobs/disclosure.ts";
 import { statusOf } from "../jobs/featureStatus.ts";
+import { withCohortStatus } from "../jobs/keys/cohortSize.ts";
 import { choiceFacts } from "../jobs/keys/columnChoices.ts";
 import { withBucketsNote } from "../jobs/results/bucketNames.ts";
 import { listedAnswer } from "../jobs/results/listing.ts";
@@ -82,7 +83,7 @@ export function disclosureOf(spec: Specification): Disclosure {
 	const technique = techniqueOf(spec);
 	const traits = technique.traits(spec);
 	const { promise, comparesKeys, alignment, choices, fixedSet } = traits;
-	const declared = addFileNotices(spec, technique.disclosure(spec));
+	const declared = addFileNotices(spec, withCohortStatus(technique.disclosure(spec), spec));
 	// In a *sum of two* contributions, each partner can subtract its own. The masks then hide nothing from the
 	// partner, and only noise protects the other's input.
 	const isOfTwo = hasSumsOfTwo(spec, traits);

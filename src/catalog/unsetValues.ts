@@ -36,10 +36,9 @@ const UNSET_VALUES = [
 ] as const;
 
 /** The other protocols have fixed deadlines with any value. */
-function mayWaitPatiently({ technique, aggregation, training, robustness }: Written): boolean {
+function mayWaitPatiently({ technique, training, robustness }: Written): boolean {
 	return (
 		!["differential_privacy", "local_training", "psi", "secure_mpc"].includes(String(technique)) &&
-		aggregation.cohortSize === undefined &&
 		training.schedule !== "gossip" &&
 		robustness.mode !== "secret_sharing"
 	);

@@ -195,8 +195,8 @@ export function alignmentItems(
 }
 
 /**
- * Returns a phrase, to follow a noun, that says what a sum covers. With cohorts, each cohort's sum is
- * revealed too.
+ * Returns a phrase, to follow a noun, that says what a sum covers. A stored job that summed over cohorts revealed
+ * each cohort's sum too.
  */
 export function summedOver({ cohortSize }: { readonly cohortSize?: number | undefined }): string {
 	return `summed over ${cohortSize === undefined ? "the participants" : "each cohort of participants"}`;

@@ -43,7 +43,6 @@ export const FEATURES = {
 		"Secure aggregation may run fast rounds, whose protocol is our own",
 		"In them, corrupt members can get an honest coordinator replaced. Any participant can turn them off with policy.fastRounds: false in node.yaml.",
 	),
-	cohortTrees: unreviewed("Cohort trees", "Aggregation over cohorts is our own protocol"),
 
 	// Training and statistics
 	training: { name: "Federated learning" },

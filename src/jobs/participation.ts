@@ -10,7 +10,7 @@ export interface Participation {
 	/** The minimum number of contributions in a revealed sum. */
 	readonly minimumSurvivors: number;
 	/**
-	 * With a cohort tree, the number of cohorts. Each cohort's sum is revealed, so `corruption` and
+	 * Only for a stored job that summed over cohorts: their number. Each cohort's sum was revealed, so `corruption` and
 	 * `minimumSurvivors` refer to one cohort.
 	 */
 	readonly cohorts?: number | undefined;

@@ -10,8 +10,8 @@ const SUMS = new Set(["aggregate", "held_out_metrics"]);
 
 /** Whether a job states that its sums may hold two contributions. No node accepts such a job unless it does. */
 export function hasSumsOfTwo({ aggregation }: Specification, traits: JobTraits): boolean {
-	const { sums, cohortSize, fixedSet } = traits;
-	if (sums === "none" || cohortSize !== undefined || aggregation.minimumSurvivors !== PAIR) return false;
+	const { sums, fixedSet } = traits;
+	if (sums === "none" || aggregation.minimumSurvivors !== PAIR) return false;
 	// A fixed set sums over all participants, and builds without `assumedCorrupt` needed three.
 	return !fixedSet || aggregation.assumedCorrupt !== undefined;
 }

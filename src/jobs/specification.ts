@@ -27,6 +27,8 @@ export interface Specification {
 	readonly aggregation: {
 		readonly minimumSurvivors?: number | undefined;
 		readonly assumedCorrupt?: 1 | undefined;
+		/** Only in stored jobs (keys/cohortSize.ts). */
+		readonly cohortSize?: number | undefined;
 		readonly phaseTimeoutMs: number;
 		readonly contributionTimeoutMs?: number | undefined;
 		readonly pipelined?: boolean | undefined;

@@ -5,12 +5,10 @@
  *
  * Most jobs proceed in *rounds*. In a round, each participant computes a vector from its records, its
  * *contribution*, and secure aggregation reveals only the sum of these vectors. The round's result is
- * *certified* once a quorum of the participants has signed it. There are three variations:
+ * *certified* once a quorum of the participants has signed it. There are two variations:
  *
  * - With a *selection*, only some participants are invited to contribute to a round.
  * - A *buffered* round is asynchronous, and sums the first contributions that are ready.
- * - A *cohort tree* divides the participants into groups, called cohorts, and adds up the groups' sums. (In a
- *   dataset, a cohort is instead the set of rows that a job selects.)
  *
  * A *study* is a job that runs several statistical analyses under one approval. A *trainer* is a user's own
  * training script, which attaches to the node.
@@ -45,7 +43,7 @@ export interface JobTraits {
 	/**
 	 * Whether every revealed sum must include all participants, so that no difference between two sums exposes
 	 * one of them. Such a job has a *fixed set*, and waits for a missing participant. It cannot be `joinable`,
-	 * or have a selection, a buffer or a cohort tree.
+	 * or have a selection or a buffer.
 	 */
 	readonly fixedSet?: boolean;
 	/**
@@ -111,7 +109,10 @@ export interface JobTraits {
 	 * rounds of the model that they were computed from.
 	 */
 	buffer?(participants: number): { readonly capacity: number; readonly maximumStaleness: number } | undefined;
-	/** The minimum size of a cohort, if the job aggregates over a cohort tree. */
+	/**
+	 * Only for a stored training that summed each round over cohorts: their minimum size. A stored query or evaluation
+	 * may have `aggregation.cohortSize` too, but ran as a single sum.
+	 */
 	readonly cohortSize?: number | undefined;
 	/** The model that the job trains, which the node stores, shows and exports. */
 	readonly model?: JobModel;

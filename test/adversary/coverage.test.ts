@@ -17,7 +17,7 @@ test("targets name machines that exist", () => {
 });
 
 test("every state machine has a target", () => {
-	const machines = matching(/\bimplements\s+(Machine|RoundSum)\b/);
+	const machines = matching(/\bimplements\s+Machine\b/);
 	expect(machines).toContain("federation/membership.ts");
 	expect(machines.filter((file) => !swept.includes(file))).toEqual([]);
 });

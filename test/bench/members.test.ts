@@ -9,7 +9,7 @@ it("counts a member's messages in an agreement", { tags: "slow" }, async () => {
 	expect(table?.rows).toMatchObject([{ Method: "whole", Messages: "59 / 99" }]);
 });
 
-it.each(["join", "tree", "sum"] as const)("runs %s to the end", { tags: "slow" }, (step) => {
+it.each(["join", "sum"] as const)("runs %s to the end", { tags: "slow" }, (step) => {
 	expect(runWhole(scenarioOf(step, 10))).toHaveLength(10);
 });
 

@@ -1,7 +1,7 @@
 /** Quorums and thresholds against their definitions: each is safe, and the next smaller one is not. */
 import { describe, expect, it } from "vitest";
 import { minSafeSurvivors } from "../../crypto/aggregation/limits.ts";
-import { quorum, quorumOfAll, quorumOfMostCohorts } from "../../protocols/decision/electorate.ts";
+import { quorum, quorumOfAll } from "../../protocols/decision/electorate.ts";
 import { corruptionOf, minimumSurvivorsOf } from "../../protocols/federation/index.ts";
 import { confirmationsFor, thresholdOf } from "../../protocols/threshold/plan.ts";
 import { largestNoiseMultiplier, planNoiseShares } from "../../src/privacy/noiseShares.ts";
@@ -27,17 +27,6 @@ describe("a quorum", () => {
 			for (const corruption of [-1, n])
 				expect(() => quorum({ members: members(n), corruption })).toThrow(code("decision.electorate"));
 		}
-	});
-
-	it("of cohorts needs a whole quorum in more than half of them", () => {
-		const cohorts = members(40).map((name) => ({ members: members(40, `${name}-`), corruption: 8 }));
-		const signers = (agreeing: number, each: number) =>
-			new Set(cohorts.slice(0, agreeing).flatMap((cohort) => cohort.members.slice(0, each)));
-		const isQuorum = quorumOfMostCohorts(cohorts);
-		expect(isQuorum(signers(21, 25))).toBe(true);
-		expect(isQuorum(signers(20, 40))).toBe(false);
-		expect(isQuorum(signers(40, 24))).toBe(false);
-		expect(quorumOfMostCohorts(cohorts.slice(0, 39))(signers(20, 25))).toBe(true);
 	});
 });
 

@@ -6,6 +6,8 @@ export const REMOVALS: readonly RegExp[] = [
 	// PSI by oblivious transfer.
 	/^althing psi --protocol: no more oblivious_transfer$/,
 	/^error psi\.(unplaced|wrong_claim|wrong_transfer) is gone$/,
+	// Cohort trees.
+	/^error hierarchy\.(bad_parts|bad_size|not_dealt) is gone$/,
 	// One notice has replaced the advisories.
 	/^advisory\.list answers advisories\[\] (kind|severity|unchecked|results\[\] (kind|verdict|cause|unknown)) /,
 	/^job\.show answers disclosureCorrection is gone$/,

@@ -107,6 +107,10 @@ describe("the example files of 0.5.0", () => {
 
 	it.each(jobs)("$from is planned, and keeps its hash", ({ from, kind, text, specificationHash: hash }) => {
 		expect(toHex(specificationHash(resolveSpecification(checkSignedJob(parse(text)))))).toBe(hash);
+		if (/^ +cohortSize:/m.test(text)) {
+			expect(() => parseAnyJob(text, from)).toThrow(/aggregation.cohortSize is no longer supported/);
+			return;
+		}
 		const spec = resolveSpecification(parseAnyJob(text, from));
 		const isForTwo = ["psi job", "encrypted regression job"].includes(kind) || /protocol: garbled/.test(text);
 		const plan = planJob(spec, isForTwo ? TWO_PARTIES : TEN_PARTIES);

@@ -233,7 +233,7 @@ describe("the boundary of the core", () => {
 	});
 
 	it.each([
-		["protocols/training/a.ts", "../aggregation/hierarchy/b.ts"],
+		["protocols/training/a.ts", "../gossip/b.ts"],
 		["src/catalog/a.ts", "../techniques/homomorphic/b.ts"],
 		["src/techniques/training/plan/a.ts", "./sharedRounds.ts"],
 		["crypto/psi/a.ts", "../mpc/circuits/b.ts"],

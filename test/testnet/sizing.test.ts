@@ -22,7 +22,6 @@ const SIZES: readonly (readonly [string, number[]])[] = [
 	["digits-gossip", from(2)],
 	["digits-reputation", from(5)],
 	["digits-secret-sharing", from(5)],
-	["digits-tree", from(8)],
 	["encrypted-", from(2)],
 	["garbled-median", [2]],
 	["garbled-", [2, 3]],
@@ -73,7 +72,6 @@ describe("the sizes of a testnet", async () => {
 		["spambase-boosted-trees.yaml", 4, 1],
 		["digits-8x8.yaml", 5, 1],
 		["digits-8x8.yaml", 20, 4],
-		["digits-tree.yaml", 20, 1],
 		["digits-reputation.yaml", 7, 0],
 		["digits-secret-sharing.yaml", 9, 0],
 		["digits-gossip.yaml", 2, 0],
@@ -84,9 +82,9 @@ describe("the sizes of a testnet", async () => {
 	});
 
 	it("are named when another is refused", async () => {
-		await expect(testnetJob({ job: join(JOBS, "digits-tree.yaml"), nodes: 7 })).rejects.toMatchObject({
+		await expect(testnetJob({ job: join(JOBS, "digits-reputation.yaml"), nodes: 4 })).rejects.toMatchObject({
 			code: "usage.invalid",
-			message: expect.stringMatching(/cannot run with 7 organizations: .*Use --nodes 8 to 20\.$/),
+			message: expect.stringMatching(/cannot run with 4 organizations: .*Use --nodes 5 to 20\.$/),
 		});
 		await expect(testnetJob({ job: join(JOBS, "psi.yaml"), nodes: 3 })).rejects.toThrow(/Use --nodes 2\.$/);
 	});

@@ -162,8 +162,8 @@ const cohortSecurity = z.object({
 	/** The number of participants in one sum. */
 	participants: count,
 	/**
-	 * In a cohort tree: the number of cohorts, each unmasked separately. The other fields describe the largest
-	 * one.
+	 * Only in a job of version 0.5.0 or earlier that set `aggregation.cohortSize`: the number of cohorts, each unmasked
+	 * separately. The other fields describe the largest one.
 	 */
 	cohorts: count.optional(),
 	assumedCorrupt: count,

@@ -7,6 +7,7 @@ import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { disclosureOf, traitsOf } from "#src/catalog/techniques.ts";
 import { howToAmend } from "#src/jobs/charterRule.ts";
 import { exactItems } from "#src/jobs/disclosure.ts";
+import { refuseCohortSize } from "#src/jobs/keys/cohortSize.ts";
 import { unitMismatch, unmetUnitRule } from "#src/jobs/keys/unitRules.ts";
 import type { Participation } from "#src/jobs/participation.ts";
 import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
@@ -32,6 +33,7 @@ const NOT_ALLOWED = "the federation's charter does not allow this job";
  *   `job.too_large`, `job.needs_records`, `aggregation.no_parameters`
  */
 export function requireCharter(spec: ResolvedSpecification, charter: Charter): Participation {
+	refuseCohortSize(spec);
 	requireProposalRoom(spec);
 	const violation = floorViolation(spec, charter.rules.privacyFloor);
 	if (violation !== undefined) throw violation;

@@ -55,7 +55,7 @@ export function cohortSecurityOf(
 	});
 }
 
-/** Returns the parameters of a tree's largest cohort. */
+/** Returns the parameters of the largest cohort of a stored job that summed over cohorts. */
 function securityOfOne(
 	{ participants, corruption, minimumSurvivors }: Participation,
 	cohorts: number,

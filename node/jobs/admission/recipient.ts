@@ -135,11 +135,10 @@ export function requireDeliverable(spec: Specification, charter: Charter): void 
 }
 
 function findUndeliverableFeature(spec: Specification): string | undefined {
-	const { run, cohortSize, personalizes } = traitsOf(spec);
+	const { run, personalizes } = traitsOf(spec);
 	const { model, training } = spec as Partial<Pick<JobSpec, "model" | "training">>;
 	if (run === "gossip") return "gossip (training.schedule)";
 	if (run !== PLAIN_ROUNDS.run) return "rounds under MPC";
-	if (cohortSize !== undefined) return "a cohort tree (aggregation.cohortSize)";
 	if (model?.kind === "trainer") return "a custom trainer";
 	if (personalizes) return "personalization";
 	if ((training?.keep ?? training?.patience) !== undefined)

@@ -32,8 +32,8 @@ import {
 	MIN_ADDING,
 	requireSafeCohort,
 } from "#src/techniques/training/selection/cohort.ts";
+import { deriveCohortParticipation } from "../../store/jobRecords/cohortJobs.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
-import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
 import { deriveStartElectorate, listAskedMembers } from "./recipient.ts";
 import { corruptionIn, isPair, runsSumsOfTwo } from "./sumProtection.ts";
 
@@ -161,8 +161,7 @@ function requirePairCanRun(spec: ResolvedSpecification, charter: Charter, member
  * Returns the size of a job's sums and the number of participants that may be corrupt. A start needs only a
  * quorum, so it may omit honest members while including all f corrupt ones.
  * @param participants the job's total; any of them may be invited after failed attempts
- * @throws AlthingError `job.cohort_too_small`, `job.cohort_too_large`, `aggregation.no_parameters`,
- *   `hierarchy.bad_size`
+ * @throws AlthingError `job.cohort_too_small`, `job.cohort_too_large`, `aggregation.no_parameters`
  */
 export function participationOf(
 	spec: ResolvedSpecification,
@@ -170,10 +169,11 @@ export function participationOf(
 	participants: number,
 ): Participation {
 	if (techniqueOf(spec).alone) return { participants: 1, corruption: 0, minimumSurvivors: 1 };
-	const tree = cohortTreeOf(spec, charter, participants);
-	if (tree !== undefined)
-		return cohortParticipation(tree, corruptionIn(spec, charter, participants), participants);
 	const corruption = corruptionIn(spec, charter, participants);
+	const { cohortSize } = traitsOf(spec);
+	if (cohortSize !== undefined)
+		return deriveCohortParticipation({ participants, corruption, cohortSize }, charter.rules);
+
 	const isOfTwo = runsSumsOfTwo(spec, charter);
 	const least = isOfTwo ? PAIR : minSafeSurvivors(corruption);
 	const asked = spec.aggregation.minimumSurvivors ?? charterMinimumOf(spec, charter, participants);

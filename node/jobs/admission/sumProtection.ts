@@ -37,9 +37,8 @@ export function isPair(spec: ResolvedSpecification, charter: Charter): boolean {
 function allowsSumsOfTwo(spec: ResolvedSpecification, charter: Charter): boolean {
 	if (isPair(spec, charter)) return true;
 
-	const { fixedSet, cohortSize, contributors } = traitsOf(spec);
-	if (fixedSet || cohortSize !== undefined || (spec.aggregation.minimumSurvivors ?? PAIR) > PAIR)
-		return false;
+	const { fixedSet, contributors } = traitsOf(spec);
+	if (fixedSet || (spec.aggregation.minimumSurvivors ?? PAIR) > PAIR) return false;
 	// The charter must allow two of three. A submitter who selects only two does not get around it, and neither does one who
 	// claims to have no records.
 	const asked = contributors(listMembersWithRecords(charter).length);

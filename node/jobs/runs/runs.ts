@@ -1,6 +1,5 @@
 /** The registry of run kinds. */
 import { AlthingError } from "#crypto/error.ts";
-import { cohortTrees } from "#protocols/aggregation/hierarchy/index.ts";
 import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
 import type { LocalWork } from "../tasks/localWork.ts";
@@ -18,7 +17,7 @@ import { trainingRuns } from "./training/trainingRun.ts";
 /** The run kinds for federation jobs and for single-organization jobs. */
 const KINDS: Readonly<Record<JobsOf, readonly ((site: LocalWork) => RunKind)[]>> = {
 	federation: [
-		(site) => aligned(trainingRuns(site, cohortTrees), site),
+		(site) => aligned(trainingRuns(site), site),
 		sharedTrainingRuns,
 		gossipRuns,
 		(site) => aligned(programRuns(site), site),

@@ -10,6 +10,7 @@ import type { PrivacyGuarantee } from "#src/jobs/traits.ts";
 import { hasCohorts } from "../../store/jobRecords/cohortJobs.ts";
 
 export interface Settlement {
+	/** Whether this is a stored job that summed over cohorts. */
 	readonly hasCohorts: boolean;
 	/** Whether every vector that has left stays charged. */
 	readonly keepsCharges: boolean;

@@ -57,7 +57,6 @@ const OWED: Readonly<Record<Step, string>> = {
 	screening: "complete input validation",
 	vote: "vote on the round",
 	opening: "unmask the decided sum",
-	cohorts: "aggregate the cohorts' sums",
 	beacon: "draw the round's beacon from the federation's key",
 	result: "compute the round's result",
 	catch_up: "catch up with the others",

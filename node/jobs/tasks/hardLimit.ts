@@ -20,8 +20,8 @@ export function mayShareCharge(spec: ResolvedSpecification): boolean {
 	// If the guarantee does not rely on masks, every vector that was sent counts as revealed. In a sum of two, for
 	// example, the partner needs no unmasking to read it.
 	if (!OPENING_ONCE.has(traits.run) || isPrivateWithoutMasks(spec, traits)) return false;
-	// In these jobs, the new contribution may belong to another cohort or have another noise level.
-	return traits.cohortSize === undefined && traits.promise?.filterEpsilon === undefined;
+	// With a filter, the new contribution may have another noise level.
+	return traits.promise?.filterEpsilon === undefined;
 }
 
 /**

@@ -95,7 +95,7 @@ export function explainOtherTerms(
 	measured: DatasetSchema,
 ): string | undefined {
 	const traits = traitsOf(spec);
-	const { promise, start, code, selection, cohortSize, sums, personalizes, recorded } = traits;
+	const { promise, start, code, selection, sums, personalizes, recorded } = traits;
 	if (!isSameValue(spec.data.description, effectiveSchema(measured, buildTargetKeys(cover), "model")))
 		return "it has a different label, different features or a cohort";
 
@@ -123,7 +123,7 @@ export function explainOtherTerms(
 			(protection.kind === "public_size" ||
 				(protection.kind === "differential_privacy" && to.kind === "participants")),
 	);
-	const isOfAll = sums === "synchronous" && (selection ?? cohortSize) === undefined && !personalizes;
+	const isOfAll = sums === "synchronous" && selection === undefined && !personalizes;
 	const isAssumed = listAssumptions(statement).every((one) => cover.assumptions.includes(one));
 	const showsInputs = traits.showsContributions || traits.revealsProjections;
 	if (!isListed || !isOfAll || !isAssumed || showsInputs)

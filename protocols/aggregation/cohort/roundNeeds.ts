@@ -58,25 +58,17 @@ function countKeyHolders({ electorate, minimumSurvivors, key }: SumTerms): numbe
 
 /**
  * Returns whom a round lacks, or undefined if it can finish.
- * @param sums the round's sum, or one for each cohort of a tree, of which more than half must finish
  * @param absent the participants that send nothing
  * @param idle the participants that exchange keys and vote, but have no input
  * @throws AlthingError `decision.electorate`
  */
 export function findShortfall(
-	sums: readonly SumTerms[],
+	sum: SumTerms,
 	absent: readonly PeerId[],
 	idle: readonly PeerId[] = [],
 ): Shortfall | undefined {
-	const majority = Math.floor(sums.length / 2) + 1;
-	const lackedBySum = sums.map((sum) => findLacked(sum, new Set(absent), new Set(idle)));
-	if (lackedBySum.filter((lacked) => lacked === undefined).length >= majority) return undefined;
-
-	const smallest = sums.map((sum) => countNeeded(sum).members).toSorted((a, b) => a - b);
-	return {
-		lacked: lackedBySum.flatMap((lacked) => lacked ?? []),
-		needed: smallest.slice(0, majority).reduce((total, count) => total + count),
-	};
+	const lacked = findLacked(sum, new Set(absent), new Set(idle));
+	return lacked && { lacked, needed: countNeeded(sum).members };
 }
 
 function findLacked(

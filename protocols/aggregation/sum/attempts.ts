@@ -4,10 +4,10 @@ import type { Effects, PeerId } from "../../contract.ts";
 import type { EffectCollector } from "../../effects.ts";
 import type { AggregationOutput } from "../configuration/configuration.ts";
 import type { AggregationTask } from "../tasks/tasks.ts";
-import type { SumOutput } from "./roundSum.ts";
 import type { NamedSum, SumDecision, SumWriteAhead } from "./sumDecision.ts";
 import type { SumMessage, SumRecord } from "./sumMessages.ts";
 import type { SecureSumOptions } from "./sumOptions.ts";
+import type { SumOutput } from "./sumOutput.ts";
 
 export type SumCollector = EffectCollector<SumMessage, AggregationTask, SumOutput, SumWriteAhead>;
 

@@ -23,12 +23,12 @@
  * The protocol hides the inputs, apart from what the sum itself reveals. It does not make the sum correct: a
  * corrupt leader can add a vector of its choice. The composition is the project's own. The papers' proofs do
  * not cover it, and it has not been independently reviewed. ../README.md has the privacy argument, and
- * docs/reference/protocol/aggregation.md has the rules. {@link RoundSum} documents the public methods.
+ * docs/reference/protocol/aggregation.md has the rules.
  */
 
 import type { FastInput } from "#crypto/aggregation/fastSums.ts";
 import { hasCode } from "#crypto/error.ts";
-import type { Effects, PeerId } from "../../contract.ts";
+import type { Effects, Machine, PeerId } from "../../contract.ts";
 import type { Certificate } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
 import type { Wait } from "../../wait.ts";
@@ -42,10 +42,10 @@ import { Attempts, type SumCollector } from "./attempts.ts";
 import { FAST, FastAttempt } from "./fastAttempt.ts";
 import { withStatementsJoined } from "./fastPath.ts";
 import { FullSessions } from "./fullSessions.ts";
-import type { RoundSum, SumOutput, Written } from "./roundSum.ts";
 import { type NamedSum, SumDecision, type SumWriteAhead } from "./sumDecision.ts";
-import type { RoundMessage, SumMessage } from "./sumMessages.ts";
+import type { SumMessage } from "./sumMessages.ts";
 import { type SecureSumOptions, sessionConfig, timingOf } from "./sumOptions.ts";
+import type { SumOutput, Written } from "./sumOutput.ts";
 import type { SumValue } from "./sumValue.ts";
 
 const TICK_TIMER = "tick";
@@ -53,7 +53,9 @@ const TICK_MS = 250;
 
 export type SumEffects = Effects<SumMessage, AggregationTask, SumOutput, SumWriteAhead>;
 
-export class SecureSum implements RoundSum {
+export class SecureSum
+	implements Machine<SumMessage, AggregationTask, AggregationTaskResult, SumOutput, SumWriteAhead>
+{
 	readonly #options: SecureSumOptions;
 	readonly #decision: SumDecision;
 	readonly #attempts: Attempts;
@@ -102,10 +104,12 @@ export class SecureSum implements RoundSum {
 		return this.#decision.iteration;
 	}
 
+	/** The current leader or, once the step is decided, the deciding leader. */
 	get leader(): PeerId {
 		return this.#decision.leader;
 	}
 
+	/** Whether the leader can start a new sum, having no earlier proposal to finish. */
 	get isFree(): boolean {
 		return this.#decision.isFree;
 	}
@@ -118,12 +122,14 @@ export class SecureSum implements RoundSum {
 		return this.#decision.value;
 	}
 
+	/** The members whose inputs are in the decided sum, if this member has seen the list. */
 	get survivors(): readonly PeerId[] | undefined {
 		if (this.#fast.isDecided) return this.#fast.path?.members;
 		const sum = this.value?.sum;
 		return sum && this.#full.get(sum.iteration)?.survivorsOf(sum.proposalHash);
 	}
 
+	/** The iteration of the decided sum. */
 	get opened(): number | undefined {
 		return this.value?.sum?.iteration;
 	}
@@ -139,10 +145,12 @@ export class SecureSum implements RoundSum {
 		return { step, awaited, coordinator, remaining: this.survivors ?? known?.remaining };
 	}
 
+	/** This member's write-ahead records for the slot, including those from before a restart. */
 	get written(): Written {
 		return { records: this.#decision.records, held: this.#attempts.held };
 	}
 
+	/** Whether this member's input to an iteration can still be used. */
 	isOpen(iteration: number): boolean {
 		return this.#decision.isOpen(iteration);
 	}
@@ -155,6 +163,7 @@ export class SecureSum implements RoundSum {
 		});
 	}
 
+	/** Sets the hash of the state that this step starts from, and begins participating. */
 	startFrom(from: Uint8Array, nowMs: number): SumEffects {
 		return this.#step(nowMs, (out) => {
 			if (this.#full.from !== undefined) return;
@@ -179,9 +188,7 @@ export class SecureSum implements RoundSum {
 		});
 	}
 
-	receive(from: PeerId, message: RoundMessage, nowMs: number, blob?: Uint8Array): SumEffects {
-		// These kinds belong to cohort trees, which have their own state machine.
-		if (message.kind === "cohort" || message.kind === "tree") return {};
+	receive(from: PeerId, message: SumMessage, nowMs: number, blob?: Uint8Array): SumEffects {
 		return this.#step(nowMs, (out) => {
 			this.#decision.heard(from);
 			if (message.kind === "fast") {
@@ -216,6 +223,12 @@ export class SecureSum implements RoundSum {
 		return this.#ofSession(workId, nowMs, (session, id) => session.completed(id, result));
 	}
 
+	/**
+	 * Answers `input_wanted`.
+	 * @param values omit to reuse the previous iteration's input
+	 * @param fast replaces `values` in a fast session of its set, and never enters another
+	 * @throws AlthingError `aggregation.not_wanted` | `aggregation.bad_input`
+	 */
 	provideInput(
 		iteration: number,
 		values: Uint32Array | undefined,
@@ -229,12 +242,17 @@ export class SecureSum implements RoundSum {
 		return this.#ofSession(`${iteration}/`, nowMs, (session) => session.provideInput(input, publicPart));
 	}
 
+	/**
+	 * Answers `input_wanted` when no input is available yet. {@link provideInput} may still follow. In a
+	 * buffered round this withdraws the offer, so that the member does not occupy a seat in later iterations.
+	 */
 	absent(iteration: number, nowMs: number): SumEffects {
 		this.#full.offered = undefined;
 		if (this.#attempts.isFastAsking) return this.#ofFast(nowMs, (session) => session.absent());
 		return this.#ofSession(`${iteration}/`, nowMs, (session) => session.absent());
 	}
 
+	/** Buffered rounds: offers a contribution that was trained from this model version. */
 	offer(version: number, nowMs: number): SumEffects {
 		this.#full.offered = version;
 		return this.#ofSession(`${this.iteration}/`, nowMs, (session) => session.offer(version));
@@ -250,12 +268,17 @@ export class SecureSum implements RoundSum {
 		});
 	}
 
+	/**
+	 * Leaves time in which participants were working out of the leader's deadline.
+	 * @param moving the peers whose bytes or notices are arriving, so that they are alive without a heartbeat
+	 */
 	excuse(excusedMs: number, moving: readonly PeerId[], nowMs: number): void {
 		this.#decision.at(nowMs);
 		this.#decision.excuse(excusedMs);
 		for (const peer of moving) this.#decision.heard(peer);
 	}
 
+	/** Stops revealing secrets for this step. */
 	close(): void {
 		this.#fast.path?.close();
 		this.#full.close();

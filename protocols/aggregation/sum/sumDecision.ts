@@ -86,8 +86,6 @@ export interface Generations {
 export interface SumDecisionOptions extends BeaconKeyOptions {
 	readonly self: SigningKey;
 	readonly slot: Slot;
-	/** The quorum rule. Defaults to q of all members. */
-	readonly isQuorum?: QuorumRule | undefined;
 	readonly leaderOf: (iteration: number) => PeerId;
 	readonly timing?: LeaderTiming | undefined;
 	/** The members connected at the start. */
@@ -151,13 +149,12 @@ export class SumDecision {
 		this.#records = [...records];
 		for (const { values } of records)
 			for (const value of values) this.#values.set(toHex(valueHash(value)), value);
-		this.#isQuorum = options.isQuorum ?? quorumOfAll(electorate);
+		this.#isQuorum = quorumOfAll(electorate);
 		this.#decision = new Decision(
 			{
 				self,
 				slot,
 				electorate,
-				isQuorum: options.isQuorum,
 				leaderOf,
 				isAcceptable: (value) => this.#isAcceptable(value),
 				offer: (iteration) => this.#offer(iteration),

@@ -11,20 +11,12 @@ const iteration = z.int().min(0).max(1_000_000);
 /** Votes and certificates, with the values that they refer to. */
 const statements = { message: decisionMessageSchema, values: z.array(sumValueSchema).max(8) };
 
-const messages = [
+export const sumMessages = [
 	z.strictObject({ kind: z.literal("decision"), ...statements }),
 	/** A message of one iteration's session. Its payload is sent alongside it. */
 	z.strictObject({ kind: z.literal("session"), iteration, body: bytesUpTo(MAX_SESSION_BYTES) }),
 	/** The leader lives. */
 	z.strictObject({ kind: z.literal("heartbeat"), iteration }),
-] as const;
-
-export const sumMessages = [
-	...messages,
-	/** Over a tree of cohorts (protocols/aggregation/hierarchy): about the sum of the cohort that sender and receiver are in. */
-	z.strictObject({ kind: z.literal("cohort"), message: z.discriminatedUnion("kind", [...messages]) }),
-	/** A message of the cohort tree, above the cohorts' own sums. */
-	z.strictObject({ kind: z.literal("tree"), body: bytesUpTo(MAX_SESSION_BYTES) }),
 	/** A message of the fast session, with any statement that the same step signed. */
 	z.strictObject({
 		kind: z.literal("fast"),
@@ -38,21 +30,11 @@ interface Statements {
 	readonly values: SumValue[];
 }
 
-/** A message of a sum that has only full sessions, such as a cohort's in a tree. */
-export type FullSumMessage =
+export type SumMessage =
 	| ({ readonly kind: "decision" } & Statements)
 	| { readonly kind: "session"; readonly iteration: number; readonly body: Uint8Array }
-	| { readonly kind: "heartbeat"; readonly iteration: number };
-
-export type SumMessage =
-	| FullSumMessage
+	| { readonly kind: "heartbeat"; readonly iteration: number }
 	| { readonly kind: "fast"; readonly body: Uint8Array; readonly decision?: Statements | undefined };
-
-/** A message of a single sum or of a tree of sums. */
-export type RoundMessage =
-	| SumMessage
-	| { readonly kind: "cohort"; readonly message: FullSumMessage }
-	| { readonly kind: "tree"; readonly body: Uint8Array };
 
 /** A write-ahead record, stored before any message that depends on it is sent. */
 export const sumRecordSchema = z.strictObject({
@@ -65,7 +47,7 @@ export const sumRecordSchema = z.strictObject({
 	fast: z.literal(true).optional(),
 	/** The iteration in which this member signed a roster or began the fast session, as coordinator. */
 	coordinated: iteration.optional(),
-	/** Set if the record belongs to the consensus within a cohort of a tree. */
+	/** Only in stored jobs that summed over cohorts, up to version 0.5.0: the record belongs to a cohort's consensus. */
 	cohort: z.literal(true).optional(),
 });
 

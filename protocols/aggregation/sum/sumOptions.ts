@@ -5,8 +5,8 @@ import type { AggregationConfig } from "../configuration/configuration.ts";
 import { vectorTimeMs } from "../runtime/vectorTime.ts";
 import type { PublicComputations } from "../wire/computations.ts";
 import type { FastOptions } from "./fastPath.ts";
-import type { Written } from "./roundSum.ts";
 import { computeBackoff, DEFAULT_TIMING, type LeaderTiming, type SumDecisionOptions } from "./sumDecision.ts";
+import type { Written } from "./sumOutput.ts";
 
 /** The rules of an iteration's session, identical at every member. */
 export type SessionRules = Omit<

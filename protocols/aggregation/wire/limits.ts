@@ -1,7 +1,7 @@
 /** Size limits that the message schemas enforce. */
 import { MAX_ELECTORATE } from "../../decision/index.ts";
 
-/** The maximum size of one session's cohort. Larger federations use hierarchy/. */
+/** The maximum size of one session's cohort. */
 export const MAX_COHORT = MAX_ELECTORATE;
 /** Up to this size the graph is complete, so its guarantees are not probabilistic. */
 export const MAX_COMPLETE_COHORT = 128;

@@ -8,7 +8,7 @@ import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
 import { sha256 } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import type { Machine, PersistedStep } from "../../contract.ts";
-import { type Electorate, quorumOfAll } from "../../decision/index.ts";
+import type { Electorate } from "../../decision/index.ts";
 import { EffectCollector } from "../../effects.ts";
 import { type CertifiedResult, isCertifiedResult, type JobName } from "../certified.ts";
 import type { Collector, JobEffects, TrainingOutput, TrainingTask } from "../contract.ts";
@@ -167,7 +167,7 @@ export class ResultReceiver
 			out.output({ kind: "generation_wanted", holder: from });
 			return;
 		}
-		if (!isCertifiedResult({ ...this.#options, electorate, isQuorum: quorumOfAll(electorate) }, result)) {
+		if (!isCertifiedResult({ ...this.#options, electorate }, result)) {
 			const message = `${from} sent a result without a valid certificate`;
 			out.fault({ peer: from, code: "training.bad_certificate", message, proof: false });
 			return;

@@ -5,7 +5,7 @@
 import { equalBytes, toHex } from "#crypto/encoding/cbor.ts";
 import { sha256 } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
-import type { Electorate, QuorumRule } from "../../decision/index.ts";
+import type { Electorate } from "../../decision/index.ts";
 import { ReplyQuota } from "../../replyQuota.ts";
 import { type CertifiedResult, isCertifiedResult, type JobName } from "../certified.ts";
 import type { Checkpoint } from "../checkpoint.ts";
@@ -26,14 +26,9 @@ const MAX_PROMPTED_REQUESTS = 32;
 export interface JobMembers extends JobName {
 	readonly self: PeerId;
 	/** Returns a generation's participants, by default the latest. Undefined for an unknown generation. */
-	readonly participants: (generation?: number) => Participants | undefined;
+	readonly electorateOf: (generation?: number) => Electorate | undefined;
 	/** Whether this node is on its way to the next result, so that fetching it would only take up a slow link. */
 	readonly isFinishing?: () => boolean;
-}
-
-export interface Participants {
-	readonly electorate: Electorate;
-	readonly isQuorum: QuorumRule;
 }
 
 /** This node's position in the job. */
@@ -100,7 +95,7 @@ export class CatchUp {
 	}
 
 	get #electorate(): Electorate {
-		return (this.#job.participants() as Participants).electorate;
+		return this.#job.electorateOf() as Electorate;
 	}
 
 	/** Chooses the result that this node needs in order to continue, and names the peers that have it. */
@@ -160,9 +155,8 @@ export class CatchUp {
 		const { content, proof } = result;
 		if (content.round < this.#standing().certified.round) return true;
 		// The next round's participants certified it.
-		const participants = this.#job.participants(content.generation ?? 0);
-		if (participants === undefined || !isCertifiedResult({ ...this.#job, ...participants }, result))
-			return false;
+		const electorate = this.#job.electorateOf(content.generation ?? 0);
+		if (electorate === undefined || !isCertifiedResult({ ...this.#job, electorate }, result)) return false;
 		this.prove({ round: content.round + 1, hash: resultHash(content), proof });
 		return true;
 	}

@@ -53,9 +53,6 @@ export class Consent {
 		if (this.#hasNoise || this.#given.has(round)) return undefined;
 		const required = rules.requiredSurvivors;
 		if (required === undefined) return undefined;
-		// Only a cohort's own members know who was in its sum, so the same sum cannot be required.
-		if (rules.tree !== undefined)
-			return "the last round is void and its cohorts' sums had no noise: a second sum over other participants would reveal the difference";
 		if (required.length >= rules.minimumSurvivors) return undefined;
 		return "the last sum was lost and had no noise, and too few of its participants are left to repeat it";
 	}

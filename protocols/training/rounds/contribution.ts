@@ -21,7 +21,7 @@ interface Source {
 	readonly length?: number | undefined;
 }
 
-/** The vector is dropped once a session has it. {@link RoundSum.provideInput} passes it to later sessions. */
+/** The vector is dropped once a session has it. `SecureSum.provideInput` passes it to later sessions. */
 type Kept = { readonly [Part in keyof RoundOutput]?: RoundOutput[Part] | undefined };
 
 export class Contribution {

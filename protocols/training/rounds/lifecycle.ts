@@ -9,10 +9,9 @@ import { blobName } from "#crypto/primitives/blobName.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
 import {
 	findShortfall,
-	type RoundEffects,
-	type RoundSum,
+	type SecureSum,
+	type SumEffects,
 	type SumOutput,
-	type SumTerms,
 	type SumValue,
 } from "../../aggregation/index.ts";
 import { type CertifiedResult, proofOf } from "../certified.ts";
@@ -131,13 +130,13 @@ export class RoundLifecycle {
 	}
 
 	/** Steps a round's sum, if that round is still open. */
-	stepSum(out: Collector, number: number, step: (sum: RoundSum) => RoundEffects, nowMs: number): void {
+	stepSum(out: Collector, number: number, step: (sum: SecureSum) => SumEffects, nowMs: number): void {
 		const round = this.#parts.rounds.get(number);
 		if (round !== undefined) this.#relay(out, number, step(round.sum), nowMs);
 	}
 
 	/** Translates the effects of a sum into the job's. Write-ahead records come first. */
-	#relay(out: Collector, number: number, effects: RoundEffects, nowMs: number): void {
+	#relay(out: Collector, number: number, effects: SumEffects, nowMs: number): void {
 		for (const { record, held } of effects.persist ?? []) {
 			const secrets = held && blobName(held);
 			const entry = { kind: "sum" as const, round: number, record };
@@ -311,7 +310,7 @@ export class RoundLifecycle {
 		// A fixed set has to wait for a missing participant anyway, and its shares may still unmask the sum.
 		if (this.#options.fixedSet && away.length > 0) round.decidedMs = nowMs;
 		// So does a node without a quorum. Its void result would only make the returning members discard a paid sum.
-		else if (lacksVoters(round.rules.sums, away))
+		else if (findShortfall({ ...round.rules.terms, minimumSurvivors: 0 }, away) !== undefined)
 			round.decidedMs += nowMs - Math.max(checkedMs, round.decidedMs);
 		if (!chain.hasInputs) return;
 		const waitedMs = nowMs - round.decidedMs;
@@ -331,11 +330,6 @@ export class RoundLifecycle {
 		const { voidAfterMs, phaseTimeoutMs } = this.#options;
 		return voidAfterMs ?? Math.max(MIN_VOID_AFTER_MS, VOID_AFTER_PHASES * phaseTimeoutMs);
 	}
-}
-
-function lacksVoters(sums: readonly SumTerms[], away: readonly PeerId[]): boolean {
-	const decisions = sums.map((sum) => ({ ...sum, minimumSurvivors: 0 }));
-	return findShortfall(decisions, away) !== undefined;
 }
 
 /** Returns the values that a message's statements refer to. */

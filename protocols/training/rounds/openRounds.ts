@@ -4,20 +4,14 @@ import { toHex } from "#crypto/encoding/cbor.ts";
 import { blobName } from "#crypto/primitives/blobName.ts";
 import { LARGE_BYTES } from "#crypto/primitives/hash.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
-import {
-	DEFAULT_TIMING,
-	PairKeys,
-	type RoundSum,
-	SecureSum,
-	type SumOutput,
-} from "../../aggregation/index.ts";
+import { DEFAULT_TIMING, PairKeys, SecureSum, type SumOutput } from "../../aggregation/index.ts";
 import { stepSlot } from "../certified.ts";
 import type { Checkpoint, Restored, Voided } from "../checkpoint.ts";
 import type { Collector, TrainingJobOptions } from "../contract.ts";
 import { isFinal } from "../ending.ts";
 import type { Membership } from "../membership.ts";
 import type { RoundResult } from "../result.ts";
-import { RoundRules, treeProtocolOf } from "../roundRules.ts";
+import { RoundRules } from "../roundRules.ts";
 
 export type Released = Extract<SumOutput, { kind: "released" }>;
 
@@ -25,7 +19,7 @@ export type Released = Extract<SumOutput, { kind: "released" }>;
 export interface Round {
 	readonly rules: RoundRules;
 	readonly start: Checkpoint;
-	readonly sum: RoundSum;
+	readonly sum: SecureSum;
 	readonly openedMs: number;
 	/** When the sum was decided or, with a fixed set, when a participant was last away since then. */
 	decidedMs?: number;
@@ -90,12 +84,12 @@ export class OpenRounds {
 	}
 
 	/** The round after the last has no inputs: its decision only certifies the final result. */
-	#sumFor(start: Checkpoint, rules: RoundRules): RoundSum {
+	#sumFor(start: Checkpoint, rules: RoundRules): SecureSum {
 		const { round: number, generation } = start;
 		const { self, timing = DEFAULT_TIMING, beaconKey, isKeyNew, fast, selection } = this.#options;
 		const isLast = isFinal(this.#options, start);
 		const { records = [], held = new Map() } = this.#written.get(number) ?? {};
-		const decision = {
+		return new SecureSum({
 			self,
 			slot: stepSlot(this.#options, number),
 			electorate: rules.electorate,
@@ -106,12 +100,6 @@ export class OpenRounds {
 			linked: this.#membership.connected,
 			records,
 			held,
-		};
-		if (rules.tree !== undefined && !isLast)
-			return treeProtocolOf(this.#options).createSum({ ...decision, ...rules.tree });
-		return new SecureSum({
-			...decision,
-			isQuorum: rules.isQuorum,
 			generations: { present: generation, latest: () => this.#membership.count - 1 },
 			rulesOf: isLast ? undefined : (iteration) => rules.sessionRules(iteration),
 			mostSessions: rules.mostSessions,
@@ -119,15 +107,15 @@ export class OpenRounds {
 		});
 	}
 
-	/** Returns the iteration that included this node's input. A tree's result names the root's attempt, not the cohort's. */
-	openedIn({ round, attempt }: RoundResult): number | undefined {
-		return this.decidedIn(round) ?? (this.#options.tree === undefined ? attempt : undefined);
+	/** Returns the iteration that included this node's input. */
+	openedIn({ round, attempt }: RoundResult): number {
+		return this.decidedIn(round) ?? attempt;
 	}
 
 	/** Returns the iteration that a round's decision names, if this node has verified that decision itself. */
 	decidedIn(round: number): number | undefined {
 		const sum = this.#rounds.get(round)?.sum;
-		return sum?.opened ?? (this.#options.tree === undefined ? sum?.value?.givenUp : undefined);
+		return sum?.opened ?? sum?.value?.givenUp;
 	}
 
 	/** Closes a round whose starting checkpoint was replaced. The votes that this node cast in it still bind it. */

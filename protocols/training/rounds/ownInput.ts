@@ -1,5 +1,5 @@
 /** Supplies this node's input to the current round: trains, has the budget charged, and hands the vector to the sum. */
-import type { RoundEffects, SumOutput } from "../../aggregation/index.ts";
+import type { SumEffects, SumOutput } from "../../aggregation/index.ts";
 import type { CheckpointChain } from "../checkpointChain.ts";
 import type { Collector, TrainingJobOptions, TrainingTaskResult } from "../contract.ts";
 import { Contribution } from "./contribution.ts";
@@ -7,7 +7,7 @@ import type { OpenRounds, Round } from "./openRounds.ts";
 import { Preparation } from "./preparation.ts";
 
 /** Processes the effects of one step of a round's sum. */
-type Relay = (out: Collector, round: number, effects: RoundEffects, nowMs: number) => void;
+type Relay = (out: Collector, round: number, effects: SumEffects, nowMs: number) => void;
 
 type Options = Pick<
 	TrainingJobOptions,

@@ -25,7 +25,6 @@ export function unsimulatedKey(job: Specification): string | undefined {
 	// Simulated records have no persons, and a result for rows would not hold for them.
 	if ("unit" in spec.privacy && spec.privacy.unit === "person") return "privacy.unit person";
 	if (spec.selection !== undefined) return "selection";
-	if (spec.aggregation.cohortSize !== undefined) return "aggregation.cohortSize";
 	if (trainsTrees(spec)) return undefined;
 	const { model, training, personalization, robustness: { mode } = { mode: "none" } } = spec;
 	if (model.kind === "trainer") return "model.kind trainer";

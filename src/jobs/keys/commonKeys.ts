@@ -34,15 +34,6 @@ export const assumedCorrupt = z
 		"The number of corrupt participants that secure aggregation tolerates when the charter assumes none (f = 0). The submitting node sets it, unless the charter allows an aggregate of only two out of three participants.",
 	);
 
-export const cohortSize = z
-	.int()
-	.min(3)
-	.max(1024)
-	.optional()
-	.describe(
-		"Enables hierarchical aggregation. Participants are assigned to cohorts of at least this size, using the shared random beacon from the job's start, and the cohorts' sums are added up in a tree. Every participant sees each cohort's sum, so noise shares are calibrated for one cohort. In each cohort, the charter's `minimumSurvivorFraction` and at least three participants must contribute. By default, all participants are aggregated together.",
-	);
-
 export const DEFAULT_PHASE_TIMEOUT_MS = 5000;
 
 export const phaseTimeoutMs = z
@@ -51,7 +42,7 @@ export const phaseTimeoutMs = z
 	.max(600_000)
 	.default(DEFAULT_PHASE_TIMEOUT_MS)
 	.describe(
-		"How long each phase of a round waits for a participant, in milliseconds. With the default value, secure aggregation adapts the timeout: each phase allows one second per participant, but at least 5 and at most 60 seconds, excluding computation and transfer time. The timeout is fixed with any other value, and if the participants are aggregated in cohorts.",
+		"How long each phase of a round waits for a participant, in milliseconds. With the default value, secure aggregation adapts the timeout: each phase allows one second per participant, but at least 5 and at most 60 seconds, excluding computation and transfer time. The timeout is fixed with any other value.",
 	);
 
 /**

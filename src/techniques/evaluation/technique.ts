@@ -133,7 +133,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 				sites.length > 0 && aggregated("organization_metrics", own, privacy),
 				maximumRecordsPerSite === undefined ? DECLARED_SIZE : PUBLIC_SIZE,
 			],
-			[aggregation.cohortSize !== undefined && "cohortTrees"],
+			[],
 		);
 	},
 	present: presentEvaluation,

@@ -91,12 +91,7 @@ export function findOpenSchemaLack(schema: DatasetSchema, set: string): string |
 }
 
 /** Returns why a query cannot be followed by a training, if it cannot. */
-export function measuringContradiction({
-	data,
-	query,
-	aggregation,
-	followedBy,
-}: Measuring): string | undefined {
+export function measuringContradiction({ data, query, followedBy }: Measuring): string | undefined {
 	const lack = findOpenSchemaLack(data.description, data.set);
 	if (lack !== undefined) return `followedBy needs ${lack}.`;
 
@@ -106,8 +101,7 @@ export function measuringContradiction({
 		return "followedBy.label must name a number, or a category that lists two or more classes.";
 	if (query.kind !== "columns" || !isSameValue(query.columns, measuredColumnsOf(data.description)))
 		return "followedBy needs a query of kind columns that lists every number, date and category in order.";
-	if (query.where.length > 0 || Reflect.get(aggregation, "cohortSize") !== undefined)
-		return "followedBy cannot be used with query.where or aggregation.cohortSize.";
+	if (query.where.length > 0) return "followedBy cannot be used with query.where.";
 	if (query.privacy.epsilon >= followedBy.epsilon || query.privacy.delta > followedBy.delta)
 		return "followedBy.epsilon and followedBy.delta must include those of the query.";
 	if ((person === undefined) !== (followedBy.rowsPerPerson === undefined))

@@ -1,9 +1,9 @@
 /** The job file of a federated query. */
 import { z } from "zod";
 import type { DatasetSchema } from "../../data/schema.ts";
+import { cohortSize } from "../../jobs/keys/cohortSize.ts";
 import {
 	assumedCorrupt,
-	cohortSize,
 	jobDescription,
 	jobName,
 	minimumSurvivors,

@@ -103,7 +103,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 			],
 			// These features can mark the job as experimental. The training that follows a measurement is not
 			// tuned, so it uses the automatic optimizer.
-			[aggregation.cohortSize !== undefined && "cohortTrees", isMeasuring(spec) && "automaticOptimizer"],
+			[isMeasuring(spec) && "automaticOptimizer"],
 		);
 	},
 	present: presentQuery,

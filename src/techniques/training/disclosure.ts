@@ -387,10 +387,9 @@ function conditionsOf(spec: ResolvedJobSpec): (string | false)[] {
 }
 
 function featuresOf(spec: ResolvedJobSpec): (Feature | false)[] {
-	const { privacy, robustness, aggregation, training, model } = spec;
+	const { privacy, robustness, training, model } = spec;
 	return [
 		training.schedule === "gossip" && "gossip",
-		aggregation.cohortSize !== undefined && "cohortTrees",
 		robustness?.mode === "norm_bound" && "normBound",
 		robustness?.mode === "reputation" && "reputation",
 		robustness?.mode === "secret_sharing" && "sharedRobustness",

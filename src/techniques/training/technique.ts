@@ -200,18 +200,14 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 
 /**
  * Whether members can join a running job. They cannot if participants' indices carry over between rounds
- * (reputations, cohorts), if the state is scaled by their number (correlated noise, control variates), or if
+ * (reputations), if the state is scaled by their number (correlated noise, control variates), or if
  * there is no common next round.
  */
-function isJoinable({ training, aggregation, privacy, robustness }: ResolvedJobSpec): boolean {
+function isJoinable({ training, privacy, robustness }: ResolvedJobSpec): boolean {
 	const isCorrelated = privacy.mechanism === "distributed_gaussian" && privacy.correlation !== "none";
 	const isByPlace = robustness?.mode === "reputation" || robustness?.mode === "secret_sharing";
 	return (
-		training.schedule === "synchronous" &&
-		training.algorithm !== "scaffold" &&
-		aggregation.cohortSize === undefined &&
-		!isCorrelated &&
-		!isByPlace
+		training.schedule === "synchronous" && training.algorithm !== "scaffold" && !isCorrelated && !isByPlace
 	);
 }
 

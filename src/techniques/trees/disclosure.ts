@@ -31,7 +31,7 @@ export function treesDisclosure(spec: ResolvedTreeJob): Disclosure {
 			...lossReports(privacy, selection),
 			data.maximumRecordsPerSite === DECLARED_CAP ? DECLARED_SIZE : PUBLIC_SIZE,
 		],
-		[isExact ? "exactTrees" : "privateTrees", aggregation.cohortSize !== undefined && "cohortTrees"],
+		[isExact ? "exactTrees" : "privateTrees"],
 	);
 }
 

@@ -124,7 +124,7 @@ function traits(spec: ResolvedTreeJob): JobTraits {
 		contributors: (participants) => contributorsOf(selection, participants),
 		cohortSize: aggregation.cohortSize,
 		model: treeJobModel(spec, () => largestModel(tableOf(spec)).parameters),
-		joinable: aggregation.cohortSize === undefined,
+		joinable: true,
 		recorded: { privacy, mechanism, model },
 	};
 }

@@ -26,7 +26,7 @@ export const COUNTRIES = ["de", "fr"];
 
 /** Never generated: the node fills in the schema and `partOf`, `keep` changes no round, and the others need an open schema, an imported or stored model, or an attached trainer. */
 export const LEFT_OUT =
-	/^(data\.description|partOf|recipient|predictions|followedBy|takesFile|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience|serverStep))$/;
+	/^(data\.description|aggregation\.cohortSize|partOf|recipient|predictions|followedBy|takesFile|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience|serverStep))$/;
 /** Always drawn, because their defaults take too long or are often refused. */
 export const ALWAYS =
 	/^(analyses\.(score|outcome|coefficients|horizons|order)|training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;

@@ -140,7 +140,6 @@ export class Recorder {
 		const { round, message } = outer;
 		if (message.kind === "session") return readSession(round, full(message.iteration), message.body);
 		if (message.kind === "heartbeat") return [];
-		if (message.kind === "cohort" || message.kind === "tree") throw new Error("The model has no cohorts.");
 
 		const { statements = [] } = (message.kind === "fast" ? message.decision : message)?.message ?? {};
 		const own = statements

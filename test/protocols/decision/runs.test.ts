@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Contest } from "#testnet/simulate/decisions/contest.ts";
 import { decideInPairs } from "#testnet/simulate/decisions/encounters.ts";
-import { Endings, randomCohorts, randomSituation } from "#testnet/simulate/decisions/situations.ts";
+import { Endings, randomSituation } from "#testnet/simulate/decisions/situations.ts";
 import { sampleSize } from "../../sampleSize.ts";
 
 describe("after a time under an adversary's hand", () => {
@@ -19,15 +19,6 @@ describe("after a time under an adversary's hand", () => {
 		// The adversary left some of them undecided, and did not spoil all.
 		expect(early).toBeGreaterThan(runs / 2);
 		expect(early).toBeLessThan((17 / 18) * runs);
-	});
-
-	it("so does every run of cohorts of which most decide", { tags: "slow" }, () => {
-		const endings = new Endings();
-		for (let seed = 1; seed <= sampleSize(15); seed++) {
-			const contest = randomCohorts(seed);
-			endings.add(contest, contest.calm());
-		}
-		expect(endings).toMatchObject({ undecided: 0, late: 0 });
 	});
 });
 

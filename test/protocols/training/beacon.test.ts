@@ -60,22 +60,6 @@ describe("beacons that the federation's key gives", () => {
 		expectDrawn(results.slice(first));
 	});
 
-	test("are drawn for sums over a tree of cohorts, too", () => {
-		const job = new JobSimulation({
-			members: 12,
-			corruption: 1,
-			minimumSurvivors: 3,
-			rounds: 2,
-			configure: (options) => ({
-				...options,
-				tree: { cohortSize: 4, toleratedDropout: 0.25 },
-				beaconKey: () => KEY,
-			}),
-		});
-		job.run();
-		expectDrawn(job.check());
-	});
-
 	test("wait for members that do not know the key yet", () => {
 		const job: JobSimulation = keyed({ rounds: 2 }, (index) =>
 			index < 2 || job.simulation.nowMs > 3_000 ? KEY : new Uint8Array(32).fill(index),
@@ -104,7 +88,7 @@ describe("beacons that the federation's key gives", () => {
 });
 
 describe("a leader cannot choose a weaker beacon", () => {
-	const firstLeader = (settings: JobSimulationOptions = {}) => keyed(settings).coordinator;
+	const firstLeader = () => keyed({}).coordinator;
 
 	// Spec: RND-2
 	test.each([
@@ -117,22 +101,6 @@ describe("a leader cannot choose a weaker beacon", () => {
 		const results = job.check();
 		expectDrawn(results);
 		expect(results[0]?.attempt).toBe(1);
-	});
-
-	test("nor can the combiner of a tree", () => {
-		const settings = { members: 12, corruption: 1, minimumSurvivors: 3, rounds: 1 };
-		const cheater = firstLeader(settings);
-		const job = new JobSimulation({
-			...settings,
-			configure: (options, index) => ({
-				...options,
-				tree: { cohortSize: 4, toleratedDropout: 0.25 },
-				beaconKey: () => (index === cheater ? undefined : KEY),
-			}),
-		});
-		job.run(120_000, () => job.results().length > 0);
-		expect(job.results()).toHaveLength(1);
-		expectDrawn(job.results());
 	});
 
 	// Spec: RND-2

@@ -10,7 +10,6 @@ import {
 	type FastMessage,
 	type FastMessageOf,
 } from "#protocols/aggregation/fast/messages.ts";
-import { cohortTrees } from "#protocols/aggregation/hierarchy/index.ts";
 import { type AggregationMessage, decodeMessage, encodeMessage } from "#protocols/aggregation/index.ts";
 import type { Machine, PeerId } from "#protocols/contract.ts";
 import {
@@ -135,7 +134,6 @@ export class JobSimulation {
 				mayHaveJoined: (peer) => this.peers.includes(peer),
 				electorate: { members: beginners, corruption: settings.corruption ?? Math.floor(members / 5) },
 				rounds: settings.rounds ?? 3,
-				treeProtocol: cohortTrees,
 				roundsPerEpoch: settings.roundsPerEpoch ?? 10,
 				minimumSurvivors: settings.minimumSurvivors ?? Math.ceil(members * 0.6),
 				length: settings.length ?? LENGTH,
@@ -440,9 +438,7 @@ export class JobSimulation {
 			.flatMap((promise) =>
 				promise.kind === "sum"
 					? promise.record.kept.flatMap((kept) =>
-							"statement" in kept
-								? [{ slot: `${promise.round} ${promise.record.cohort === true}`, ...kept.statement }]
-								: [],
+							"statement" in kept ? [{ slot: `${promise.round}`, ...kept.statement }] : [],
 						)
 					: [],
 			);
@@ -456,7 +452,7 @@ export class JobSimulation {
 			const key = `${this.peers.indexOf(from)}/${kind}`;
 			this.sent.set(key, (this.sent.get(key) ?? 0) + 1);
 			if (message.kind !== "sum" || !["input", "fast input", "fast slice"].includes(kind)) return undefined;
-			const inner = message.message.kind === "cohort" ? message.message.message : message.message;
+			const inner = message.message;
 			if (!this.#charged.has(`${from}/${message.round}/${inner.kind === "session" ? inner.iteration : 0}`))
 				throw new Error(`${from} sent an input it was not charged for`);
 			return undefined;
@@ -559,7 +555,7 @@ export function drawnBeacon(key: Uint8Array, round: number): Uint8Array {
 /** The kind of a training message; of what it carries, if that is an aggregation message or a statement. */
 function kindOf(message: TrainingMessage): string {
 	if (message.kind !== "sum") return message.kind;
-	const inner = message.message.kind === "cohort" ? message.message.message : message.message;
+	const inner = message.message;
 	if (inner.kind === "session") return decodeMessage(inner.body).kind;
 	if (inner.kind === "fast") return `fast ${decodeFastMessage(inner.body).kind}`;
 	if (inner.kind !== "decision") return inner.kind;

@@ -1,7 +1,6 @@
 /** A round's result as commit 03bc768 journaled it, with a one-phase certificate. */
 import { expect, test } from "vitest";
 import { encodeCanonical } from "#crypto/encoding/cbor.ts";
-import { quorumOfAll } from "#protocols/decision/index.ts";
 import { isCertifiedResult } from "#protocols/training/certified.ts";
 import { type RoundResult, resultHash } from "#protocols/training/result.ts";
 import { decodeWriteAhead } from "#protocols/training/writeAhead.ts";
@@ -10,7 +9,7 @@ import { certificateBy } from "../decision/castBallots.ts";
 
 const keys = keysForTests(5);
 const electorate = { members: keys.map(({ peer }) => peer), corruption: 1 };
-const job = { federationId: "fed", jobId: "job", electorate, isQuorum: quorumOfAll(electorate) };
+const job = { federationId: "fed", jobId: "job", electorate };
 const hash = new Uint8Array(32).fill(1);
 const content: RoundResult = {
 	jobId: "job",

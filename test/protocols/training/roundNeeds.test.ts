@@ -31,7 +31,7 @@ test("a job advances exactly if it lacks nobody", async () => {
 			configure: (options) => ({ ...options, minimumRoster, fixedSet }),
 		});
 		const peersAt = (places: readonly number[]) => places.map((place) => job.peer(place));
-		const canFinish = findShortfall(job.job(0).sums, peersAt(absent), peersAt(idle)) === undefined;
+		const canFinish = findShortfall(job.job(0).terms, peersAt(absent), peersAt(idle)) === undefined;
 
 		for (const peer of peersAt(idle)) job.broke.add(peer);
 		job.simulation.at(1, () => {
@@ -48,7 +48,7 @@ test("a job advances exactly if it lacks nobody", async () => {
 // Spec: RND-13
 test("the last decision needs only a quorum", () => {
 	const job = new JobSimulation({ members: 5, minimumSurvivors: 5, rounds: 1 });
-	const neededNow = () => countNeeded(job.job(job.coordinator).sums[0]!).members;
+	const neededNow = () => countNeeded(job.job(job.coordinator).terms).members;
 	expect(neededNow()).toBe(5);
 
 	job.run(10_000, () => job.running.every((place) => job.job(place).roundInFlight === 1));
@@ -61,10 +61,10 @@ test("the last decision needs only a quorum", () => {
 // Spec: RND-13
 test("an excluded participant votes, but fills no sum", () => {
 	const electorate = { members: ["a", "b", "c", "d", "e"], corruption: 1 };
-	const sums = [{ electorate, minimumSurvivors: 3, excluded: ["a", "b"] }];
-	expect(findShortfall(sums, ["a"])).toBeUndefined();
-	expect(findShortfall(sums, ["a", "b"])).toEqual({ lacked: ["a", "b"], needed: 4 });
-	expect(findShortfall(sums, ["c"])).toEqual({ lacked: ["a", "b", "c"], needed: 4 });
+	const terms = { electorate, minimumSurvivors: 3, excluded: ["a", "b"] };
+	expect(findShortfall(terms, ["a"])).toBeUndefined();
+	expect(findShortfall(terms, ["a", "b"])).toEqual({ lacked: ["a", "b"], needed: 4 });
+	expect(findShortfall(terms, ["c"])).toEqual({ lacked: ["a", "b", "c"], needed: 4 });
 });
 
 // Spec: RND-13
@@ -82,10 +82,7 @@ test("a round lacks key holders exactly if the protocol waits for them", async (
 		const beaconKey = (among: ReadonlySet<string>) =>
 			holders.filter((peer) => among.has(peer)).length >= threshold ? new Uint8Array(32) : undefined;
 		const waits = lacksKeyHolders({ electorate, beaconKey }, new Set(members).difference(new Set(absent)));
-		const shortfall = findShortfall(
-			[{ electorate, minimumSurvivors: 3, key: { holders, threshold } }],
-			absent,
-		);
+		const shortfall = findShortfall({ electorate, minimumSurvivors: 3, key: { holders, threshold } }, absent);
 		expect(shortfall?.lacked).toEqual(waits ? absent.filter((peer) => holders.includes(peer)) : undefined);
 		outcomes.add(waits);
 	});

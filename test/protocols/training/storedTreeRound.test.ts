@@ -1,6 +1,6 @@
 /**
  * A round over a tree of cohorts as protocol version 2 stored it, when a root's value did not cover its additions.
- * The fixture is the journal and state of member 0 of this simulation, run at commit 3b16c794.
+ * The fixture is the journal and state of member 0 of a simulation of three cohorts of four, run at commit 3b16c794.
  */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
@@ -24,13 +24,12 @@ test("the audit finds the round certified", () => {
 	expect(certified).toMatchObject([{ content: { round: 0, stateHash: sha256(state) }, opened: 0 }]);
 });
 
-test("its member restores the result, and another member verifies it and catches up", () => {
+test("its member restores the result", () => {
 	const { options, peers } = new JobSimulation({
 		members: 12,
 		corruption: 1,
 		minimumSurvivors: 3,
 		rounds: 1,
-		configure: (given) => ({ ...given, tree: { cohortSize: 4, toleratedDropout: 0.25 } }),
 	});
 	const holder = new TrainingJob({
 		...options[0]!,
@@ -38,18 +37,4 @@ test("its member restores the result, and another member verifies it and catches
 		blobs: new Map([[toHex(sha256(state)), state]]),
 	});
 	expect([holder.done, holder.lastRound?.survivors]).toEqual([true, peers]);
-
-	const behind = new TrainingJob(options[2]!);
-	const [holding, lacking] = [peers[0]!, peers[2]!];
-	const ask = (message: Parameters<TrainingJob["receive"]>[1]) =>
-		(holder.receive(lacking, message, 0).send ?? []).map((answer) =>
-			behind.receive(holding, answer.message, 0, answer.blob),
-		);
-	const steps = ask({ kind: "status", round: 0, from: new Uint8Array(32), asks: true });
-	expect(steps.flatMap(({ faults = [] }) => faults)).toEqual([]);
-	const request = steps
-		.flatMap(({ send = [] }) => send)
-		.find(({ message }) => message.kind === "state_request");
-	ask(request!.message);
-	expect([behind.done, behind.state]).toEqual([true, state]);
 });

@@ -17,7 +17,6 @@ test.each([
 	["full rounds", 5, {}],
 	["fast rounds", 5, { fast: { isAllowedBy: (): boolean => true } }],
 	["fast rounds in slices", 5, SCATTERED],
-	["a cohort tree", 8, { tree: { cohortSize: 4, toleratedDropout: 0.25 } }],
 ])("sums as BigInt does in %s, also when a member drops out", { tags: "slow" }, (_, members, path) => {
 	const opened: { round: number; sum: Uint32Array }[] = [];
 	let dropout: number | undefined;

@@ -31,7 +31,6 @@ const NEEDS: Readonly<Record<string, CaseOptions & { readonly changes?: JobFile 
 	"digits-reputation": { members: 7, isSlow: true },
 	"digits-secret-sharing": { members: 5, isSlow: true, changes: { training: { rounds: 1 } } },
 	"digits-selection": { members: 4, movesShares: false },
-	"digits-tree": { members: 8, isSlow: true },
 	"letter-recognition-utility": { members: 5, movesShares: false },
 	"mnist10k-convolutional": { isSlow: true },
 	"mnist10k-five-million": { isSlow: true, changes: { training: { rounds: 1 } } },

@@ -53,7 +53,7 @@ export function casesOf(job: PrivateJob): Case[] {
 /** See `Case.movesShares`. */
 function sumsAllShares({ file, traits, members }: PrivateJob): boolean {
 	const isPartial = traits.selection !== undefined || traits.buffer?.(members) !== undefined;
-	const isLimited = (file.data as Mapping).from !== undefined || traits.cohortSize !== undefined;
+	const isLimited = (file.data as Mapping).from !== undefined;
 	return !isPartial && !isLimited && file.robustness === undefined;
 }
 

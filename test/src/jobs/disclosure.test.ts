@@ -98,7 +98,6 @@ describe("every disclosure statement", () => {
 		const full = [
 			"digits-buffered",
 			"digits-selection",
-			"digits-tree",
 			"digits-reputation",
 			"digits-clear",
 			"digits-gossip",
@@ -203,7 +202,6 @@ describe("a training's statement", () => {
 		expect(itemOf(job("digits-organizations"), "aggregate")?.protection).toMatchObject({
 			unit: "organization",
 		});
-		expect(itemOf(job("digits-tree"), "aggregate")?.what).toContain("each cohort");
 		const model = { kind: "softmax_regression", start: HASH };
 		expect(itemOf(job("digits-norm-bound", { model }), "aggregate")?.assumes.join()).toContain("single out");
 	});

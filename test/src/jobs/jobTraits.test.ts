@@ -27,7 +27,6 @@ describe("what tells jobs apart", () => {
 		expect(
 			isJoinable({ training: { ...training, algorithm: "scaffold" }, robustness: { mode: "none" } }),
 		).toBe(false);
-		expect(isJoinable({ aggregation: { cohortSize: 5 }, robustness: { mode: "none" } })).toBe(false);
 		const gossip = { ...training, algorithm: "fedavg", schedule: "gossip" };
 		expect(isJoinable({ training: gossip, robustness: undefined })).toBe(false);
 	});

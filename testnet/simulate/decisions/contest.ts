@@ -16,7 +16,6 @@ import {
 	Pace,
 	type QuorumRule,
 	quorumOfAll,
-	quorumOfMostCohorts,
 	restoredState,
 	type Slot,
 	type Statement,
@@ -64,7 +63,7 @@ export function simulatedKeys(members: number): readonly SigningKey[] {
 
 export interface ContestOptions {
 	readonly members: number;
-	/** The corruption bound f of the electorate, or of each cohort. */
+	/** The corruption bound f of the electorate. */
 	readonly corruption: number;
 	/** The indices of the corrupt members. Member i leads iterations i, i + n, ... */
 	readonly corrupt?: readonly number[];
@@ -74,8 +73,6 @@ export interface ContestOptions {
 	readonly objects?: (place: number, value: Uint8Array) => boolean;
 	/** Simulates a store that keeps statements but loses certificates. */
 	readonly forgetsCertificates?: boolean;
-	/** The number of cohorts to split the members into. A decision needs a majority of cohorts. */
-	readonly cohorts?: number;
 }
 
 export interface ContestMember {
@@ -123,19 +120,11 @@ export class Contest {
 	constructor(options: ContestOptions) {
 		this.#options = options;
 		this.#random = seededRandomForTests(options.seed ?? 1);
-		const { members, corruption, corrupt = [], cohorts } = options;
+		const { members, corruption, corrupt = [] } = options;
 		const keys = simulatedKeys(members);
 		this.peers = keys.map(({ peer }) => peer);
 		this.corrupt = keys.filter((_, place) => corrupt.includes(place));
-		this.isQuorum =
-			cohorts === undefined
-				? quorumOfAll({ members: this.peers, corruption })
-				: quorumOfMostCohorts(
-						Array.from({ length: cohorts }, (_, cohort) => ({
-							members: this.peers.filter((_, place) => place % cohorts === cohort),
-							corruption,
-						})),
-					);
+		this.isQuorum = quorumOfAll({ members: this.peers, corruption });
 		this.honest = keys.flatMap((key, place) =>
 			corrupt.includes(place)
 				? []
@@ -156,7 +145,6 @@ export class Contest {
 				self: key,
 				slot: SLOT,
 				electorate: { members: this.peers, corruption },
-				isQuorum: this.isQuorum,
 				leaderOf: (iteration) => this.peers[iteration % members] as PeerId,
 				isAcceptable: (value) => objects?.(place, value) !== true,
 				offer: () => valueNamed(`offer of ${place}`),

@@ -66,17 +66,6 @@ export function randomSituation(seed: number): { readonly contest: Contest; read
 	return { contest, steps: contest.chaos(50 + below(1500), below(10)) };
 }
 
-/**
- * Simulates twenty members in five cohorts, each with one corrupt member. A decision needs a majority of
- * cohorts.
- */
-export function randomCohorts(seed: number): Contest {
-	const corrupt = Array.from({ length: 5 }, (_, cohort) => cohort + 5 * (seed % 4));
-	const contest = new Contest({ members: 20, corruption: 1, cohorts: 5, corrupt, seed });
-	contest.chaos(200 + ((seed * 911) % 3000), seed % 10);
-	return contest;
-}
-
 export interface Explored {
 	readonly members: number;
 	readonly corrupt: number;

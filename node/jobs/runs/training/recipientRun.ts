@@ -152,7 +152,7 @@ export class RecipientRun implements Run {
 		if (this.#machine.hasEnded) return undefined;
 		const current = this.#generations[this.generation] as Generation;
 		const away = awayAmong(current.participants, this.#node);
-		return findShortfall([this.#deriveTerms(current)], [...away, ...stopped], idle);
+		return findShortfall(this.#deriveTerms(current), [...away, ...stopped], idle);
 	}
 
 	/** The job may have ended before they left. That is unknown while none of the remaining participants can be asked. */

@@ -16,10 +16,8 @@ export function lackedForRounds(
 	{ spec, charter, participants }: Lineup,
 ): readonly PeerId[] {
 	try {
-		const { minimumSurvivors, cohorts } = participationOf(spec, charter, participants.length);
-		// Only the run knows who is in which cohort.
-		if (cohorts !== undefined) return [];
-		return findShortfall([deriveSumTerms(spec, charter, participants, minimumSurvivors)], gone)?.lacked ?? [];
+		const { minimumSurvivors } = participationOf(spec, charter, participants.length);
+		return findShortfall(deriveSumTerms(spec, charter, participants, minimumSurvivors), gone)?.lacked ?? [];
 	} catch (error) {
 		// These participants cannot be planned for, which the job reports when it opens its run.
 		if (error instanceof AlthingError) return [];
@@ -31,12 +29,12 @@ export function lackedForRounds(
 export function explainShortfall(
 	spec: ResolvedSpecification,
 	node: RunSurroundings,
-	sums: readonly SumTerms[],
+	terms: SumTerms,
 	{ lacked, needed }: Shortfall,
 ): OutOfReach {
 	const namesOf = (peers: readonly PeerId[]) =>
 		peers.map((peer) => organizationOf(node.charter, peer)).join(", ");
-	const excluded = findShortfall(sums, [])?.lacked;
+	const excluded = findShortfall(terms, [])?.lacked;
 	if (excluded !== undefined) {
 		const reason = `${namesOf(excluded)} provably violated the protocol and can no longer contribute, and too few participants remain for a sum. Abort the job, and find the cause before you submit it again`;
 		return { away: [], excluded, needed, reason };
@@ -48,7 +46,7 @@ export function explainShortfall(
 		return { away, needed, reason };
 	}
 
-	const participants = sums.flatMap(({ electorate }) => electorate.members);
+	const participants = terms.electorate.members;
 	const connected = participants.length - awayAmong(participants, node).length;
 	if (connected >= needed) {
 		const reason = `too few of the ${connected} connected participants can contribute to a sum; the job resumes automatically`;

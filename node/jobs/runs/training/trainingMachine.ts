@@ -1,7 +1,6 @@
 /** Configures the training protocol's state machine for a started job. */
 
 import { randomBytes } from "#crypto/primitives/random.ts";
-import type { TreeProtocol } from "#protocols/aggregation/sum/treeProtocol.ts";
 import { inOrderOfJoining } from "#protocols/agreement/index.ts";
 import { type Charter, charterHash } from "#protocols/federation/index.ts";
 import { type JobParticipants, storedState, TrainingJob } from "#protocols/training/index.ts";
@@ -9,7 +8,6 @@ import type { ResolvedSpecification } from "#src/catalog/specification.ts";
 import { traitsOf } from "#src/catalog/techniques.ts";
 import { DEFAULT_PHASE_TIMEOUT_MS } from "#src/jobs/keys/commonKeys.ts";
 import type { SumPlan } from "#src/jobs/sumRounds.ts";
-import { cohortTreeOf } from "../../admission/cohortTree.ts";
 import { selectionFor } from "../../admission/selection.ts";
 import { deriveSumTerms } from "../../admission/sumProtection.ts";
 import { isTransient } from "../failures.ts";
@@ -60,11 +58,9 @@ export function machineOf(
 	{ self, charter, timing, mayHaveJoined, beacons, network }: RunSurroundings,
 	initialState: Uint8Array,
 	blobs: ReadonlyMap<string, Uint8Array>,
-	treeProtocol: TreeProtocol | undefined,
 ): TrainingJob {
-	const { jobId, spec, plan, participants, later, seed, records } = job;
-	const tree = cohortTreeOf(spec, charter, participants.length);
-	const isPatient = spec.aggregation.phaseTimeoutMs === DEFAULT_PHASE_TIMEOUT_MS && tree === undefined;
+	const { jobId, spec, plan, later, seed, records } = job;
+	const isPatient = spec.aggregation.phaseTimeoutMs === DEFAULT_PHASE_TIMEOUT_MS;
 	const buffered = traitsOf(spec).sums === "buffered";
 	return new TrainingJob({
 		self,
@@ -75,8 +71,6 @@ export function machineOf(
 		later: later.map((generation) => participantsOf(spec, charter, generation)),
 		mayHaveJoined,
 		recipient: spec.recipient,
-		tree,
-		treeProtocol,
 		rounds: plan.rounds,
 		fixedSet: traitsOf(spec).fixedSet,
 		isTransient,

@@ -12,7 +12,6 @@ import { defineRecordKind } from "#node/api/restoreRules.ts";
 import type { Packet } from "#node/network/port.ts";
 import type { Postpone } from "#node/postponedWork.ts";
 import { findShortfall, type Shortfall, type SumTerms } from "#protocols/aggregation/index.ts";
-import type { TreeProtocol } from "#protocols/aggregation/sum/treeProtocol.ts";
 import type { PersistedStep } from "#protocols/contract.ts";
 import {
 	blobsNamed,
@@ -65,14 +64,13 @@ const SESSION_TYPE = "secure_aggregation";
 /** The number of attempts at one round in which an aggregation task may fail, if no member is corrupt. */
 const FAILED_AGGREGATIONS = 3;
 
-/** @param trees sums the rounds of jobs with `aggregation.cohortSize` */
-export function trainingRuns(site: LocalWork, trees?: TreeProtocol): RunKind {
+export function trainingRuns(site: LocalWork): RunKind {
 	const work = new TrainingWork(site);
 	return {
 		name: NAME,
 		open(job, node) {
 			site.charges.reopen(job.jobId);
-			return TrainingRun.open(job as StartedJob<SumPlan>, node, work, trees);
+			return TrainingRun.open(job as StartedJob<SumPlan>, node, work);
 		},
 		recover: (jobId, records, settlement) => work.recover(jobId, records, settlement),
 		lacks: lackedForRounds,
@@ -112,7 +110,6 @@ class TrainingRun implements Run {
 		job: StartedJob<SumPlan>,
 		node: RunSurroundings,
 		work: TrainingWork,
-		trees: TreeProtocol | undefined,
 	): Promise<TrainingRun> {
 		const { plan, jobId, seed, startingParameters } = job;
 		const initialState = plan.initialState(jobId, seed, startingParameters);
@@ -120,7 +117,7 @@ class TrainingRun implements Run {
 		if (startingParameters !== undefined) releaseMemory(float32AsBytes(startingParameters));
 		await hashInTurns(initialState);
 		const stored = new Map(await storedFor(blobsNeeded(job.records), node));
-		const run = new TrainingRun(job, node, work, initialState, stored, trees);
+		const run = new TrainingRun(job, node, work, initialState, stored);
 		// The machine has kept what it needs.
 		stored.clear();
 		await run.#keepInitial(initialState);
@@ -134,7 +131,6 @@ class TrainingRun implements Run {
 		work: TrainingWork,
 		initialState: Uint8Array,
 		blobs: ReadonlyMap<string, Uint8Array>,
-		trees: TreeProtocol | undefined,
 	) {
 		const { startingParameters: _, records: __, ...started } = job;
 		this.#started = started;
@@ -144,7 +140,7 @@ class TrainingRun implements Run {
 		this.#initialHash = hashOfState(initialState);
 		this.#roundBlobs = new RoundBlobs(node.blobs, job.jobId, traitsOf(job.spec).model !== undefined);
 		for (const blob of blobsNamed(job.records)) this.#roundBlobs.note(blob);
-		this.#machine = machineOf(job, node, initialState, blobs, trees);
+		this.#machine = machineOf(job, node, initialState, blobs);
 		this.#channel = this.#open(maximumStateBytes(initialState.length, job.plan));
 	}
 
@@ -204,24 +200,23 @@ class TrainingRun implements Run {
 	outOfReach(): OutOfReach | undefined {
 		const shortfall = this.findShortfall([], []);
 		if (shortfall === undefined) return undefined;
-		return explainShortfall(this.#started.spec, this.#node, this.#sumsWithKey, shortfall);
+		return explainShortfall(this.#started.spec, this.#node, this.#termsWithKey, shortfall);
 	}
 
 	lacks(gone: readonly PeerId[]): readonly PeerId[] {
-		const lacked = findShortfall(this.#machine.sums, gone)?.lacked ?? [];
+		const lacked = findShortfall(this.#machine.terms, gone)?.lacked ?? [];
 		return lacked.filter((peer) => gone.includes(peer));
 	}
 
 	findShortfall(stopped: readonly PeerId[], idle: readonly PeerId[]): Shortfall | undefined {
 		if (this.#machine.done) return undefined;
 		const away = awayAmong(this.#plannedFor(this.generation).participants, this.#node);
-		return findShortfall(this.#sumsWithKey, [...away, ...stopped], idle);
+		return findShortfall(this.#termsWithKey, [...away, ...stopped], idle);
 	}
 
-	/** The cohorts of a tree draw no beacon of their own. {@link lacks} ignores the key, which is reshared after a departure. */
-	get #sumsWithKey(): readonly SumTerms[] {
-		const { sums } = this.#machine;
-		return sums.length > 1 ? sums : sums.map((sum) => ({ ...sum, key: this.#node.beacons?.holding }));
+	/** {@link lacks} ignores the key, which is reshared after a departure. */
+	get #termsWithKey(): SumTerms {
+		return { ...this.#machine.terms, key: this.#node.beacons?.holding };
 	}
 
 	held(hash: string): Uint8Array | undefined {

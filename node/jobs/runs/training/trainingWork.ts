@@ -270,9 +270,7 @@ export class TrainingWork {
 	async #apply(job: ChargedJob, task: Worked<"apply">): Promise<TrainingTaskResult> {
 		// Evaluating and exporting the final model can use the memory.
 		if (task.round + 1 >= traitsOf(job.spec).rounds) this.#momenta.forget(job.jobId);
-		// In a cohort tree, members still have to forward the sum.
-		const isLastUse = traitsOf(job.spec).cohortSize === undefined;
-		const transfer = [...bufferOf(task.state, task.ownsState), ...bufferOf(task.sum, isLastUse)];
+		const transfer = [...bufferOf(task.state, task.ownsState), ...bufferOf(task.sum, true)];
 		const { hashes, ...applied } = await this.#atSite(job, "apply", task, transfer);
 		if (hashes !== undefined) {
 			rememberHash(applied.state, hashes.state);
@@ -292,15 +290,11 @@ export class TrainingWork {
 		{ jobId, spec }: ChargedJob,
 		{ lastRound, previousRound }: Progress,
 	): Promise<Uint8Array | undefined> {
-		const { siteState, cohortSize } = traitsOf(spec);
+		const { siteState } = traitsOf(spec);
 		if (siteState === "none") return undefined;
 		const { siteStates } = this.#site;
-		// This can run before the round is reported. A tree's result does not name the cohort's attempt.
-		if (lastRound !== undefined)
-			await siteStates.settle(
-				jobId,
-				cohortSize === undefined ? lastRound : { ...lastRound, attempt: undefined },
-			);
+		// This can run before the round is reported.
+		if (lastRound !== undefined) await siteStates.settle(jobId, lastRound);
 		return await siteStates.latest(jobId, previousRound);
 	}
 

@@ -1,9 +1,9 @@
 /** The keys of a training job's file, with their defaults. Unknown keys are refused. */
 
 import { z } from "zod";
+import { cohortSize } from "#src/jobs/keys/cohortSize.ts";
 import {
 	assumedCorrupt,
-	cohortSize,
 	jobDescription,
 	minimumSurvivors,
 	phaseTimeoutMs,

@@ -16,7 +16,6 @@ import { clientMomentumOf, robustnessContradiction, weighsAlike } from "../robus
 import { findAdapterContradiction } from "./adapterChoice.ts";
 import { automaticContradiction } from "./automaticChoice.ts";
 import { buffersContradiction } from "./bufferChoice.ts";
-import { cohortTreeContradiction } from "./cohortTreeChoice.ts";
 import { compressionContradiction } from "./compressionChoice.ts";
 import { robustnessGap, robustnessOf, sharedContradiction, withRobustness } from "./defaultRobustness.ts";
 import { gossipContradiction } from "./gossipChoice.ts";
@@ -82,7 +81,6 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 		automaticContradiction(spec, privacy.mechanism === "none" ? clientMomentumOf({ robustness }) : 0) ??
 		scheduleContradiction(spec) ??
 		contributionTimeContradiction(spec) ??
-		cohortTreeContradiction({ ...spec, robustness }) ??
 		(personalization && personalizationContradiction(personalization, training, privacy)) ??
 		contradiction(privacy, training) ??
 		(selection === undefined ? undefined : selectionContradiction(selection, privacy, spec)) ??

@@ -78,7 +78,7 @@ export function leavesRoundOpen(job: Keys): boolean {
 	const { privacy, training = {}, aggregation = {}, selection } = job;
 	if (!isMapping(privacy) || !isMapping(training) || !isMapping(aggregation)) return false;
 
-	const chosen = [job.robustness, job.compression, job.personalization, aggregation.cohortSize];
+	const chosen = [job.robustness, job.compression, job.personalization];
 	return (
 		privacy.mechanism === "none" &&
 		// A parsed job file has the default.
@@ -140,7 +140,6 @@ export function loopContradiction(spec: JobSpec): string | undefined {
 		[spec.compression === undefined, "a job without compression"],
 		[spec.personalization === undefined, "a job without personalization"],
 		[!reportsLosses(spec.selection), "a selection that uses no losses"],
-		[aggregation.cohortSize === undefined, "a job without aggregation.cohortSize"],
 		[
 			aggregation.updateNormBound === USUAL_NORM_BOUND,
 			"a job without aggregation.updateNormBound, because its updates are not clipped",

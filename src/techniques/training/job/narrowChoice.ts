@@ -33,7 +33,7 @@ export function findNarrowObstacle(spec: ResolvedJobSpec): string | undefined {
 		[aggregation.narrowRing === false, "the job sets aggregation.narrowRing to false"],
 		[compression !== undefined, "the job sets its own compression"],
 		[training.schedule !== "synchronous", `training.schedule ${training.schedule} needs the full ring`],
-		[aggregation.cohortSize !== undefined, "a cohort tree needs the full ring"],
+		[aggregation.cohortSize !== undefined, "the job summed over cohorts, which needed the full ring"],
 		[privacy.mechanism === "site_gaussian", "site_gaussian needs the full ring"],
 		[mode !== "none" && !(isExact && mode === "norm_bound"), `robustness.mode ${mode} needs the full ring`],
 		[

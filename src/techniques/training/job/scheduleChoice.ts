@@ -1,8 +1,14 @@
 /** Validation of the keys that time a job's rounds: buffered rounds and `aggregation.contributionTimeoutMs`. */
 
-import type { RoundKeys } from "./cohortTreeChoice.ts";
+import type { JobSpec } from "./jobSchema.ts";
 import type { PrivacyChoice } from "./privacyChoice.ts";
 import type { TrainingChoice } from "./trainingChoice.ts";
+
+/** The keys that time a job's rounds, whatever its model. */
+interface RoundKeys extends Pick<JobSpec, "robustness"> {
+	readonly aggregation: Pick<JobSpec["aggregation"], "contributionTimeoutMs">;
+	readonly training: Pick<TrainingChoice, "schedule">;
+}
 
 /**
  * Explains why a job's rounds cannot wait for every participant's training, and what to change. Returns
@@ -16,8 +22,6 @@ export function contributionTimeContradiction({
 	if (aggregation.contributionTimeoutMs === undefined) return undefined;
 	if (training.schedule !== "synchronous")
 		return `aggregation.contributionTimeoutMs requires training.schedule synchronous, because ${training.schedule} does not wait for the slowest participant. Remove it.`;
-	if (aggregation.cohortSize !== undefined)
-		return "aggregation.contributionTimeoutMs cannot be combined with aggregation.cohortSize, because fast cohorts do not wait for slow ones. Remove one of them.";
 	if (robustness?.mode === "secret_sharing")
 		return "aggregation.contributionTimeoutMs does not apply to rounds under MPC, which use only aggregation.phaseTimeoutMs. Remove it.";
 	return undefined;

@@ -4,9 +4,9 @@ import { z } from "zod";
 import { AlthingError } from "#crypto/error.ts";
 import { normalizedText } from "#src/data/features/text.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
+import { cohortSize } from "#src/jobs/keys/cohortSize.ts";
 import {
 	assumedCorrupt,
-	cohortSize,
 	jobDescription,
 	minimumSurvivors,
 	phaseTimeoutMs,
@@ -32,7 +32,6 @@ import {
 	finalMetrics,
 	testRecordsPerSite,
 } from "../../training/evaluation/evaluationBudget.ts";
-import { cohortTreeContradiction } from "../../training/job/cohortTreeChoice.ts";
 import { contributionTimeoutMs, federatedLearning } from "../../training/job/jobSchema.ts";
 import { contributionTimeContradiction } from "../../training/job/scheduleChoice.ts";
 
@@ -274,7 +273,6 @@ export function validatedTreeJob(spec: TreeJob, where: string): TreeJob {
 	const contradicts =
 		(privacy.mechanism === "none" ? undefined : unitContradiction(privacy)) ??
 		contributionTimeContradiction(rounds) ??
-		cohortTreeContradiction(rounds) ??
 		(selection && selectionContradiction(selection, privacy));
 	if (contradicts === undefined) return spec;
 	throw new AlthingError("job.invalid", `${where}: ${contradicts}`, { where });

@@ -9,7 +9,7 @@ import {
 import { sumMessages } from "#protocols/aggregation/index.ts";
 import type { TrainingMessage } from "#protocols/training/index.ts";
 
-const { decision } = sumMessages[5].shape;
+const { decision } = sumMessages[3].shape;
 const framing = { round: z.int().max(1_000_000), decision };
 
 export type Statements = NonNullable<z.infer<typeof decision>>;

@@ -1,6 +1,6 @@
 /** A participant that runs recovery alone. It answers `state_wanted` in parts, as the daemon does for a large state. */
 import type { Effects, Machine, PeerId } from "#protocols/contract.ts";
-import { type Electorate, quorumOfAll } from "#protocols/decision/index.ts";
+import type { Electorate } from "#protocols/decision/index.ts";
 import { EffectCollector } from "#protocols/effects.ts";
 import type { Checkpoint } from "#protocols/training/checkpoint.ts";
 import type { Collector } from "#protocols/training/contract.ts";
@@ -20,10 +20,10 @@ export class Member implements Machine<TrainingMessage, never, never, never> {
 
 	constructor(self: PeerId, electorate: Electorate, certified: Checkpoint, head: Checkpoint) {
 		const chain = { head, certified, proof: undefined };
-		const participants = () => ({ electorate, isQuorum: quorumOfAll(electorate) });
+		const electorateOf = () => electorate;
 		this.chain = chain;
 		this.catchUp = new CatchUp(
-			{ federationId: "ab".repeat(32), jobId: "job", self, participants },
+			{ federationId: "ab".repeat(32), jobId: "job", self, electorateOf },
 			() => chain,
 		);
 		this.#others = electorate.members.filter((peer) => peer !== self);

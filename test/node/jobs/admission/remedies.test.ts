@@ -6,14 +6,11 @@ import { requireCharter } from "#node/jobs/admission/charterFloor.ts";
 import { refusalByTraining } from "#node/jobs/admission/followUps.ts";
 import { requireSameRecords } from "#node/jobs/admission/partRules.ts";
 import { requireProposalRoom } from "#node/jobs/admission/resourceLimits.ts";
-import { participationOf } from "#node/jobs/admission/selection.ts";
 import { withSumProtection } from "#node/jobs/admission/sumProtection.ts";
 import { checkAnyJob } from "#src/catalog/specification.ts";
-import { checkJobSpec, resolveJobSpec } from "#src/techniques/training/job/jobSpec.ts";
 import type { Message } from "#test/daemon/remedies/message.ts";
-import { TREE_JOB } from "#test/src/techniques/training/treeJob.ts";
 import { provoke, readRefusal } from "../../provokedError.ts";
-import { charter, judge, keys, organizations, spec } from "../judging.ts";
+import { charter, judge, keys, spec } from "../judging.ts";
 import { charterOf } from "../oneNode.ts";
 import { ComputingNodes } from "../runs/computingNodes.ts";
 import { QUERY, STUDY, schema, TRAINING, WAIT, writeTable } from "../runs/wardJobs.ts";
@@ -95,15 +92,6 @@ describe("a job that does not fit the federation", SLOW, () => {
 			rules,
 			spec: withSumProtection(job, charter(rules, keys.slice(0, 2))) as typeof job,
 		});
-
-	it("forms cohorts of another size, or none", async () => {
-		const eight = charter({ assumedCorruptFraction: 1 / 8, minimumSurvivorFraction: 0.75 }, organizations(8));
-		const plan = (aggregation: object) =>
-			participationOf(resolveJobSpec(checkJobSpec({ ...TREE_JOB, aggregation })), eight, 8);
-		const message = await provoke("job.cohort_too_small", () => plan({ cohortSize: 5 }));
-		expect(plan({ [message.match(/(?<=aggregation\.)\w+/)]: 4 })).toMatchObject({ cohorts: 2 });
-		expect(plan({})).toMatchObject({ participants: 8 });
-	});
 
 	it("selects a cohort at a member's peer ID", async () => {
 		const three = charter(

@@ -29,7 +29,6 @@ const training = fc
 			size.map((size) => ({ selection: { strategy: "uniform", size } })),
 			size.map((size) => ({ selection: { strategy: "poisson", probability: size / 6 } })),
 			size.map((bufferSize) => ({ training: { ...TRAINING.training, schedule: "buffered", bufferSize } })),
-			fc.constant({ aggregation: { cohortSize: 3 } }),
 		),
 	)
 	.map(([noise, rest]) => ({ ...TRAINING, privacy: { ...TRAINING.privacy, ...noise }, ...rest }));
@@ -70,7 +69,7 @@ const jobs = fc
 	.map(([job, keys]) => ({
 		name: "job",
 		...job,
-		aggregation: { ...("aggregation" in job && job.aggregation), ...keys },
+		aggregation: keys,
 	}));
 
 const rules = fc.record({
@@ -119,8 +118,8 @@ function startsOf(job: ResolvedSpecification, named: Charter): Participation[] {
 
 function expectAllowed(job: ResolvedSpecification, who: Participation, version: Charter): void {
 	const { minimumSurvivorFraction: fraction, sumsOfTwo } = version.rules;
-	const { participants, corruption, minimumSurvivors, cohorts } = who;
-	const contributors = cohorts ? participants / cohorts : traitsOf(job).contributors(participants);
+	const { participants, corruption, minimumSurvivors } = who;
+	const contributors = traitsOf(job).contributors(participants);
 	expect(corruption).toBeGreaterThanOrEqual(corruptionOf(version));
 	expect(minimumSurvivors).toBeGreaterThanOrEqual(fraction * contributors - 1e-9);
 	if (corruption > 0 && minimumSurvivors >= corruption + 2) return;
@@ -128,7 +127,9 @@ function expectAllowed(job: ResolvedSpecification, who: Participation, version: 
 	const isPair = version.members.length === 2 && sumsOfTwo === true;
 	expect(isPair || fraction <= 2 / 3).toBe(true);
 	expect([corruptionOf(version), minimumSurvivors]).toEqual([0, 2]);
-	if (participants === 2) expect([isPair, corruption]).toEqual([true, 1]);
+	if (participants === 2 && isPair) expect(corruption).toBe(1);
+	// Two of three may start alone only if the charter says so (docs/how-to/let-a-member-be-away.md).
+	if (participants === 2 && !isPair) expect(version.rules.minimumCohort).toBe(2);
 	expect(disclosureOf(job).items[0]?.id).toBe("own_totals");
 }
 

@@ -1,4 +1,10 @@
-/** Over a tree of cohorts, only the decision of a site's own cohort proves that an attempt was never opened. */
+/**
+ * In a stored job that summed over cohorts, only the decision of a site's own cohort proves that an attempt was never opened.
+ * The journals were recorded in the simulator before cohorts were removed: one round among three cohorts of four, in which the
+ * site's cohort makes its sum in the second iteration, and the site meets a mishap after its input.
+ */
+import { readFileSync } from "node:fs";
+import { brotliDecompressSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { decodeCanonical, encodeCanonical } from "#crypto/encoding/cbor.ts";
 import type { PeerId } from "#crypto/primitives/identity.ts";
@@ -7,51 +13,21 @@ import { readExecuted } from "#node/budget/executed.ts";
 import { BUDGET_KIND } from "#node/budget/ledgerRecords.ts";
 import { TrainingWork } from "#node/jobs/runs/training/trainingWork.ts";
 import { LocalWork } from "#node/jobs/tasks/localWork.ts";
-import { assignCohorts } from "#protocols/aggregation/hierarchy/index.ts";
-import { graphSeedOf } from "#protocols/aggregation/index.ts";
 import { encodeWriteAhead as encodeAgreed } from "#protocols/agreement/writeAhead.ts";
 import { decodeWriteAhead, encodeWriteAhead } from "#protocols/training/writeAhead.ts";
 import { gaussian } from "#src/privacy/accounting/events.ts";
 import { auditLedger } from "#src/privacy/budget/audit.ts";
 import { parseEntry } from "#src/privacy/budget/records.ts";
-import { JobSimulation } from "#test/protocols/training/jobSimulation.ts";
 
-const TREE = { cohortSize: 4, toleratedDropout: 0.25 };
-const AWAY_MS = 20_000;
 type Mishap = "stays linked" | "loses its link" | "restarts";
 
-/** One round in which a cohort's sum is made in its second iteration, and a site meets the mishap after its input. */
-function simulated(mishap: Mishap) {
-	const job = new JobSimulation({
-		members: 12,
-		corruption: 1,
-		minimumSurvivors: 3,
-		rounds: 1,
-		configure: (options) => ({ ...options, tree: TREE }),
-	});
-	const seed = graphSeedOf(new Uint8Array(32).fill(5));
-	const cohort = assignCohorts({ ...TREE, members: job.peers, corruption: 1, seed })
-		.map(({ electorate }) => electorate.members)
-		.find((members) => !members.includes(job.peer(job.coordinator)))!;
-	let site = -1;
-	const { simulation } = job;
-	simulation.intercept(({ from, to, message }) => {
-		if (message.kind !== "sum" || message.message.kind !== "cohort" || !cohort.includes(from))
-			return undefined;
-		const inner = message.message.message;
-		if (inner.kind === "session" && inner.iteration === 0) return [];
-		if (site >= 0 || job.kind(message) !== "receipt") return undefined;
-		site = job.peers.indexOf(to);
-		const others = [...job.peers.keys()].filter((index) => index !== site);
-		if (mishap === "stays linked") return undefined;
-		const isCut = mishap === "loses its link";
-		simulation.at(simulation.nowMs, () => (isCut ? job.partition([others, [site]]) : job.crash(site)));
-		simulation.at(simulation.nowMs + AWAY_MS, () => (isCut ? job.heal() : job.restart(site)));
-		return undefined;
-	});
-	job.run(300_000, () => site >= 0 && job.outputs(site, "round").length > 0);
-	const peer = job.peer(site);
-	return { peer, output: job.outputs(site, "round")[0]!, records: simulation.durable(peer) };
+const JOURNALS: Record<Mishap, { peer: PeerId; journal: string[] }> = JSON.parse(
+	brotliDecompressSync(readFileSync(new URL("cohortJournals.json.br", import.meta.url))).toString(),
+);
+
+function readJournal(mishap: Mishap) {
+	const { peer, journal } = JOURNALS[mishap];
+	return { peer, records: journal.map((hex): Uint8Array => Uint8Array.fromHex(hex)) };
 }
 
 /** The agreement's record of a job over a tree. */
@@ -59,7 +35,7 @@ function proposed(submitter: PeerId) {
 	const proposal = {
 		federationId: "federation",
 		charterHash: new Uint8Array(32),
-		spec: encodeCanonical({ aggregation: TREE }),
+		spec: encodeCanonical({ aggregation: { cohortSize: 4 } }),
 		submitter,
 		createdAt: "",
 		nonce: new Uint8Array(16),
@@ -69,7 +45,7 @@ function proposed(submitter: PeerId) {
 }
 
 /** A ledger that has one charge for each of the attempts 0 and 1, beside the site's protocol records. */
-async function chargedSite({ peer, records }: ReturnType<typeof simulated>) {
+async function chargedSite({ peer, records }: ReturnType<typeof readJournal>) {
 	const written = [proposed(peer), ...records.map((body) => ({ kind: "training/job", body }))];
 	const journal = {
 		append: async (kind: string, body: Uint8Array) => written.push({ kind, body }),
@@ -110,31 +86,17 @@ describe.each([
 	["loses its link", ["held", "released"]],
 	["restarts", ["held", "released"]],
 ] as const)("a site that %s after its input", (mishap, expected) => {
-	let known: ReturnType<typeof simulated> | undefined;
-	const round = () => {
-		known ??= simulated(mishap);
-		return known;
-	};
-
 	// Spec: CHG-7, CHG-10
-	it("pays for the sum that it is in when the round is certified", { tags: "slow" }, async () => {
-		const { peer, output } = round();
-		expect(output.content).toMatchObject({ outcome: "released", survivors: expect.arrayContaining([peer]) });
-		const { work, states, differences } = await chargedSite(round());
-		await work.settle("job", output, SETTLEMENT);
+	it("pays for the sum that it is in, from its journal at a start", async () => {
+		const journal = readJournal(mishap);
+		const { work, states, differences } = await chargedSite(journal);
+		await work.recover("job", journal.records, SETTLEMENT);
 		expect(states()).toEqual(expected);
 		expect(await differences()).toEqual([]);
 	});
 
-	// Spec: CHG-10
-	it("settles the same from its journal at a start", async () => {
-		const { work, states } = await chargedSite(round());
-		await work.recover("job", round().records, SETTLEMENT);
-		expect(states()).toEqual(expected);
-	});
-
 	it("fails the audit if its ledger has refunded the opened attempt", async () => {
-		const { budgets, differences } = await chargedSite(round());
+		const { budgets, differences } = await chargedSite(readJournal(mishap));
 		await budgets.refund("charge-1", 1);
 		expect(await differences()).toContain("refund_without_proof");
 	});
@@ -142,12 +104,12 @@ describe.each([
 
 // Spec: CHG-7
 it("refunds nothing at a start for a void round of which the site has no record of its cohort", async () => {
-	const restarted = simulated("restarts");
+	const restarted = readJournal("restarts");
 	// The site crashed after its input. Its cohort opened attempt 0, and the root lost its sum of iteration 1.
-	const { proof } = restarted.records
+	const { proof, content: released } = restarted.records
 		.map(decodeWriteAhead)
 		.find((promise) => promise.kind === "certified")!.result;
-	const content = { ...restarted.output.content, outcome: "void" as const, attempt: 1, survivors: [] };
+	const content = { ...released, outcome: "void" as const, attempt: 1, survivors: [] };
 	const records = [encodeWriteAhead({ kind: "certified", result: { content, proof } }).record];
 	const { budgets, work, states, differences } = await chargedSite({ ...restarted, records });
 	await work.recover("job", records, SETTLEMENT);

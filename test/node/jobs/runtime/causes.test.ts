@@ -28,17 +28,17 @@ async function findStatus({ terms, answers = {}, away = [], awaitsAgreement = fa
 	};
 	const spec = digitsJob({ privacy: { mechanism: "none" } });
 	const charter = { rules: {}, members: PEERS.map((peer) => ({ peer, organization: peer.toUpperCase() })) };
-	const sums = [{ electorate: { members: PEERS, corruption: 0 }, minimumSurvivors: 3, ...terms }];
+	const sum = { electorate: { members: PEERS, corruption: 0 }, minimumSurvivors: 3, ...terms };
 	const start = { participants: PEERS.map((peer) => ({ response: { peer } })) };
 	const run = {
 		round: 0,
-		findShortfall: (stopped: string[], idle: string[]) => findShortfall(sums, [...away, ...stopped], idle),
-		lacks: (gone: string[]) => findShortfall(sums, gone)?.lacked.filter((peer) => gone.includes(peer)) ?? [],
+		findShortfall: (stopped: string[], idle: string[]) => findShortfall(sum, [...away, ...stopped], idle),
+		lacks: (gone: string[]) => findShortfall(sum, gone)?.lacked.filter((peer) => gone.includes(peer)) ?? [],
 	};
 	const outOfReach = () => {
 		const shortfall = run.findShortfall([], []);
 		const node = { network, charter, self: { peer: "a" } };
-		return shortfall && explainShortfall(spec as never, node as never, sums, shortfall);
+		return shortfall && explainShortfall(spec as never, node as never, sum, shortfall);
 	};
 	const job = {
 		jobId: "job",

@@ -3,8 +3,6 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { lackedForRounds } from "#node/jobs/runs/training/roundMinimum.ts";
 import { RecordKeeping } from "#node/jobs/state/recordKeeping.ts";
-import { assignCohorts } from "#protocols/aggregation/hierarchy/index.ts";
-import { findShortfall } from "#protocols/aggregation/index.ts";
 import { datasetSchemaShape } from "#src/data/schema.ts";
 import { keysForTests } from "#test/protocols/aggregation/cohortSimulation.ts";
 import { digitsJob } from "#test/src/techniques/training/federation.ts";
@@ -138,13 +136,4 @@ it.each([
 	expect(lackedForRounds(gone, { spec, charter: charterOf(keys), participants: peers })).toEqual(
 		lacks ? gone : [],
 	);
-});
-
-it("needs the sums of most cohorts of a tree, however many participants remain", () => {
-	const members = Array.from({ length: 8 }, (_, index) => `peer${index}`);
-	const seed = new Uint8Array(32);
-	const cohorts = assignCohorts({ members, corruption: 0, cohortSize: 4, toleratedDropout: 0.25, seed });
-	const [first, second] = cohorts.map(({ electorate }) => electorate.members) as [string[], string[]];
-	expect(findShortfall(cohorts, [first[0]!, second[0]!])).toBeUndefined();
-	expect(findShortfall(cohorts, first.slice(0, 2))?.lacked).toEqual(first.slice(0, 2));
 });

@@ -27,7 +27,6 @@ it("gives training up to a day, and never less than other phases", () => {
 
 it.each([
 	[{}, { training: { rounds: 4, schedule: "buffered", bufferSize: 3 } }, /schedule synchronous/],
-	[{ cohortSize: 4 }, {}, /fast cohorts do not wait/],
 	[{}, { robustness: { mode: "secret_sharing", rule: "multi_krum", attackers: 1 } }, /rounds under MPC/],
 ])("is refused where no round waits for all to train: %o %o", (aggregation, more, why) => {
 	expect(() => jobOf({ ...aggregation, contributionTimeoutMs: 60_000 }, more)).toThrowError(why);

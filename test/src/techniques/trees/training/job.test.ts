@@ -16,11 +16,6 @@ describe("a job for tables", () => {
 		[{ kind, bins: { edges: { age: [18] } } }, {}, /greater than the column's lower bound/],
 		[{ kind: "boosted_trees", depth: 12, bins: { count: 256 } }, {}, /Lower depth/],
 		[{ kind }, { selection: { strategy: "utility", size: 3 } }, /needs privacy.mechanism/],
-		[
-			{ kind },
-			{ selection: { strategy: "fair", size: 3 }, aggregation: { cohortSize: 3 } },
-			/Remove selection/,
-		],
 		[{ kind }, { technique: "differential_privacy" }, /would train without privacy/],
 	])("refuses %j with %j", (model, keys, message) => {
 		expect(() => treeJob(description, model, keys)).toThrow(message);
