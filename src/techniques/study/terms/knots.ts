@@ -7,8 +7,8 @@ import { createRefusal } from "../findings/shared.ts";
 import { MAX_SPLINE_DEGREES, type Spline } from "../formula/splines.ts";
 import { countUnitsWhere } from "../regression/smallCounts.ts";
 
-const MAX_SPLITS = 16;
-export const MAX_KNOT_SUMS = 1 + MAX_SPLITS;
+const MAX_SPLITS = 15;
+export const MAX_KNOT_SUMS = 2 + MAX_SPLITS;
 /** A bin for each knot is split into at most 12. */
 export const MAX_KNOT_LENGTH = 12 * (MAX_SPLINE_DEGREES + 1);
 /** A bin is split only if it holds about this many times the smallest cell. */
@@ -23,6 +23,8 @@ interface Bin {
 	readonly low: number;
 	readonly high: number;
 	readonly rows: number;
+	/** Set if it is outermost and has too few units. Its edge may be the minimum or maximum, so it gets no knot. */
+	readonly isExposed?: boolean;
 }
 
 /**
@@ -59,6 +61,9 @@ export function* placeKnots(spline: Spline, { smallestCell }: StudySetting): Ste
 		bins = [...bins.filter((bin) => !open.includes(bin)), ...parts].sort((one, other) => one.low - other.low);
 	}
 
+	const outer = [bins[0]!, bins.at(-1)!];
+	const holders = rows === units ? outer.map((bin) => bin.rows) : yield countHolders(outer, valuesOf);
+	bins = bins.map((bin) => ({ ...bin, isExposed: (holders[outer.indexOf(bin)] ?? Infinity) < smallestCell }));
 	const chosen = knotBins(bins, spline, isFull).map((bin) => bin.low);
 	if (chosen.length !== binsNeeded(spline))
 		throw createRefusal("study.collinear/knots", { spline: spline.name });
@@ -98,16 +103,27 @@ export function countSum(valuesOf: (table: StudyTable) => Float64Array): ExactSu
 	return { name: "spline values", length: 2, span: "counts", local };
 }
 
+function countHolders(bins: readonly Bin[], valuesOf: (table: StudyTable) => Float64Array): ExactSum {
+	const local = (table: StudyTable) => {
+		const x = valuesOf(table);
+		return Float64Array.from(bins, ({ low, high }) =>
+			countUnitsWhere(table, (row) => x[row]! >= low && x[row]! < high),
+		);
+	};
+	return { name: "outer bins", length: bins.length, span: "counts", local };
+}
+
 /** Returns the distinct bins whose lower edges would be the knots. They may be too few. */
 function knotBins(bins: readonly Bin[], spline: Spline, isFull: (bin: Bin) => boolean): Bin[] {
 	const df = spline.knots.length - 1;
-	const isInside = (bin: Bin) => bin.low > spline.knots[0]!;
+	const isInside = (bin: Bin) => bin.low > spline.knots[0]! && !bin.isExposed;
 	if (spline.states.boundary) return interiorBins(bins, bins.filter(isInside), df);
 
 	// The lower edge of a wide, sparse bin may be far below its values.
-	const [lowest, last] = [binAt(bins, TAIL), binAt(bins, 1 - TAIL)];
-	const isLoose = !isFull(bins[lowest]!) && isWide(bins[lowest]!, bins[last]!.low - bins[lowest]!.low);
-	const first = isLoose ? lowest + 1 : lowest;
+	const [lowest, highest] = [binAt(bins, TAIL), binAt(bins, 1 - TAIL)];
+	const last = bins[highest]!.isExposed ? Math.max(0, highest - 1) : highest;
+	const isLoose = !isFull(bins[lowest]!) && isWide(bins[lowest]!, bins[highest]!.low - bins[lowest]!.low);
+	const first = isLoose || bins[lowest]!.isExposed ? lowest + 1 : lowest;
 	if (first >= last) return [bins[last]!];
 	return [bins[first]!, ...interiorBins(bins, bins.slice(first + 1, last), df), bins[last]!];
 }

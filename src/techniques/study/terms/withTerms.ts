@@ -130,7 +130,7 @@ function knotsReveal(spec: Keys, setting: StudySetting): string[] {
 	const variables = new Set(unplacedSplines(spec, setting).map(({ argument }) => textOf(argument)));
 	return [...variables].map(
 		(variable) =>
-			`to place a spline's knots, the numbers of records and persons with a value of ${variable}, and a histogram of it between round numbers (a bin at a knot is split in ten if it has about ${SPLIT_CELLS * setting.smallestCell} records or persons or more, and a part may hold a single record)`,
+			`to place a spline's knots, the numbers of records and persons with a value of ${variable}, and a histogram of it between round numbers${setting.hasPersons ? ", with the persons in its first and last bin" : ""} (a bin at a knot is split in ten if it has about ${SPLIT_CELLS * setting.smallestCell} records or persons or more, and a part may hold a single record)`,
 	);
 }
 

@@ -108,6 +108,21 @@ describe("ns(x, df)", () => {
 		expect(Math.abs(knots![3]! - 45)).toBeLessThanOrEqual(1);
 	});
 
+	test("has a knot at a minimum or maximum only if the smallest cell shares it", () => {
+		const place = (tied: number, persons?: number[]) => {
+			const x = sequence(120, (row) => (row < tied ? 20 : row >= 120 - tied ? 39 : 21 + (row % 18)));
+			const y = sequence(120, (row) => row % 7);
+			const study = splitStudy([numeric("x", 100, x), numeric("y", 7, y)], persons && { persons });
+			const [knots] = allKnots(fitOf(study, "y ~ ns(x, 2)"));
+			return [knots![0] === 20, knots!.at(-1) === 39];
+		};
+		expect(place(9)).toEqual([false, false]);
+		expect(place(12)).toEqual([true, true]);
+		// Each of the first six persons has two rows.
+		const persons = sequence(120, (row) => (row < 12 ? row >> 1 : row));
+		expect(place(12, persons)).toEqual([false, true]);
+	});
+
 	test("uses the rows that `where` selects", () => {
 		const [knots] = allKnots(fitOf(gbsg2(), "cens ~ ns(age, 2)", { where: "age >= 55" }));
 		expect(Math.min(...knots!)).toBeGreaterThanOrEqual(55);
