@@ -2,10 +2,10 @@
  * Finds the scale of a numeric label from a histogram of its distances from the median. The quantiles alone would miss it
  * where most labels are equal, as with costs that are usually zero.
  */
-import { AlthingError } from "#crypto/error.ts";
-import type { DatasetSchema } from "#src/data/schema.ts";
+
 import { COUNT_UNIT, STATISTICS_NORM } from "../automatic/measuring.ts";
 import { KNOTS } from "../job/additiveChoice.ts";
+import { refuseConstant } from "../job/constantLabel.ts";
 import { type AdditiveState, type PhaseRules, pooledNoise } from "./additiveState.ts";
 import { findLabelOuterShare } from "./quantiles.ts";
 import type { Terms } from "./terms.ts";
@@ -73,14 +73,6 @@ function isConstant(terms: Terms, state: AdditiveState, seen: number): boolean {
 	return equal >= FIRST_EQUAL_BIN && seen <= reachesOf(terms)[equal]!;
 }
 
-function refuseConstant(label: DatasetSchema["label"]): AlthingError {
-	const { column } = label as { readonly column: string };
-	return new AlthingError(
-		"training.constant_label",
-		`Nearly all values of the label "${column}" are equal, and the privacy noise hides the others, so the model would predict a constant. Use more records or a larger epsilon. Or use --derive to compute a yes-or-no label that says whether the value is the usual one.`,
-	);
-}
-
 export const labelPhase: PhaseRules = {
 	counts: true,
 	length: () => 1 + BINS,
@@ -96,7 +88,7 @@ export const labelPhase: PhaseRules = {
 		};
 	},
 
-	end(terms, state, spec) {
+	end(terms, state) {
 		if (terms.label === undefined) return {};
 
 		const { pooled } = state;
@@ -118,7 +110,7 @@ export const labelPhase: PhaseRules = {
 		const ofQuantiles = measureSpread(terms, state) / SPREAD_IN_SCALES;
 		const scale = Math.max(Math.sqrt(squares), ofQuantiles, ofFullest, reaches.at(-1)!);
 		if (scale <= reaches[FIRST_EQUAL_BIN]! && isConstant(terms, state, Math.sqrt(squares)))
-			throw refuseConstant(spec.data.description.label);
+			throw refuseConstant();
 
 		const tied = reaches.reduce(
 			(sum, reach, bin) => sum + (reach <= TIE * scale ? (pooled[1 + bin] ?? 0) : 0),

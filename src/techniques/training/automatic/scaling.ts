@@ -5,6 +5,7 @@
 
 import type { WriteRow } from "#src/jobs/kernel/statistic.ts";
 import { clamp } from "#src/statistics/clamp.ts";
+import { refuseConstant } from "../job/constantLabel.ts";
 import type { Columns } from "./columns.ts";
 import { COUNT_UNIT, intoUnitBall, type Means, STATISTICS_NORM } from "./measuring.ts";
 
@@ -88,7 +89,7 @@ export function rescaled({ numeric }: Columns, before: Scaling, means: Means, re
 	const minDistance = hasLabel ? MIN_DISTANCE.regression : MIN_DISTANCE.classes;
 	const [centers, scales, doubts] = [before.centers.slice(), before.scales.slice(), before.doubts.slice()];
 	const distances = means.values.slice(numeric.length, 2 * numeric.length).map((value) => unit * value);
-	for (const [i, { middle, reach }] of numeric.entries()) {
+	for (const [i, { input, middle, reach }] of numeric.entries()) {
 		const [scale, shift, distance] = [scales[i]!, unit * means.values[i]!, distances[i]!];
 		// A Kalman filter averages the rounds' centers. A shift that noise cannot explain renews the doubt.
 		const gain = doubts[i]! / (doubts[i]! + noise * noise);
@@ -98,6 +99,8 @@ export function rescaled({ numeric }: Columns, before: Scaling, means: Means, re
 			remaining === 0
 				? finalFactor((distance + before.distances[i]!) / 2, noise, minDistance)
 				: scaleFactor({ shift, distance, noise }, remaining);
+		// A label that looks constant even at about the finest scale has no spread that the noise does not hide.
+		if (input === undefined && factor === Infinity && scale < 10 * MIN_SCALE * reach) throw refuseConstant();
 		scales[i] = clamp(scale * factor, MIN_SCALE * reach, reach);
 		doubts[i] = doubt * (scale / scales[i]!) * (scale / scales[i]!);
 	}

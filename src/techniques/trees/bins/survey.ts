@@ -5,6 +5,7 @@
  */
 
 import { sumOf } from "#src/statistics/sumOf.ts";
+import { refuseConstant } from "../../training/job/constantLabel.ts";
 import { type Column, edgesWithin, type OrderedColumn, type Table } from "../job/table.ts";
 import { type ColumnBins, edgesUpTo } from "../model/treeModel.ts";
 import { type Step, type StepSize, startsOf, weighted } from "../state/step.ts";
@@ -166,7 +167,8 @@ function findings(
 	if (label?.kind !== "ordered") return { bins, output: { centre: 0, spread: 1 } };
 	const distribution = fitDistribution(label.bounds, survey[bins.length]!.probes);
 	const spread = spreadOf(distribution, TAIL_DOUBT * binNoise);
-	return { bins, output: { centre: quantileOf(distribution, 0.5), spread: Math.max(MIN_SPREAD, spread) } };
+	if (spread < MIN_SPREAD) throw refuseConstant();
+	return { bins, output: { centre: quantileOf(distribution, 0.5), spread } };
 }
 
 function binsOf(table: Table, column: Column, { probes, counts }: Surveyed, binNoise: number): ColumnBins {

@@ -1,5 +1,7 @@
 /** The stage that measures the label, and finds the cells in which a lane has too few records. */
+
 import { log } from "#src/statistics/elementary.ts";
+import { refuseConstant } from "#src/techniques/training/job/constantLabel.ts";
 import { listFolds } from "../lanes.ts";
 import { concatenate, createCursor, type Stage, snapWeight } from "../stage.ts";
 import type { Loss, SmoothLane, StateAt, Target } from "../state.ts";
@@ -30,6 +32,8 @@ export const censusStage: Stage<State> = {
 	advance(setting, state, totals) {
 		const take = createCursor(totals);
 		const target = settleTarget(setting, state.target, take(countTargetSums(setting, state.target)));
+		const { curves, tables, inputs } = state.design;
+		if (curves.length + tables.length + inputs.length === 0) throw refuseConstant();
 		const guarded = listGuarded(state);
 		const uncoded = listUncoded(state);
 		const folds = listFolds(state.size).map((fold) => {

@@ -1,6 +1,8 @@
 /** What a fit learns of the label before it starts: its scale, the shares of its classes, or a crude baseline hazard. */
+
 import { log } from "#src/statistics/elementary.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
+import { refuseConstant } from "#src/techniques/training/job/constantLabel.ts";
 import type { FitSetting } from "../contract.ts";
 import { findInterval, readTime, sumExposures } from "../hazard.ts";
 import type { SiteRows } from "../siteRows.ts";
@@ -14,6 +16,8 @@ export const MAX_INTERVALS = 24;
 const SKEWED_SPREAD = 0.5;
 /** Frequent events at time 0 get an interval of their own, which is this share of the next one. */
 const INSTANT = 2 ** -14;
+/** The rounding of the sums gives equal labels a smaller variance than this, in units of their range. */
+const MIN_VARIANCE = 1e-11;
 const UNBOUNDED = [-3e38, 3e38] as const;
 const NO_TARGET: Target = { center: 0, scale: 1, ceiling: 0, classShares: [], times: [], logHazards: [] };
 
@@ -76,7 +80,7 @@ export function sumTarget(site: SiteRows, target: Target): Float64Array {
 	return sums;
 }
 
-/** @throws AlthingError `training.too_few_records` */
+/** @throws AlthingError `training.too_few_records`, `training.constant_label` */
 export function settleTarget(
 	{ task, smallestCell, labelBounds = UNBOUNDED }: FitSetting,
 	target: Target,
@@ -86,7 +90,8 @@ export function settleTarget(
 	if (task === "regression") {
 		const rows = Math.max(1, totals[0]!);
 		const mean = limitSize(totals[1]! / rows, 1);
-		const variance = Math.min(1, Math.max(1e-18, totals[2]! / rows - mean * mean));
+		const variance = Math.min(1, totals[2]! / rows - mean * mean);
+		if (!(variance > MIN_VARIANCE)) throw refuseConstant();
 		// Estimated bounds, or another organization's, can be too narrow. The model then follows the labels.
 		const settleBound = (side: 0 | 1) =>
 			snapWeight(totals[3 + side]!) < smallestCell ? labelBounds[side] : UNBOUNDED[side];

@@ -137,15 +137,17 @@ describe("boosted splines", { tags: ["slow"] }, () => {
 		expect(share).toBeGreaterThan(0.98);
 	});
 
-	it("predict a constant label, and the base rate without a usable column", () => {
-		const constant = generateRows(100, ({ normal }) => ({ codes: [normal()], label: 0.1 }));
-		expect(predict(fitSites(createSetting("regression", [NUMBER]), [constant]).final, [3])[0]).toBeCloseTo(
-			0.1,
-			9,
-		);
+	it("fail for a constant label, and without a usable column", () => {
+		const failure = expect.objectContaining({ code: "training.constant_label" });
+		const fitTo = (drawLabel: (row: number) => number) => () => {
+			const rows = generateRows(100, ({ normal }, row) => ({ codes: [normal()], label: drawLabel(row) }));
+			fitSites(createSetting("regression", [NUMBER]), [rows]);
+		};
+		for (const label of [0, 0.1, -7, 123_456.7]) expect(fitTo(() => label)).toThrow(failure);
+		expect(fitTo((row) => 1e6 + (row % 2))).not.toThrow();
 
 		const rare = generateRows(2000, (_, i) => ({ codes: [1], label: Number(i < 20) }));
-		expect(predict(fitSites(createSetting("binary", [NUMBER]), [rare]).final, [1])[0]).toBeCloseTo(0.01, 5);
+		expect(() => fitSites(createSetting("binary", [NUMBER]), [rare])).toThrow(failure);
 	});
 
 	it("stay finite if a column separates the classes", () => {

@@ -128,7 +128,8 @@ describe.each(TASKS)("the sums of a %s fit", (task) => {
 					expect(predict(final, codes).some(Number.isNaN)).toBe(false);
 					finished++;
 				} catch (error) {
-					if (!hasCode(error, "training.too_few_records")) throw error;
+					if (!hasCode(error, "training.too_few_records") && !hasCode(error, "training.constant_label"))
+						throw error;
 				}
 		expect(finished).toBeGreaterThan(4);
 	});
