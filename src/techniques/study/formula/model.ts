@@ -53,9 +53,8 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 	const offsets = offsetsOf([...present], setting, options);
 	const weights = options.weights === undefined ? undefined : weightsOf(options.weights, setting);
 	// A job is checked before its unlisted values are counted, so a reference that names their level must create it.
-	const againstOther = Object.entries(options.reference ?? {}).flatMap(([name, level]) =>
-		level === OTHER ? name : [],
-	);
+	const { reference = {} } = options;
+	const againstOther = Object.keys(reference).filter((name) => reference[name] === OTHER);
 	const extended = withOtherLevel(setting, againstOther);
 	const variables = used.map((node) => predictorOf(node, extended));
 	const removed = expansion.variables
@@ -75,9 +74,7 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 		const column = findColumn(setting, name)?.name ?? name;
 		return outcomeColumns.includes(column) && !variables.some(({ columns }) => columns.includes(column));
 	};
-	const references = Object.entries(options.reference ?? {}).filter(
-		([name]) => !(options.response && isOfOutcome(name)),
-	);
+	const references = Object.entries(reference).filter(([name]) => !(options.response && isOfOutcome(name)));
 	return {
 		formula,
 		...outcome,

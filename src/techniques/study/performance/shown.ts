@@ -117,7 +117,7 @@ export function showPerformance(result: ModelPerformance, context: Context): Sho
 function explainCaps({ errorCap, gainCap, calibrationCap }: Caps): string[] {
 	return [
 		describeCaps(errorCap, gainCap),
-		`In the calibration slope and curve, each error counts as at most ${threeDigits(calibrationCap)}.`,
+		`The calibration slope and curve are computed from prediction errors that are capped at ${threeDigits(calibrationCap)}.`,
 	];
 }
 

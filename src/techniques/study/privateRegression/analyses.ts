@@ -26,10 +26,7 @@ import { type Findings, fitOf } from "./report.ts";
 import { type Counts, countUnits, maxWeight, type Sample } from "./units.ts";
 
 const RATIOS = { gaussian: undefined, binomial: "odds", poisson: "rate" } as const;
-/**
- * The terms of a level "other" that may be empty are shrunk toward the reference, as if by this many records / mu.
- * Otherwise noise alone would move them, and cost the other coefficients their intervals.
- */
+/** A level "other" that may be empty is shrunk toward the reference, as if by this many records / mu. */
 const PRIOR_RECORDS = 5;
 
 type Keys = Pick<BasicGlmSpec | CoxSpec, "errors" | "ridge">;
@@ -213,17 +210,9 @@ function listUnshownTerms(design: Design, locations: readonly Location[]): numbe
 function* fitted(meter: Meter, keys: Keys, start: Start, { locations, ...found }: Survey): Noised<Findings> {
 	const ridge = new Float64Array(start.beta.length);
 	const factors = locations.map(({ spread }) => ((keys.ridge ?? 0) * spread ** 2) / maxWeight(found.sample));
-	ridge.set(factors, ridge.length - factors.length);
 	const unshown = listUnshownTerms(found.sample.design, locations);
-	const prior = (PRIOR_RECORDS / meter.mu) * start.sizes.information;
-	for (const term of unshown) ridge[ridge.length - factors.length + term]! += prior;
-	const problem = { ...start, ...found, ridge };
-	return {
-		mu: meter.mu,
-		problem,
-		locations,
-		unshown,
-		hasRidge: (keys.ridge ?? 0) > 0,
-		solution: yield* solve(meter, problem),
-	};
+	for (const term of unshown) factors[term]! += (PRIOR_RECORDS / meter.mu) * start.sizes.information;
+	ridge.set(factors, ridge.length - factors.length);
+	const problem = { ...start, ...found, ridge, unshown, hasRidge: (keys.ridge ?? 0) > 0 };
+	return { mu: meter.mu, problem, locations, solution: yield* solve(meter, problem) };
 }

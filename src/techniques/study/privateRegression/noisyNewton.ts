@@ -33,6 +33,9 @@ export interface Problem extends Start {
 	readonly meanWeight: number;
 	/** For each coefficient b, the factor of b² / 2 that is taken from the weighted log likelihood. */
 	readonly ridge: Float64Array;
+	/** The indices of the slopes that the fit adjusts for, but does not report. */
+	readonly unshown: readonly number[];
+	readonly hasRidge: boolean;
 }
 
 export interface Solution extends Uncertainty {

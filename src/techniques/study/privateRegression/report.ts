@@ -33,9 +33,6 @@ export interface Findings {
 	readonly solution: Solution;
 	/** One for each term but the intercept. */
 	readonly locations: readonly Location[];
-	/** The indices of those that the fit adjusts for, but does not report. */
-	readonly unshown: readonly number[];
-	readonly hasRidge: boolean;
 }
 
 /** @param warnings those of the kind of model, which come first */
@@ -43,9 +40,7 @@ export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonl
 	const { problem, solution } = findings;
 	const { design, hasPersons } = problem.sample;
 	const size = solution.beta.length;
-	const terms = design.terms.filter(
-		(_, term) => !findings.unshown.includes(term - Number(design.hasIntercept)),
-	);
+	const terms = design.terms.filter((_, at) => !problem.unshown.includes(at - Number(design.hasIntercept)));
 	const shown = terms.map((term) => size - design.terms.length + design.terms.indexOf(term));
 	const isRatio = ratio !== undefined;
 	const forAll = reasonToWithholdAll(findings, isRatio) ?? unadjusted(findings);
@@ -81,7 +76,7 @@ export function fitOf(findings: Findings, ratio: Fit["ratio"], warnings: readonl
 		warnings: [
 			...warnings,
 			...skewed.map((term) => createFinding("study.skewed_term/fit", { term })),
-			...warningsOf(findings, table.coefficients),
+			...warningsOf(problem, table.coefficients),
 		],
 	};
 }
@@ -97,12 +92,9 @@ function skewedTerms({ problem, locations }: Findings): string[] {
 		.flatMap((term, at) => (locations[at]!.isSkewed && !isCovered(term) ? [term.name] : []));
 }
 
-function reasonToWithholdAll(
-	{ mu, problem, solution, unshown }: Findings,
-	isRatio: boolean,
-): Finding | undefined {
+function reasonToWithholdAll({ mu, problem, solution }: Findings, isRatio: boolean): Finding | undefined {
 	const { counts, meanWeight, eventShare, beta } = problem;
-	const parameters = beta.length - unshown.length;
+	const parameters = beta.length - problem.unshown.length;
 	if (mu * counts.units * meanWeight < MIN_UNITS * pow(parameters, 1.5))
 		return createFinding("study.withheld/few_records");
 	const hasEvents = mu * counts.units * meanWeight * eventShare >= MIN_EVENTS * parameters;
@@ -112,10 +104,12 @@ function reasonToWithholdAll(
 }
 
 /** A term whose values the noise hides is left out of the fit in effect, which confounds the other coefficients. */
-function unadjusted({ problem, solution, locations, unshown }: Findings): Finding | undefined {
+function unadjusted({ problem, solution, locations }: Findings): Finding | undefined {
 	const lost = locations.findIndex(
 		({ isHidden }, term) =>
-			isHidden && !unshown.includes(term) && !(solution.support.at(term - locations.length)! >= MIN_SUPPORT),
+			isHidden &&
+			!problem.unshown.includes(term) &&
+			!(solution.support.at(term - locations.length)! >= MIN_SUPPORT),
 	);
 	if (lost < 0) return undefined;
 	const { name } = problem.sample.design.terms.at(lost - locations.length)!;
@@ -143,10 +137,7 @@ function smallerShare(terms: readonly DesignTerm[], locations: readonly Location
 	return Math.min(locations[term]!.center, reference);
 }
 
-function warningsOf(
-	{ problem: { sample }, hasRidge }: Findings,
-	coefficients: Fit["coefficients"],
-): readonly Finding[] {
+function warningsOf({ sample, hasRidge }: Problem, coefficients: Fit["coefficients"]): readonly Finding[] {
 	const terms = coefficients.filter((one) => one.withheld !== undefined).map(({ term }) => term);
 	return [
 		terms.length > 0 && createFinding("study.intervals_withheld", { terms }),

@@ -40,7 +40,7 @@ export const GUARD_SENTENCES = {
 		return `With site(), each organization's own totals are revealed, and an organization ${fault}.`;
 	},
 	"study.disclosive/polynomial": ({ spline }) =>
-		`The orthogonal polynomials of ${spline} would rest on too few records or distinct values, and so reveal them. Lower the degree, or add raw = TRUE, which gives the same predictions.`,
+		`${spline} has too few records or distinct values for its degree, so its orthogonal polynomials would reveal single values. Lower the degree, or add raw = TRUE, which gives the same predictions.`,
 	"study.disclosive/knots": ({ spline, minUnits }) =>
 		`Fewer than ${minUnits} records or persons have a value for ${spline}, too few to place its knots. Specify the knots, or widen the cohort.`,
 	"study.empty_level/one_level": ({ factor }) =>

@@ -108,7 +108,9 @@ function buildDesign({ family, formula, reference }: Coefficients, setting: Stud
 			);
 	}
 	if (listPolynomials(formula, setting).some(({ isRaw }) => !isRaw))
-		throw refuse("The coefficients of poly() depend on the records. Give those of poly() with raw = TRUE.");
+		throw refuse(
+			"Orthogonal polynomials depend on the records that the model was fitted to. Fit it with poly(..., raw = TRUE), and give that formula and its coefficients.",
+		);
 	return design;
 }
 

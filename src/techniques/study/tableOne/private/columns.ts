@@ -72,15 +72,12 @@ export function noisyNumber(
 	};
 }
 
-export function noisyCategory(
-	{ name, levels }: Pick<LevelColumn, "name" | "levels">,
-	records: ByGroup,
-	main: ByGroup,
-): NoisyColumn {
+export function noisyCategory(column: LevelColumn, records: ByGroup, main: ByGroup): NoisyColumn {
+	const { name, levels } = column;
 	const { totals, noise } = merged(main, [...main.groups.keys()]);
 	if (levels.length > 2 && levels.at(-1) === OTHER && shownIfClear(totals.at(-2)!, noise) === 0) {
 		const groups = main.groups.map((own) => own.filter((_, at) => at !== levels.length - 1));
-		return noisyCategory({ name, levels: levels.slice(0, -1) }, records, { ...main, groups });
+		return noisyCategory({ ...column, levels: levels.slice(0, -1) }, records, { ...main, groups });
 	}
 	return {
 		residuals(members) {
