@@ -3,7 +3,6 @@
 import { describeEarlierVersion } from "#src/jobs/stored/release.ts";
 import { distinctName } from "../../src/audit/memberNames.ts";
 import { stateDisclosure, withExactItem } from "../../src/catalog/disclosureText.ts";
-import { traitsOf } from "../../src/catalog/techniques.ts";
 import { derivationFacts } from "../../src/data/derivation/derivationText.ts";
 import { registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts";
 import { BUCKETS } from "../../src/data/features/buckets.ts";
@@ -33,6 +32,7 @@ import { SOFTWARE } from "../version.ts";
 import { cardMetrics, choiceNotes, metricNotes } from "./cardMetrics.ts";
 import { findFamily } from "./families.ts";
 import type { ModelSpec } from "./jobModel.ts";
+import { mechanismLimits, unitIn } from "./privacyStatement.ts";
 import type { LoadedModel } from "./recordedModels.ts";
 import { factsOf, shownMetrics } from "./records.ts";
 
@@ -144,11 +144,6 @@ const NEIGHBORS = {
 	organization: "all records of one organization, or none",
 } as const;
 
-function unitIn({ privacy }: ModelSpec): keyof typeof NEIGHBORS {
-	const unit = "unit" in privacy ? privacy.unit : "record";
-	return unit === "client" ? "organization" : unit;
-}
-
 /**
  * A model without a known total has no entry, so that no program reads a part as the whole.
  * @param isReceived whether this organization contributed no records, so that it knows only the job's bound
@@ -177,51 +172,6 @@ function describeAccountant({ privacy }: ModelSpec, method: string): string {
 	if ("noiseSchedule" in privacy && privacy.noiseSchedule === "adaptive")
 		return "Renyi privacy filter, for noise that adapts to earlier releases";
 	return "the tighter of privacy loss distribution and Renyi accounting";
-}
-
-function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean): string[] {
-	const { privacy } = spec;
-	if (privacy.mechanism === "none") {
-		if (isSingleOrganization) return [];
-		if (traitsOf(spec).showsContributions)
-			return ["Other participants saw each organization's update individually and without noise."];
-		if (traitsOf(spec).showsOwnTotals)
-			return [
-				"The sums contain no noise, and were computed both with and without each organization. The participants therefore learned each organization's own totals.",
-			];
-		return [
-			"Secure aggregation hid each participant's update, but the round sums contain no noise. A sum over few participants, or a coalition of all other participants, can reveal a lot about one participant.",
-		];
-	}
-	const noise =
-		privacy.mechanism === "distributed_gaussian"
-			? "Participants add the noise jointly (distributed differential privacy). The stated epsilon holds as long as the number of participants that omit their noise or collude does not exceed the number of corrupt members that the disclosure statement assumes."
-			: "Each participant adds all the noise for its own records. The stated epsilon depends only on this participant's software, not on the behavior of the others.";
-	return [
-		...(isSingleOrganization ? [] : [noise]),
-		...unitLimits(spec, isSingleOrganization),
-		"Epsilon covers the data releases that went into this model. Other releases from the same records increase the total privacy loss, which is recorded in the organization's budget ledger.",
-		"The guarantee does not cover how long training took, who took part, or when.",
-	];
-}
-
-function unitLimits(spec: ModelSpec, isSingleOrganization: boolean): string[] {
-	if (unitIn(spec) === "organization")
-		return [
-			"The privacy unit is one organization's entire dataset. Whether and when the organization took part is not hidden.",
-		];
-	const whole =
-		"Properties of a participant's dataset as a whole, such as its size and label distribution, are not hidden.";
-	const person = traitsOf(spec).promise?.person;
-	if (person === undefined)
-		return [
-			`The privacy unit is one record of one participant. A person with several records incurs their combined privacy loss. ${whole}`,
-		];
-	const sites = `Assumption: no person has rows at more than ${person.sitesPerPerson} of the participants (sitesPerPerson). No node can check this, and epsilon is larger for a person who has rows at more participants.`;
-	return [
-		`The privacy unit is one person, with all of that person's rows. A person who appears under several identifiers counts as several persons. ${whole}`,
-		...(isSingleOrganization ? [] : [sites]),
-	];
 }
 
 function startLimits({ model }: ModelSpec, { parts }: ModelCost): string[] {

@@ -212,7 +212,7 @@ export class RecordedModels {
 		const { jobId, name, federation, backend, spec, stated } = finished;
 		const known = await this.#jobs.get(jobId);
 		if (known !== undefined && known.federation === federation && known.backend === backend) return;
-		const usage = known ? known.usage : settleUsage(spec, stated);
+		const usage = known ? known.usage : settleUsage(spec, stated, finished.participants === 1);
 		await this.#jobs.put(
 			jobId,
 			JSON.parse(JSON.stringify({ jobId, name, federation, backend, spec, usage })),

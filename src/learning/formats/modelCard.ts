@@ -177,7 +177,7 @@ const NOT_PRIVATE = [
 	"This model was trained without differential privacy: it may reveal records it was trained on.",
 ];
 
-const PRIVATE_LIMITS = [
+export const PRIVATE_LIMITS = [
 	"The privacy guarantee limits what the released models reveal about one privacy unit (such as a record or a person) of the protected data. It does not hide facts that hold for the whole population.",
 	"The guarantee assumes that each organization ran the agreed software on its own data. The other organizations cannot verify its clipping and sampling.",
 ];
