@@ -6,7 +6,7 @@ import type { CodedRecords } from "../../src/data/dataset.ts";
 import type { SchemaSources } from "../../src/data/fieldSources.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { SplitDataset } from "../../src/data/split/partition.ts";
-import type { DataSummary } from "../../src/data/survey/recordSurvey.ts";
+import { type DataSummary, withWarnings } from "../../src/data/survey/recordSurvey.ts";
 import { deliveriesOf } from "../../src/privacy/budget/deliveries.ts";
 import { actorOf, type CallContext } from "../api/call.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
@@ -48,7 +48,7 @@ import {
 	splitForPasses,
 	trainerOf,
 } from "./registered.ts";
-import { requireLikely, settleCodes } from "./report.ts";
+import { type Confirmation, requireLikely, settleCodes } from "./report.ts";
 import { SchemaHistory } from "./schemaHistory.ts";
 import { SharedWhileHeld } from "./sharedWhileHeld.ts";
 import { locate } from "./sources/locate.ts";
@@ -288,7 +288,7 @@ export class Datasets implements DataService {
 	): Promise<DatasetDetail> {
 		const { name } = params;
 		if (found !== undefined) requireLikely(read.dataset.description, found, params);
-		const summary = found && settleCodes(found, params);
+		const summary = found && withWarnings(found, settleCodes(found, params));
 		const added = await this.#embeddings.adding(name, async () =>
 			this.#register({ ...read, dataset: await this.#embedDataset(read.dataset) }, params, context),
 		);
@@ -298,7 +298,7 @@ export class Datasets implements DataService {
 	}
 
 	/** Adds or replaces a delivery, after a pass over its files. */
-	async extend(params: Extension, context?: CallContext): Promise<Extended> {
+	async extend(params: Extension & Confirmation, context?: CallContext): Promise<Extended> {
 		const dataset = this.require(params.name);
 		const budgets = this.#budgets;
 		if (budgets === undefined) throw new AlthingError("data.cannot_extend", "This node has no budgets.");

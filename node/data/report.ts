@@ -10,7 +10,6 @@ import {
 	doubtful,
 	RecordSurvey,
 	type RowWarning,
-	withWarnings,
 } from "../../src/data/survey/recordSurvey.ts";
 import type { Summary } from "../api/data/summary.ts";
 import { legacyRawCodeOf } from "./files/legacyRawCode.ts";
@@ -18,8 +17,8 @@ import { legacyRawCodeOf } from "./files/legacyRawCode.ts";
 export interface Confirmation {
 	/** What the user has confirmed: everything, or only the values, as a command does that makes or matches the schema itself. */
 	readonly accept?: boolean | "values" | undefined;
-	/** Set if a member names the file for a job. */
-	readonly isForJob?: boolean | undefined;
+	/** How the user confirms, if the command has no `--accept`. */
+	readonly remedy?: string | undefined;
 }
 
 /** Returns a survey for chunks that have `raw` codes. */
@@ -28,12 +27,12 @@ export function createRecordSurvey(description: DatasetSchema): RecordSurvey {
 }
 
 /** @throws AlthingError `data.not_records` if rows look like totals, notes or units */
-export function requireOnlyRecords({ nonRecords = [] }: Pick<DataSummary, "nonRecords">): void {
+export function requireOnlyRecords({ nonRecords = [] }: Partial<DataSummary>, remedy = PASS_ACCEPT): void {
 	if (nonRecords.length === 0) return;
 	throw new AlthingError(
 		"data.not_records",
-		`${nonRecords.map(describeNonRecords).join(". ")}. Remove these rows from the file. If they are real records, ${PASS_ACCEPT}.`,
-		{ remedy: PASS_ACCEPT },
+		`${nonRecords.map(describeNonRecords).join(". ")}. Remove these rows from the file. If they are real records, ${remedy}.`,
+		{ remedy },
 	);
 }
 
@@ -41,31 +40,22 @@ export function requireOnlyRecords({ nonRecords = [] }: Pick<DataSummary, "nonRe
 export function requireLikely(
 	description: DatasetSchema,
 	summary: DataSummary,
-	{ accept }: Confirmation,
+	{ accept, remedy = PASS_ACCEPT }: Confirmation,
 ): void {
-	if (accept !== true) requireOnlyRecords(summary);
+	if (accept !== true) requireOnlyRecords(summary, remedy);
 	const doubts = accept || "count" in description.features ? [] : doubtful(summary);
 	if (doubts.length === 0) return;
 	throw new AlthingError(
 		"data.unlikely_values",
-		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. To register the records anyway, ${PASS_ACCEPT}.`,
-		{ doubts, remedy: PASS_ACCEPT },
+		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. To register the records anyway, ${remedy}.`,
+		{ doubts, remedy },
 	);
 }
 
-/**
- * Warns of likely codes for missing values. They stop a file for a job, because the approval would spend budget on them.
- * @throws AlthingError `data.unlikely_values`
- */
-export function settleCodes(summary: DataSummary, { accept, isForJob = false }: Confirmation): DataSummary {
-	const remedy = isForJob
-		? "give the file again before you approve, with"
-		: "remove the dataset, and add it again with";
-	const doubts = (summary.likelyCodes ?? []).map(({ name, codes }) => ({
-		message: codeNotice(name, codes, remedy),
-		stops: isForJob,
-	}));
-	return withWarnings(summary, settleDoubts(doubts, accept === true));
+/** Returns the warnings about accepted codes for missing values. @throws AlthingError `data.unlikely_values` */
+export function settleCodes({ likelyCodes = [] }: Partial<DataSummary>, given: Confirmation): string[] {
+	const doubts = likelyCodes.map(({ name, codes }) => ({ message: codeNotice(name, codes), stops: true }));
+	return settleDoubts(doubts, given.accept === true, given.remedy);
 }
 
 export function warnOfNonRecords({ nonRecords = [] }: Pick<DataSummary, "nonRecords">): RowWarning[] {

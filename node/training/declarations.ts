@@ -71,15 +71,17 @@ export function sketchDeclaredSchema({
 	bounds = [],
 	categories = [],
 }: Omit<Declaring, "label">): DatasetSchema {
-	const split = (text: string) => {
-		const [name = "", ...rest] = normalText(text).split("=");
-		return { name, values: rowsOf(rest.join("="), ",", true).flat().map(normalText) };
-	};
 	const columns = [
-		...categories.map((text): FeatureColumn => ({ kind: "category", ...split(text) })),
-		...bounds.map((text): FeatureColumn => ({ ...ANY_NUMBER, name: split(text).name })),
+		...categories.map((text): FeatureColumn => ({ kind: "category", ...splitDeclaration(text) })),
+		...bounds.map((text): FeatureColumn => ({ ...ANY_NUMBER, name: splitDeclaration(text).name })),
 	];
 	return { name: "declared", label: { kind: "none" }, features: { scale: "none", columns } };
+}
+
+/** Splits `ward="east",west` at its first `=`, and removes the quotes. */
+export function splitDeclaration(text: string): { name: string; values: string[] } {
+	const [name = "", ...rest] = normalText(text).split("=");
+	return { name, values: rowsOf(rest.join("="), ",", true).flat().map(normalText) };
 }
 
 /** Returns the columns that may become the person, because no flag makes them the label or declares their values. */

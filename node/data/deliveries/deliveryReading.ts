@@ -90,7 +90,7 @@ export async function readDelivery(
 			...(Object.keys(own).length > 0 && { stated: own }),
 			publicSizes: publicSizes(counted),
 		},
-		summary: withWarnings(settleCodes(summary, extension), notes),
+		summary: withWarnings(summary, [...settleCodes(summary, extension), ...notes]),
 		sketch: sketch!,
 	};
 }

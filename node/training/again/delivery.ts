@@ -8,7 +8,6 @@ import { statesOrder } from "#src/data/columnOrder.ts";
 import { labelName } from "#src/data/derivation/effectiveSchema.ts";
 import { overriding } from "#src/data/formats/statedFormats.ts";
 import { withFileNames } from "#src/data/mapping/fileFormats.ts";
-import { PASS_ACCEPT } from "#src/data/survey/farValues.ts";
 import { type Proposal, readProposal } from "#src/techniques/queries/proposal.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
@@ -104,7 +103,7 @@ export async function compareDelivery(
 export async function deliverFile(
 	parts: JointParts,
 	name: string,
-	{ isForJob, ...given }: GivenFile & FitChoices & Confirmation,
+	given: GivenFile & FitChoices,
 	targets: readonly string[],
 	context: CallContext,
 ): Promise<Delivered> {
@@ -119,7 +118,7 @@ export async function deliverFile(
 		given;
 	const mapping = (verdict?.mapping ?? given.mapping) as JsonObject | undefined;
 	const stated = { decimal, dateFormat, missingValues, formats, encoding, layout };
-	const extension = { name, path, sheet, stream, accept, isForJob, ...stated, mapping, isAutomatic: true };
+	const extension = { name, path, sheet, stream, accept, ...stated, mapping, isAutomatic: true };
 	const run = parts.runs.get(name);
 	const file = { ...given, ...overriding(dataset.stated ?? {}, given) };
 	const names =
@@ -173,21 +172,11 @@ export async function deliverNewFiles(
 	if (path !== undefined) return deliverFile(parts, name, { ...choices, path }, targets, context);
 
 	const hasFolder = listDeliveries(dataset).some(({ location }) => location.kind === "folder");
-	const automatic: GuardedExtension = { name, isAutomatic: true };
-	const extended = hasFolder
-		? await datasets
-				.extend(automatic, context)
-				.catch(ignoreNothingNew)
-				.catch((error: unknown) => explainAcceptance(error, name))
-		: undefined;
-	return { warnings: extended?.warnings ?? [], ...(extended && { delivery: summarize(extended, dataset) }) };
-}
-
-/** Throws the error of a folder's new files. Without a file, a training does not take `--accept`. */
-function explainAcceptance(error: unknown, name: string): never {
-	if (!(error instanceof AlthingError) || error.facts.remedy !== PASS_ACCEPT) throw error;
+	// Without a file, a training does not take `--accept`.
 	const remedy = `run \`althing data extend ${name} --accept\`, and then train again`;
-	throw new AlthingError(error.code, error.message.replace(PASS_ACCEPT, remedy), { ...error.facts, remedy });
+	const automatic: GuardedExtension & Confirmation = { name, isAutomatic: true, remedy };
+	const extended = hasFolder ? await datasets.extend(automatic, context).catch(ignoreNothingNew) : undefined;
+	return { warnings: extended?.warnings ?? [], ...(extended && { delivery: summarize(extended, dataset) }) };
 }
 
 /** Returns the path of a dataset's only file that has changed since it was read. */

@@ -64,7 +64,7 @@ export async function nameFile(
 	if (purpose.kind === "delivery")
 		return {
 			dataset,
-			...(await deliverFile(parts, dataset, { ...request, isForJob: true }, purpose.targets, context)),
+			...(await deliverFile(parts, dataset, request, purpose.targets, context)),
 		};
 
 	const { acceptMapping, answers, strict, ...given } = request;
@@ -104,7 +104,7 @@ export async function nameFile(
 		parts,
 		{
 			...checked,
-			registration: { ...checked.registration, ...sources, isForJob: true },
+			registration: { ...checked.registration, ...sources },
 			modelInputs: listModelInputs(expected),
 		},
 		context,

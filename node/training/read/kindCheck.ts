@@ -3,7 +3,6 @@
  * The exact kinds reach only the operator, and never the schema.
  */
 import { AlthingError } from "#crypto/error.ts";
-import { codeNotice } from "#src/data/survey/likelyCodes.ts";
 import {
 	areCodes,
 	type ColumnLook,
@@ -14,13 +13,14 @@ import {
 import { groupsOf } from "../../data/describing/distinctValues.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import type { Findings } from "../../data/measuring/findings.ts";
+import { type Confirmation, settleCodes } from "../../data/report.ts";
 
 /** Infers the kind of a tallied column from its first cells, read with the file's decimal mark. */
 export function inspectFirstCells({ columns, formats }: FileTallies, name: string): ColumnLook {
 	return lookOf(name, columns.get(name)!.firstCells, formats.find(({ column }) => column === name)?.decimal);
 }
 
-/** Names the features that would be read otherwise than `althing data describe` reads them, or with a false value. */
+/** Names the features that would be read otherwise than `althing data describe` reads them. */
 export function kindWarnings(tallies: FileTallies, expected: Findings, label: string | undefined): string[] {
 	return [...tallies.columns.keys()].flatMap((name) => {
 		const kind = expected.get(name)?.kind;
@@ -29,13 +29,16 @@ export function kindWarnings(tallies: FileTallies, expected: Findings, label: st
 		const look = inspectFirstCells(tallies, name);
 		if (look.kind === "category")
 			return `Column "${name}" will be read as ${kind}s, and its text values will be treated as missing. If they are categories, list all of the column's values, with either --categories or a --schema. If they stand for a missing value, pass them to --missing-values.`;
-		return [
-			...(look.hasLimits
-				? [`Column "${name}" has text values that will be treated as missing. ${LIMIT_ADVICE}`]
-				: []),
-			...(look.likelyCode === undefined ? [] : [codeNotice(name, look.likelyCode)]),
-		];
+		if (!look.hasLimits) return [];
+		return `Column "${name}" has text values that will be treated as missing. ${LIMIT_ADVICE}`;
 	});
+}
+
+/** Stops at a code for missing values as the registration would, but before the schema is paid for. */
+export function settleFirstCodes(tallies: FileTallies, expected: Findings, given: Confirmation): void {
+	const numbers = [...tallies.columns.keys()].filter((name) => expected.get(name)?.kind === "number");
+	const looks = numbers.map((name) => ({ name, codes: inspectFirstCells(tallies, name).likelyCode ?? "" }));
+	settleCodes({ likelyCodes: looks.filter(({ codes }) => codes !== "") }, given);
 }
 
 /**

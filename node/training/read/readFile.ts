@@ -108,7 +108,7 @@ export async function read(request: FileRequest, caller: Caller): Promise<{ run:
 	const latest = registrations[0]?.detail.name;
 	if (latest !== undefined)
 		run.warnings.push(
-			`This run registers the file again, as dataset ${dataset}, with the same budget. To train with the schema of dataset ${latest} instead, pass --data ${latest} in place of the file.`,
+			`This run cannot reuse the schema of dataset ${latest}, so it adds the file as dataset ${dataset}. Both datasets share one budget. To use the earlier schema instead, pass --data ${latest} in place of the file.`,
 		);
 	if (described) return { run, file: { kind: "described", dataset, ...described } };
 	const counted = await countCells(run, dataset, smallestCell, registrations, found).catch((error: unknown) =>

@@ -9,6 +9,7 @@ import { declareReading } from "../../data/declarations.ts";
 import { leavesRoomForJob } from "../../data/measuring/schemaMeasurements.ts";
 import type { ResultOf } from "../../rpc/methods/index.ts";
 import { findPredicted } from "../cohort.ts";
+import { splitDeclaration } from "../declarations.ts";
 import { isForAdditive, labelKindFor } from "../models.ts";
 import type { FileRequest, Run } from "../run.ts";
 import type { Registration } from "./registrations.ts";
@@ -39,7 +40,12 @@ export function digestJointOptions(request: FileRequest): string {
 
 /** Every option of the file counts unless it is left out here, so that a new one cannot be forgotten. */
 function digestOptions(request: FileRequest, further: object): string {
-	const { path: _path, name: _name, statement: _statement, ...ofFile } = request.file;
+	const { path: _path, name: _name, statement: _statement, ...written } = request.file;
+	const ofFile = {
+		...written,
+		bounds: written.bounds?.map(splitDeclaration),
+		categories: written.categories?.map(splitDeclaration),
+	};
 	const { time, where, derive, features, exact, federation } = request;
 	const all = { ...ofFile, label: findPredicted(request), time, where, derive, features, exact, federation };
 	// Clients differ in whether they send an option that was not given.

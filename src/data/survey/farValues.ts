@@ -33,7 +33,12 @@ export class FarValues {
 			if (column.kind !== "number") return [];
 			const { name, bounds } = column;
 			if (at >= inputs.length) return buildCheck(name, bounds, isSurvival ? SHARES.time : SHARES.bounds);
-			const [ofBounds, bulk] = [buildCheck(name, bounds, SHARES.bounds), findBulk(bounds, column.missing)];
+			const [ofRange, bulk] = [buildCheck(name, bounds, SHARES.bounds), findBulk(bounds, column.missing)];
+			// A fraction has no bucket, so a network would score it like a missing code.
+			const ofBounds =
+				column.codes === true
+					? { ...ofRange, range: `whole numbers from ${ofRange.range}`, isWhole: true }
+					: ofRange;
 			if (bulk === undefined) return ofBounds;
 			const ofBulk = buildCheck(name, bulk, SHARES.bulk);
 			return [ofBounds, { ...ofBulk, low: -Infinity }, { ...ofBulk, high: Infinity }];
@@ -50,6 +55,7 @@ export class FarValues {
 				check.all++;
 				// Zero is a value of most wide columns, whose bulk does not show it.
 				if (code > check.high || (code < check.low && (code !== 0 || check.high < Infinity))) check.far++;
+				else if (check.isWhole && !Number.isInteger(code)) check.far++;
 			}
 		}
 	}
@@ -59,9 +65,7 @@ export class FarValues {
 		const found = [...new Map(failed.map((check) => [check.name, check])).values()];
 		if (found.length === 0) return [];
 
-		const counts = found.map(
-			({ name, far, all, range }) => `${far} of ${all} in "${name}" (${range.join(" to ")})`,
-		);
+		const counts = found.map(({ name, far, all, range }) => `${far} of ${all} in "${name}" (${range})`);
 		const message = `Values are far outside the model's range: ${shortList(counts)}. ${advice}`;
 		return [
 			{ message, stops: failed.some(({ far, all }) => far >= MIN_FAR_VALUES || (far === all && all > 1)) },
@@ -73,7 +77,7 @@ function buildCheck(name: string, range: Bounds, share: number) {
 	const [min, max] = range;
 	const margin = MARGIN * (max - min);
 	const low = min > 0 ? Math.max(min - margin, min / 2) : min - margin;
-	return { name, range, share, low, high: max + margin, all: 0, far: 0 };
+	return { name, range: `${min} to ${max}`, share, low, high: max + margin, isWhole: false, all: 0, far: 0 };
 }
 
 /**

@@ -48,7 +48,6 @@ export class CodeSearch {
 	}
 }
 
-/** @param remedy the words before the flag */
-export function codeNotice(name: string, codes: string, remedy = "pass"): string {
-	return `Column "${name}" has ${codes.replaceAll(",", " and ")} far from its other values. If that stands for a missing value, ${remedy} ${formatOption("--missing-values", `${name}=${codes}`)}.`;
+export function codeNotice(name: string, codes: string): string {
+	return `Column "${name}" has ${codes.replaceAll(",", " and ")} far from its other values. If that stands for a missing value, pass ${formatOption("--missing-values", `${name}=${codes}`)}.`;
 }

@@ -124,6 +124,17 @@ describe.each(Object.entries(COMMANDS))("%s", { tags: "slow" }, (_, run) => {
 	});
 });
 
+describe.each(Object.keys(COMMANDS).slice(0, 4))("%s", { tags: "slow" }, (command) => {
+	it("stops at a code for missing values, until it is accepted", async () => {
+		const path = await write(drawStays().map((row, at) => (at % 50 === 0 ? row.with(2, -99) : row)));
+		await expect(COMMANDS[command]!(path, false)).rejects.toMatchObject({
+			code: "data.unlikely_values",
+			message: expect.stringMatching(/pass --missing-values weight=-99\. .*pass --accept/),
+		});
+		expect(JSON.stringify(await COMMANDS[command]!(path, true))).toContain("far from its other values");
+	});
+});
+
 describe.each(["evaluating", "predicting"])("%s", { tags: "slow" }, (command) => {
 	const run = COMMANDS[command]!;
 

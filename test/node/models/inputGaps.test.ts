@@ -57,6 +57,17 @@ test("a category that a column with codes does not list is not called a gap", ()
 	);
 });
 
+test("fractions in a column of codes stop a prediction, unless the column holds measurements", () => {
+	const check = (codes: true | "nearest", shift: number) => () => {
+		const columns = [{ kind: "number" as const, name: "score", bounds: [0, 900] as [number, number], codes }];
+		const rows = [478, 479, 480].map((score) => [score + shift]);
+		new GapCounter({ ...SCHEMA, features: { scale: "unit", columns } }).add(rows).checkRange(false);
+	};
+	expect(check(true, 0.01)).toThrow('3 of 3 in "score" (whole numbers from 0 to 900)');
+	expect(check(true, 0)).not.toThrow();
+	expect(check("nearest", 0.01)).not.toThrow();
+});
+
 test("only the unlisted categories that the model has not learned get a warning", async () => {
 	const columns = [{ kind: "category" as const, name: "town", values: ["east"], codes: true as const }];
 	const schema: DatasetSchema = { ...SCHEMA, features: { scale: "unit", columns } };

@@ -1,6 +1,6 @@
 /** A repeated training without a file takes no `--accept`, so its errors name the command that does. */
 import { expect, it, vi } from "vitest";
-import { requireOnlyRecords } from "#node/data/report.ts";
+import { type Confirmation, requireOnlyRecords } from "#node/data/report.ts";
 import { deliverNewFiles } from "#node/training/again/delivery.ts";
 
 vi.mock(import("#node/data/deliveries/joined.ts"), async (original) => ({
@@ -14,7 +14,7 @@ it("gives one remedy for a total in a folder's new file", async () => {
 	const datasets = {
 		require: () => dataset,
 		requireUnchanged: async () => {},
-		extend: async () => requireOnlyRecords({ nonRecords }),
+		extend: async ({ remedy }: Confirmation) => requireOnlyRecords({ nonRecords }, remedy),
 	};
 	const remedy = "run `althing data extend visits --accept`, and then train again";
 

@@ -268,8 +268,7 @@ describe("naming a file for a proposal", () => {
 			const path = await site.write("later", visits(numbers(100)).replace(/^(p10[0-2]),[\d.]+/gm, "$1,-99"));
 			const run = (task: keyof typeof TASKS, input: never) => TASKS[task](input);
 			const parts = { datasets: site.datasets, run, runs: new Map() } as never;
-			const deliver = (flags = {}) =>
-				deliverFile(parts, "first", { path, isForJob: true, ...flags }, [], undefined as never);
+			const deliver = (flags = {}) => deliverFile(parts, "first", { path, ...flags }, [], undefined as never);
 
 			(await provoke("data.unlikely_values", deliver)).find("--missing-values x=-99");
 			const { delivery, warnings } = await deliver(remedy);

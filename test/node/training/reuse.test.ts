@@ -88,6 +88,12 @@ describe("an estimated schema", { timeout: 60_000 }, () => {
 		expect(digest({ exact: true }, 20)).not.toBe(digest({ exact: true }));
 	});
 
+	it("does not depend on the quotes in a list of categories", () => {
+		const digestList = (list: string) => digest({ file: { categories: [list] } });
+		expect(digestList('y="no","yes"')).toBe(digestList("y=no,yes"));
+		expect(digestList('y="no,yes"')).not.toBe(digestList("y=no,yes"));
+	});
+
 	it("has a case above for every option of a file", () => {
 		const tested = new Set(OF_READING.flatMap(({ file = {} }) => Object.keys(file)));
 		const others = Object.keys(trainStartRequest.shape.file.unwrap().shape).filter((key) => !tested.has(key));

@@ -163,6 +163,7 @@ describe("cells made missing, merged and converted", { tags: "slow" }, () => {
 				name,
 				path: saved(csv(["-99", "3", "-99", "4"])),
 				description,
+				accept: true,
 			});
 			expect(warnings.join().includes("--missing-values x=-99")).toBe(missingValues === undefined);
 		},
