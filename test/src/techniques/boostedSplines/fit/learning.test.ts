@@ -175,16 +175,16 @@ describe("boosted splines", { tags: ["slow"] }, () => {
 	});
 
 	it("give the observed risks if times are whole years", () => {
-		const rows = generateRows(4000, ({ uniform }) => {
+		const rows = generateRows(4000, ({ uniform }, row) => {
 			const year = Math.ceil(Math.log(uniform()) / Math.log(0.7));
-			return { codes: [1], label: Math.min(year, 3), event: Number(year <= 3) };
+			return { codes: [row % 2], label: Math.min(year, 3), event: Number(year <= 3) };
 		});
 		const { final } = fitSites(createSetting("survival", [NUMBER]), [rows]);
 		const observed = [1, 2, 3].map(
 			(year) => rows.filter(({ label, event }) => event && label <= year).length / 4000,
 		);
 		expect(
-			findLargestGap(predictRisks(final.baseline!, predict(final, [1]), [1, 2, 3]), observed),
+			findLargestGap(predictRisks(final.baseline!, predict(final, [0.5]), [1, 2, 3]), observed),
 		).toBeLessThan(0.005);
 	});
 
