@@ -19,7 +19,6 @@
  * See README.md for the privacy argument, and docs/reference/protocol/aggregation.md for the rules.
  */
 
-export { decodeMembers, encodeMembers } from "../memberSet.ts";
 export type { BufferRules } from "./cohort/admission.ts";
 export { completeThreshold, graphSeedOf } from "./cohort/cohortGraph.ts";
 export { type CohortParameters, cohortParameters, corruptionAmong } from "./cohort/cohortParameters.ts";
@@ -33,7 +32,6 @@ export { SecureSum, type SumEffects } from "./sum/secureSum.ts";
 export {
 	DEFAULT_TIMING,
 	type LeaderTiming,
-	type SumWriteAhead,
 } from "./sum/sumDecision.ts";
 export {
 	type SumMessage,
@@ -51,10 +49,9 @@ export {
 	aggregateInPieces,
 	runAggregationTask,
 } from "./tasks/tasks.ts";
-export {
-	OWN_COMPUTATIONS,
-	type PublicComputation,
-	type PublicComputations,
+export type {
+	PublicComputation,
+	PublicComputations,
 } from "./wire/computations.ts";
 export { MAX_COMPLETE_COHORT } from "./wire/limits.ts";
 export { type AggregationMessage, decodeMessage, encodeMessage } from "./wire/messages.ts";

@@ -42,7 +42,6 @@ export {
 	certificateOf,
 	certificateSchema,
 	isCertified,
-	isSigned,
 	keptSchema,
 	keyOf,
 	type SignedStatement,

@@ -8,6 +8,7 @@ export const REMOVALS: readonly RegExp[] = [
 	/^error psi\.(unplaced|wrong_claim|wrong_transfer) is gone$/,
 	// Cohort trees.
 	/^error hierarchy\.(bad_parts|bad_size|not_dealt) is gone$/,
+	/^job\.status answers now step is no longer cohorts$/,
 	// One notice has replaced the advisories.
 	/^advisory\.list answers advisories\[\] (kind|severity|unchecked|results\[\] (kind|verdict|cause|unknown)) /,
 	/^job\.show answers disclosureCorrection is gone$/,

@@ -1501,7 +1501,7 @@ class JobStatusResultNowMembers(TypedDict):
 
 
 class JobStatusResultNow(TypedDict):
-    step: Literal["approval", "start", "queue", "preparation", "quorum", "keys", "shares", "input", "screening", "vote", "opening", "cohorts", "beacon", "result", "catch_up", "consent", "training", "exchange", "computation"]
+    step: Literal["approval", "start", "queue", "preparation", "quorum", "keys", "shares", "input", "screening", "vote", "opening", "beacon", "result", "catch_up", "consent", "training", "exchange", "computation"]
     message: str
     cause: JobStatusResultNowCause
     round: NotRequired[int]
