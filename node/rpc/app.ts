@@ -267,7 +267,7 @@ export class RpcApp {
 		const { log, calls } = this.#options;
 		const { status, code, facts } = problemOf(error);
 		const logged = { code, method: request.url.pathname, caller: caller?.tokenName };
-		if (status >= 500) log.error({ ...logged, err: error }, "admin call failed");
+		if (status >= 500 && code !== "rpc.stopping") log.error({ ...logged, err: error }, "admin call failed");
 		else log.info(logged, "admin call refused");
 		const entered =
 			caller === undefined

@@ -78,6 +78,8 @@ export interface WorkerPoolOptions {
 }
 
 const DEFAULT_TIMEOUT_MS = 300_000;
+/** A timeout is counted in steps, so that a suspension of the process or machine uses up only one of them. */
+const DEADLINE_STEPS = 10;
 const IDLE_MS = 20_000;
 const DEFAULT_MAXIMUM_WAITING = 1024;
 /**
@@ -286,7 +288,9 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 		thread.running = { job, settle, sinceMs: this.#nowMs() };
 		thread.worker.ref();
 		// A computation cannot be interrupted, so a timeout terminates the thread.
-		thread.deadline = setTimeout(() => {
+		let stepsLeft = DEADLINE_STEPS;
+		thread.deadline = setInterval(() => {
+			if (--stepsLeft > 0) return;
 			this.#end(
 				thread,
 				new AlthingError(
@@ -298,7 +302,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 					},
 				),
 			);
-		}, job.timeoutMs);
+		}, job.timeoutMs / DEADLINE_STEPS);
 		this.#watchMemory(thread);
 	}
 
@@ -360,7 +364,7 @@ class ThreadPool<Task, Result> implements WorkerPool<Task, Result> {
 
 	/** Clears the thread's task, if any, and charges its group for the time. */
 	#leave(thread: Thread<Task, Result>): void {
-		clearTimeout(thread.deadline);
+		clearInterval(thread.deadline);
 		clearInterval(thread.memoryWatch);
 		const { running } = thread;
 		thread.running = undefined;
