@@ -119,6 +119,11 @@ const STEPS: Record<string, Step> = {
 		purpose: "the container images build from source and run sent code",
 		run: () => runScript("try:package", "--from-source", "--sent-code"),
 	},
+	simulator: {
+		purpose: "simulated federations survive random faults, and reach every rare state",
+		run: () =>
+			runScript("simulate", "--seeds=1..500", "--workers=2", "--slowest-seconds=20", "--require-rare-states"),
+	},
 	tests: { purpose: "every shard passes without a skipped test", run: () => runScript("test:all") },
 };
 

@@ -15,6 +15,10 @@ const JOBS: readonly StepKind[] = ["train", "query", "study"];
 const OUTAGES: readonly StepKind[] = ["kill", "powerCut", "stop"];
 
 export const BUGS: Readonly<Record<string, PlantedBug>> = {
+	"forgotten-votes": {
+		edits: [{ file: "protocols/decision/decision.ts", right: "note(state, statement);", wrong: "" }],
+		canShow: (scenario) => hasInOrder(scenario, JOBS, OUTAGES),
+	},
 	"broken-link": {
 		edits: [
 			{

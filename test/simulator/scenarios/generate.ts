@@ -6,7 +6,7 @@ import { RandomStream } from "../runtime/system/randomness.ts";
 import type { JobRecord } from "./history.ts";
 import { CHANCES, FAULT_CHANCES, JOB_CHANCES, STEP_KINDS, THEMES } from "./kinds.ts";
 import type { Action, Fault, Scenario, Step, StepKind, Wait } from "./scenario.ts";
-import { type Variant, varyScenario } from "./variants.ts";
+import { aimCrash, type Variant, varyScenario } from "./variants.ts";
 
 export interface Restrictions {
 	/** Every scenario has these kinds of steps. */
@@ -20,6 +20,11 @@ export interface Restrictions {
 
 const MEMBER_WEIGHTS = { 2: 10, 3: 67, 4: 17, 5: 4, 6: 1, 7: 1 };
 const DURATIONS_MS = [100, 1000, 3000, 10_000, 30_000, 30_000, 60_000, 120_000, 400_000];
+const MAXIMUM_BURST = 6;
+const BURST_DURATIONS_MS = [100, 100, 1000, 3000];
+const CRASHES: readonly StepKind[] = ["kill", "powerCut"];
+/** The faults that leave no damage once they end. */
+const PASSING: readonly StepKind[] = [...CRASHES, "stop", "pause", "cut", "partition", "ioError"];
 const PERMANENT_CHANCE = 0.3;
 const THEME_CHANCE = 0.5;
 const FOCUS_CHANCE = 0.7;
@@ -43,8 +48,6 @@ export function generateScenario(seed: number, restrictions: Restrictions = {}):
 class Generator {
 	readonly #seed: number;
 	readonly #random: RandomStream;
-	/** Chooses the writes at which nodes crash, without changing any other choice. */
-	readonly #writeRandom: RandomStream;
 	readonly #members: number;
 	readonly #slowestMs: number;
 	readonly #focus: number;
@@ -55,7 +58,6 @@ class Generator {
 	constructor(seed: number, restrictions: Restrictions) {
 		this.#seed = seed;
 		this.#random = new RandomStream(`${seed}/steps`);
-		this.#writeRandom = new RandomStream(`${seed}/writes`);
 		const sizes = Object.entries(MEMBER_WEIGHTS).flatMap(([size, weight]) =>
 			Array(weight).fill(Number(size)),
 		);
@@ -88,10 +90,15 @@ class Generator {
 			for (const site of manual)
 				if (site !== job.site && this.#chance(0.9))
 					steps.push({ kind: this.#pick(decisions), site, label, afterMs: this.#pick([0, 0, 500, 20_000]) });
-			for (const kind of kinds) {
-				const [step, moment] = [this.#createStep(kind, label), this.#chooseMoment()];
-				steps.push({ ...step, ...(this.#chooseWrite(kind, job) ?? moment) });
-			}
+			const single = kinds.map(
+				(kind): Step => ({
+					...this.#createStep(kind, label),
+					...(this.#aimAtWrite(kind, job) ?? this.#chooseMoment()),
+				}),
+			);
+			steps.push(
+				...single.toSpliced(this.#random.below(single.length + 1), 0, ...this.#createBurst(kinds, label)),
+			);
 		}
 
 		// With the default charter, a sum among four needs all of them, as it does among three.
@@ -130,8 +137,7 @@ class Generator {
 		const others = this.#kinds.filter(
 			(kind) => !(kind in JOB_CHANCES) && kind !== "approve" && kind !== "reject",
 		);
-		const repeated = others.filter((kind) => kind in FAULT_CHANCES && this.#chance(0.2));
-		const shuffled = [...others, ...repeated].map((kind) => ({ kind, rank: this.#random.uniform() }));
+		const shuffled = others.map((kind) => ({ kind, rank: this.#random.uniform() }));
 		for (const { kind } of shuffled.sort((a, b) => a.rank - b.rank)) {
 			const job = this.#random.below(jobs);
 			let slot = 2 * job + (this.#chance(kind in FAULT_CHANCES || kind === "abort" ? 0.8 : 0.3) ? 1 : 0);
@@ -145,6 +151,19 @@ class Generator {
 		return slots;
 	}
 
+	/** Repeats a job's passing faults in quick succession, so that one strikes while the nodes recover from another. */
+	#createBurst(kinds: readonly StepKind[], label: number): Step[] {
+		const passing = kinds.filter((kind) => PASSING.includes(kind));
+		if (passing.length === 0) return [];
+		return Array.from({ length: this.#random.below(MAXIMUM_BURST + 1) }, () => {
+			const kind = this.#pick(passing);
+			const moment = CRASHES.includes(kind)
+				? aimCrash(this.#random)
+				: { afterPackets: 1 + this.#random.below(12) };
+			return { ...this.#createStep(kind, label), forMs: this.#pick(BURST_DURATIONS_MS), ...moment };
+		});
+	}
+
 	/** A round has about ten packets for each pair of members. Small counts reach into the job's agreement. */
 	#chooseMoment(): Wait {
 		if (this.#chance(0.15)) return { afterMs: this.#pick([0, 20, 200, 2000, 20_000]) };
@@ -153,12 +172,12 @@ class Generator {
 	}
 
 	/** No packet leaves between most pairs of writes, so half of the crashes count writes instead. */
-	#chooseWrite(kind: StepKind, job: JobRecord["step"]): Wait | undefined {
-		if ((kind !== "kill" && kind !== "powerCut") || this.#writeRandom.uniform() < 0.5) return undefined;
+	#aimAtWrite(kind: StepKind, job: JobRecord["step"]): Wait | undefined {
+		if (!CRASHES.includes(kind) || this.#chance(0.5)) return undefined;
 		const rounds = { train: "rounds" in job ? job.rounds + 1 : 1, query: 1, study: 2, trainFile: 5 }[
 			job.kind
 		];
-		return { afterWrites: 1 + this.#writeRandom.below(WRITES_PER_JOB + WRITES_PER_ROUND * rounds) };
+		return { afterWrites: 1 + this.#random.below(WRITES_PER_JOB + WRITES_PER_ROUND * rounds) };
 	}
 
 	#createJob(kind: StepKind, label: number, isExact: boolean): JobRecord["step"] {

@@ -24,6 +24,7 @@ interface Flags extends Restrictions {
 	readonly workers: number;
 	readonly report: string;
 	readonly replay: boolean;
+	readonly requireRareStates?: true;
 	readonly shrink?: true | string;
 	readonly shrinkRuns: number;
 	readonly plant?: string[];
@@ -44,6 +45,7 @@ const flags = new Command("npm run simulate --")
 	.option("--minutes <number>", "begin no scenario after this time", parseNumber)
 	.option("--workers <number>", "the number of processes", parseNumber, 1)
 	.option("--report <jsonl>", "the file that gets one line for each scenario", `${FOLDER}/report.jsonl`)
+	.option("--require-rare-states", "fail if no scenario reaches one of the rare states")
 	.option("--no-replay", "do not play failing seeds a second time")
 	.option("--shrink [code]", `shrink the first scenario of each failure, or of this one, into ${FOLDER}`)
 	.option("--shrink-runs <number>", "the most runs for shrinking one scenario", parseNumber, 40)
@@ -62,6 +64,11 @@ else if (flags.seed !== undefined) await playOne(generateScenario(flags.seed, fl
 else if (flags.plant !== undefined) await searchForBugs(flags.plant);
 else await playRange();
 if (summary.failed > 0) process.exitCode = 1;
+if (flags.requireRareStates)
+	for (const state of summary.listUnreachedStates()) {
+		console.log(`No scenario reached ${state}.`);
+		process.exitCode = 1;
+	}
 
 function summarizeFiles(files: readonly string[]): void {
 	for (const file of files)

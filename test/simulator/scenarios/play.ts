@@ -1,21 +1,19 @@
 /** Plays a scenario's steps on the runtime, and lets the checks judge it. This needs a prepared process. */
-import { found, type Simulation, type Site, simulate } from "../runtime/index.ts";
+import { found, type Simulation, simulate } from "../runtime/index.ts";
 import { addTables, DATASET } from "../runtime/samples.ts";
 import { act, restore } from "./actions.ts";
 import { Faults } from "./faults.ts";
 import type { ActionRecord, Check, History } from "./history.ts";
 import { isFault } from "./kinds.ts";
+import { awaitMoment } from "./moments.ts";
 import { countLogEvents, observeCalls } from "./observe.ts";
+import { countRareStates } from "./rareStates.ts";
 import type { Failure, Report } from "./report.ts";
-import type { Action, Scenario, Step } from "./scenario.ts";
-import { buildConfig, listAwakeSites, MAIN_FILE, PATIENCE_MS, SKIPPED, type Stage } from "./stage.ts";
+import type { Action, Scenario } from "./scenario.ts";
+import { buildConfig, isActing, MAIN_FILE, PATIENCE_MS, SKIPPED, type Stage } from "./stage.ts";
 import { tellStory } from "./story.ts";
 
 const MAXIMUM_EVENTS = 1_000_000;
-const JOB_CHANNEL = /^(agreement|training)\//;
-/** Jobs that send nothing for this long, beyond the slowest contribution, have ended or stalled. */
-const SILENCE_MS = 3000;
-const ENDED = ["completed", "failed", "aborted", "rejected", "missed", "expired"];
 
 export async function playScenario(scenario: Scenario, checks: readonly Check[]): Promise<Report> {
 	const { seed, members, isFresh, manual = [] } = scenario;
@@ -56,6 +54,7 @@ export async function playScenario(scenario: Scenario, checks: readonly Check[])
 		for (const { check, judge } of judges)
 			for (const violation of await judge().catch((error) => [describeThrown(error)]))
 				failures.push({ check, ...violation });
+		countRareStates(stage);
 	}).catch((error) => void failures.push({ check: "simulator", ...describeThrown(error) }));
 
 	const { user, system } = process.cpuUsage(before);
@@ -164,78 +163,4 @@ async function record(stage: Stage, step: Action, work: () => Promise<unknown>):
 		if (code !== SKIPPED) count(`error/${code}`);
 	}
 	action.endedAtMs = simulation.nowMs;
-}
-
-function isActing({ history }: Stage): boolean {
-	return history.actions.some(({ outcome }) => outcome === "pending");
-}
-
-async function awaitMoment(stage: Stage, step: Step): Promise<void> {
-	const { afterQuiet, afterPackets, afterWrites, afterMs } = step;
-	const { simulation } = stage;
-	const slowestMs = Math.max(...simulation.sites.map(({ contributionMs }) => contributionMs));
-	if (afterQuiet) await simulation.until(() => isQuiet(stage), PATIENCE_MS + 2 * slowestMs);
-	if (afterPackets !== undefined) {
-		// Repeated packets of a stalled job count too.
-		const isInJob = await awaitEvents(simulation, afterPackets, SILENCE_MS + slowestMs, (onEvent) =>
-			simulation.tap(({ channel }) => {
-				if (JOB_CHANNEL.test(channel)) onEvent();
-			}),
-		);
-		stage.count(`moment/${isInJob ? "in a job" : "after the jobs fell silent"}`);
-	}
-	const disk = "site" in step ? simulation.sites[step.site]?.disk : undefined;
-	if (afterWrites !== undefined && disk !== undefined) {
-		const isAtWrite = await awaitEvents(simulation, afterWrites, SILENCE_MS + slowestMs, (onEvent) => {
-			disk.onWrite = onEvent;
-			return () => {
-				disk.onWrite = () => {};
-			};
-		});
-		stage.count(`moment/${isAtWrite ? "at a write" : "after the disk fell silent"}`);
-	}
-	if (step.atUnmasking) {
-		const isReached = await awaitEvents(simulation, 1, PATIENCE_MS, (onEvent) =>
-			simulation.tap(({ channel, body }) => {
-				if (channel.startsWith("training/") && Buffer.from(body).includes("reveal")) onEvent();
-			}),
-		);
-		stage.count(`moment/${isReached ? "at an unmasking" : "after the jobs fell silent"}`);
-	}
-	if (afterMs !== undefined) await simulation.sleep(afterMs);
-}
-
-async function isQuiet(stage: Stage): Promise<boolean> {
-	if (isActing(stage)) return false;
-	const isBusy = async (site: Site) => {
-		const { jobs } = await site.call("job.list", {}).catch(() => ({ jobs: [] }));
-		return jobs.some(({ state, decision }) => !ENDED.includes(state) && decision !== "rejected");
-	};
-	if (stage.history.jobs.length > 0)
-		for (const site of listAwakeSites(stage)) if (await isBusy(site)) return false;
-	return true;
-}
-
-/**
- * Resolves with true after a number of events, or with false if they fall silent first.
- * @param listen returns a function that ends the listening
- */
-function awaitEvents(
-	simulation: Simulation,
-	events: number,
-	silenceMs: number,
-	listen: (onEvent: () => void) => () => void,
-): Promise<boolean> {
-	return new Promise((resolve) => {
-		let cancel = simulation.after(silenceMs, () => finish(false));
-		const stopListening = listen(() => {
-			cancel();
-			if (--events <= 0) finish(true);
-			else cancel = simulation.after(silenceMs, () => finish(false));
-		});
-		function finish(isReached: boolean): void {
-			stopListening();
-			resolve(isReached);
-		}
-	});
 }

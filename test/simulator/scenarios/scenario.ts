@@ -31,6 +31,10 @@ export interface Wait {
 	readonly afterPackets?: number;
 	/** Then waits for this many writes and syncs on the disk of the step's site, or until that disk falls silent. */
 	readonly afterWrites?: number;
+	/** Then waits until the step's site has sent this many packets of jobs, or packets with a vote, or has made this many charges. */
+	readonly afterSends?: number;
+	readonly afterVotes?: number;
+	readonly afterCharges?: number;
 	/** Then waits until the first member reveals the secrets that unmask a decided sum. */
 	readonly atUnmasking?: boolean;
 	readonly afterMs?: number;

@@ -56,3 +56,7 @@ export async function runCommand(site: Site, ...args: string[]): Promise<string>
 	const code = /"code": ?"([a-z_.]+)"/.exec(stdout + stderr)?.[1];
 	throw new AlthingError(code ?? `command.exit_${exit}`, (stderr + stdout).trim().slice(-600));
 }
+
+export function isActing({ history }: Stage): boolean {
+	return history.actions.some(({ outcome }) => outcome === "pending");
+}

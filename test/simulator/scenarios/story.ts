@@ -2,7 +2,7 @@
 import type { ActionRecord, FaultRecord, History } from "./history.ts";
 import type { Action, Fault, Scenario } from "./scenario.ts";
 
-const UNTOLD = ["kind", "site", "forMs", "afterQuiet", "afterPackets", "afterWrites", "afterMs"];
+const UNTOLD = /^(kind|site|forMs|after.*)$/;
 
 export function tellStory(scenario: Scenario, history: History): string[] {
 	const { members, charter, allowsExact, manual = [], slots } = scenario;
@@ -24,7 +24,7 @@ export function tellStory(scenario: Scenario, history: History): string[] {
 
 function describeStep(step: Action | Fault): string {
 	const details = Object.entries(step)
-		.filter(([key, value]) => !UNTOLD.includes(key) && value !== undefined && value !== false)
+		.filter(([key, value]) => !UNTOLD.test(key) && value !== undefined && value !== false)
 		.map(([key, value]) => {
 			if (key === "other" || key === "others")
 				return `with ${[value].flat().map(nameSite).join(" and ") || "nobody"}`;

@@ -2,8 +2,8 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { JOB_CAUSES } from "#node/api/jobs/jobCause.ts";
-import { STEP_KINDS } from "./kinds.ts";
 import { nameLogEvent } from "./observe.ts";
+import { RARE_STATES } from "./rareStates.ts";
 import { listFailureNames, type Report } from "./report.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
@@ -57,6 +57,10 @@ export class Summary {
 		].join("\n");
 	}
 
+	listUnreachedStates(): string[] {
+		return RARE_STATES.filter((name) => !this.#counts.has(name));
+	}
+
 	describeCoverage(): string {
 		const names = [...new Set([...this.#counts.keys(), ...listExpectedEvents()])].sort();
 		const lines = ["The number of scenarios in which each event occurred:"];
@@ -75,7 +79,7 @@ function listExpectedEvents(): string[] {
 	const findAll = (file: string, pattern: RegExp) =>
 		[...readFileSync(join(ROOT, file), "utf8").matchAll(pattern)].map(([, found = ""]) => found);
 	return [
-		...STEP_KINDS.map((kind) => `step/${kind}`),
+		...RARE_STATES,
 		...Object.keys(JOB_CAUSES).map((code) => `cause/${code}`),
 		...findAll("docs/reference/error-codes.md", ERROR_CODE).map((code) => `error/${code}`),
 		...globSync(LOGGING_FILES, { cwd: ROOT }).flatMap((file) => findAll(file, LOG_MESSAGE).map(nameLogEvent)),

@@ -1,13 +1,16 @@
 /** Turns a generated scenario into one that random steps would almost never form. */
 import { RandomStream } from "../runtime/system/randomness.ts";
 import { JOB_CHANCES } from "./kinds.ts";
-import type { Scenario, Step } from "./scenario.ts";
+import type { Scenario, Step, Wait } from "./scenario.ts";
 
 /** A decided sum is given up after ten minutes (RND-6). */
 const LONG_OUTAGE_MS = 700_000;
+const CRASHES_IN_A_ROW = 4;
+const PAUSE_MS = 90_000;
 
 export const VARIANTS = {
 	crowded: { chance: 0.1, apply: crowdJobs },
+	crashes: { chance: 0.2, apply: crashOften },
 	lostSum: { chance: 0.02, apply: loseSum },
 };
 
@@ -30,6 +33,38 @@ function crowdJobs(scenario: Scenario): Scenario {
 	const first = scenario.steps.indexOf(jobs[0]!);
 	const steps = scenario.steps.map((step, index) => (index > first ? { ...step, afterQuiet: false } : step));
 	return { ...scenario, slots: 1, steps };
+}
+
+/** Has a training's members crash again and again, and return at once, while the others still wait for them. */
+function crashOften(scenario: Scenario, random: RandomStream): Scenario {
+	const { members } = scenario;
+	function chooseCrash(site: number): Step {
+		if (random.below(2) === 0) return { kind: "kill", site, forMs: 100 };
+		return { kind: "powerCut", site, unsynced: "random", forMs: 100 };
+	}
+	const steps: Step[] = [
+		{ kind: "train", site: random.below(members), label: 1, dataset: "patients", epsilon: 1, rounds: 5 },
+	];
+	for (let count = 0; count < CRASHES_IN_A_ROW; count++) {
+		const site = random.below(members);
+		if (random.below(2) === 0) {
+			steps.push({ ...chooseCrash(site), ...aimCrash(random) });
+			continue;
+		}
+		// The others give up the paused member's iteration, and must remember that when its vote arrives.
+		steps.push({ kind: "pause", site, afterVotes: 1 + random.below(3), forMs: PAUSE_MS });
+		steps.push({ ...chooseCrash((site + 1) % members), afterMs: PAUSE_MS - 10_000 });
+		steps.push(chooseCrash((site + 2) % members));
+	}
+	return { ...scenario, manual: [], steps };
+}
+
+/** A node must not forget what it has just promised, paid for or told. */
+export function aimCrash(random: RandomStream): Wait {
+	const aim = random.below(4);
+	if (aim === 0) return { afterCharges: 1 };
+	if (aim === 1) return { afterSends: 1 + random.below(12) };
+	return { afterVotes: 1 + random.below(3) };
 }
 
 /** Keeps only the first job, and takes one or two members away between the decision on a sum and its unmasking. */

@@ -36,6 +36,12 @@ export interface RoundTraffic {
 	readonly opened: Set<number>;
 }
 
+/** A signed statement of consensus. A `vote` and a `final` have a value, and a `skip` has none. */
+export interface Statement {
+	readonly kind: string;
+	readonly value?: string;
+}
+
 export interface JobTraffic {
 	readonly id: string;
 	readonly beganAtMs: number;
@@ -48,6 +54,8 @@ export interface JobTraffic {
 	readonly answers: Map<string, boolean>;
 	/** The peers that asked to join after the start. */
 	readonly lateJoiners: Set<string>;
+	/** What each peer has signed, by the peer, the decision and the iteration. */
+	readonly statements: Map<string, Statement[]>;
 	/** When each site first sent a message of the job's rounds. */
 	readonly runningSinceMs: Map<Site, number>;
 }
@@ -89,6 +97,7 @@ export class Traffic {
 		const message = decode(body);
 		if (protocol === "agreement") this.#readAgreement(job, message, atMs);
 		else if (!job.runningSinceMs.has(site)) job.runningSinceMs.set(site, atMs);
+		if (message.kind === "decision") noteStatements(job, `start ${message.generation ?? 0}`, message.message);
 		if (message.kind === "sum") this.#readSum(job, message, atMs);
 	}
 
@@ -100,6 +109,7 @@ export class Traffic {
 			rounds: new Map(),
 			answers: new Map(),
 			lateJoiners: new Set(),
+			statements: new Map(),
 			runningSinceMs: new Map(),
 		};
 		this.jobs.set(id, job);
@@ -125,6 +135,7 @@ export class Traffic {
 			job.rounds.set(number, round);
 			this.#advance(job, atMs);
 		}
+		noteStatements(job, `round ${number + 1}`, (message.decision ?? message).message);
 		if (message.kind !== "session" && message.kind !== "fast") return;
 
 		const { iteration = 0 } = message;
@@ -141,6 +152,13 @@ export class Traffic {
 		job.advancedAtMs = atMs;
 		this.onAdvance();
 	}
+}
+
+function noteStatements(job: JobTraffic, decision: string, message: Decoded): void {
+	for (const { by, statement } of message?.statements ?? [])
+		job.statements
+			.getOrInsert(`${by} in ${decision}, iteration ${statement.iteration}`, [])
+			.push({ kind: statement.kind, ...(statement.value && { value: toHex(statement.value) }) });
 }
 
 /** A full session signs each input's hash, and a fast one the sharing of its mask. */
