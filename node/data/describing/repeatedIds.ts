@@ -118,6 +118,11 @@ function hasIdValues(texts: readonly string[]): boolean {
 	return present.filter((text) => isSerial(text.trim())).length > 0.9 * present.length;
 }
 
+/** A column such as `email` may hold frequencies. Ids may be `101.002` or long random fractions, but not `0.32`. */
+function hasFractions(texts: readonly string[]): boolean {
+	return texts.filter((text) => /^0[.,]\d{1,4}$/.test(text)).length > 0.1 * texts.length;
+}
+
 /** Files spell one serial number as `17`, `017` or `17.0`, by the type of their column. */
 function bareId(text: string): string {
 	return text.startsWith("0") || text.endsWith(".0") ? text.replace(/^0*(\d+)(?:\.0)?$/, "$1") : text;
@@ -131,6 +136,7 @@ export function isRepeatedId(name: string, texts: ReadonlyMap<string, number>): 
 	const hint = hintOf(name);
 	if (hint === "other" || cells.size < MIN_NAMED_PERSONS) return false;
 	if (hint === undefined && !hasIdValues([...cells.keys()].slice(0, 100))) return false;
+	if (hasFractions([...cells.keys()])) return false;
 	const repeated = [...cells].filter(([text, rows]) => rows > 1 && !matchesNobody(text)).length;
 	if (hint === "person") return repeated > 0;
 	return cells.size >= MIN_UNNAMED_PERSONS && repeated >= MIN_REPEATED_SHARE * cells.size;

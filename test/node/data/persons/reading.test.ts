@@ -123,6 +123,11 @@ describe("repeated identifiers", () => {
 		expect(isRepeatedId(name, cells(50, 1).set("NA", 9))).toBe(false);
 	});
 
+	it("may be spelled with a point", () => {
+		for (const spell of [(i: number) => `101.${100 + i}`, (i: number) => `0.${731_905 + i}`])
+			expect(isRepeatedId("subject", cells(50, 3, spell).set("0.5", 1))).toBe(true);
+	});
+
 	it("are recognized by their values under any name", () => {
 		expect(
 			isRepeatedId(
@@ -149,6 +154,7 @@ describe("repeated identifiers", () => {
 		["reason", cells(80, 20, (i) => `E${1100 + i}`)],
 		["born", cells(80, 3, (i) => `${1920 + i}-01-01`)],
 		["id", cells(500, 1).set("0", 2)],
+		["email", cells(230, 3, (i) => String(i / 100))],
 	])("exclude %s", (name, counts) => expect(isRepeatedId(name, counts)).toBe(false));
 });
 
