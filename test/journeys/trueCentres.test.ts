@@ -65,9 +65,9 @@ it("runs three papers on their true centres", { tags: "analyses", timeout: JOURN
 
 	// The sensitivity analysis leaves out two patients at two hospitals. The others do not wait for it.
 	await submit("bmt", "marrow");
-	expect(await outcomes("bmt", "marrow", "partialAnswer")).toEqual(
-		expectedOutcomes("bmt").with(3, "refused"),
-	);
+	// The early Table 1 is rounded, because the held analysis might differ from it by a few records overall.
+	const early = expectedOutcomes("bmt").with(0, "rounded").with(3, "refused");
+	expect(await outcomes("bmt", "marrow", "partialAnswer")).toEqual(early);
 	await approve("marrow", await placesAsked(members, "marrow"));
 	expect(await outcomes("bmt", "marrow")).toEqual(expectedOutcomes("bmt"));
 

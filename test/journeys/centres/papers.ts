@@ -18,8 +18,11 @@ export const PAPERS: Record<string, Paper> = parse(
 	readFileSync(new URL("papers.yaml", import.meta.url), "utf8"),
 );
 
-/** In standard errors. A common baseline is approximate. */
-const TOLERANCE = { equal: 1e-4, close: 0.2 };
+/**
+ * In standard errors. A common baseline is approximate. A rounded mean of n values is off by at most 2.5/n standard
+ * deviations, and the smallest group with such a mean has 38.
+ */
+const TOLERANCE = { equal: 1e-4, close: 0.2, rounded: 2.5 / Math.sqrt(38) };
 
 /** Apart from the curves, all other analyses equal R's. docs/reference/study-accuracy.md says why these do not. */
 const EXCEPTIONS: Record<string, Record<string, string>> = {
@@ -59,7 +62,8 @@ export function compareWithR(table: string, answer: AnalysisAnswer): string {
 	);
 	const [name, largest] = deviations.sort(([, a], [, b]) => b - a)[0]!;
 	if (largest < TOLERANCE.equal) return "equal";
-	return largest < TOLERANCE.close ? "close" : `${name} is off by ${largest}`;
+	if (largest < TOLERANCE.close) return "close";
+	return "rows" in answer && largest < TOLERANCE.rounded ? "rounded" : `${name} is off by ${largest}`;
 }
 
 function quantitiesIn(answer: AnalysisAnswer): Quantity[] {
