@@ -177,7 +177,7 @@ it("uses only the trainers' test sets of the training dataset, with the fit that
 it("validates a network, with and without noise", async () => {
 	const local = await onPooledFile(network);
 	expectSame(await validate(network, "--data", "later", "--exact"), local);
-	expectCovered(await validate(network, "--data", "later", "--epsilon", "8"), local, "auc");
+	expectCovered(await validate(network, "--data", "later", "--epsilon", "6"), local, "auc");
 });
 
 it("validates published coefficients, with and without noise", async () => {
@@ -195,14 +195,14 @@ it("validates published coefficients, with and without noise", async () => {
 		ofFile.horizons[0].measures.meanPredicted.value,
 		6,
 	);
-	expectCovered(await validate(...logistic, "--data", "later", "--epsilon", "8"), local, "auc");
+	expectCovered(await validate(...logistic, "--data", "later", "--epsilon", "6"), local, "auc");
 });
 
 it("validates a column of points, with and without noise", async () => {
 	const score = ["--score-column", "nodes", "--outcome", "death"];
 	const local = await onPooledFile(...score);
 	expectSame(await validate(...score, "--data", "later", "--exact"), local);
-	expectCovered(await validate(...score, "--data", "later", "--epsilon", "8"), local, "auc");
+	expectCovered(await validate(...score, "--data", "later", "--epsilon", "6"), local, "auc");
 });
 
 it("validates a study's fit on other records only", async () => {
