@@ -11,7 +11,7 @@ const JOB_ENDINGS: readonly StepKind[] = [...DEPARTURES, ...DISK_FAULTS, "limit"
 
 /** The warnings and errors that a node may log, by their code and message, each with the steps that can cause it. */
 const EXPLAINED: readonly { line: RegExp; after: readonly StepKind[] }[] = [
-	{ line: /^store\.corrupt /, after: ["flipBit"] },
+	{ line: /^store\.corrupt |damaged/, after: ["flipBit"] },
 	{ line: /^store\.journal_failed /, after: ["ioError"] },
 	{ line: /^job\.halted /, after: ["kill", "powerCut", ...DISK_FAULTS] },
 	{ line: /the disk (is full|has free space again)|our node's disk is too full/, after: ["fullDisk"] },
