@@ -18,10 +18,13 @@ const [HEADER, ...ROWS] = String(gunzipSync(vector("imputation-pbc.csv.gz")))
 const cells = (name: string) => ROWS.map((row) => row[HEADER!.indexOf(name)]!);
 const numbers = (name: string) => cells(name).map((cell) => (cell === "" ? Number.NaN : Number(cell)));
 const BOUNDS = { time: 5000, died: 1, age: 110, bili: 50, albumin: 10, chol: 2000, copper: 1000, stage: 4 };
+const BANDS = ["low", "middle", "high"];
+/** An empty cell is missing. As an unlisted value, it would form the level "other". */
+const encodeBand = (cell: string) => (cell === "" ? Number.NaN : BANDS.indexOf(cell));
 const PBC: FilledColumn[] = [
 	...Object.entries(BOUNDS).map(([name, upper]) => numeric(name, upper, numbers(name))),
 	{ name: "hepato", kind: "yes-no", values: numbers("hepato") },
-	category("band", ["low", "middle", "high"], cells("band")),
+	{ name: "band", kind: "category", levels: BANDS, values: cells("band").map(encodeBand) },
 ];
 const LINEAR = { kind: "glm", family: "gaussian", formula: "albumin ~ age + chol + hepato" };
 
