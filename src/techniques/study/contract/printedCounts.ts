@@ -45,7 +45,6 @@ export interface CellCounts {
 /** Records over which a result gives totals or means. */
 export interface Averaged {
 	readonly records: number;
-	readonly persons?: number | undefined;
 	readonly means?: readonly ColumnMean[] | undefined;
 }
 

@@ -17,7 +17,7 @@ const COUNTS = ["records", "persons", "events", "eventFree", "ungrouped"];
 const SHARES = ["meanObserved", "accuracy", "positiveRate"];
 
 export const performanceCells: SmallCells<ModelPerformance> = {
-	listCounts({ outcome, records, persons, events, classes = [], by, groups = [], bySite = [] }) {
+	listCounts({ outcome, records, events, classes = [], by, groups = [], bySite = [] }) {
 		const totals = events === undefined ? classes.map((one) => one.events) : [events];
 		const parts = [
 			...groups.map((one) => ({ ...one, by, group: one.levels.join(SITE_SEPARATOR) })),
@@ -28,7 +28,7 @@ export const performanceCells: SmallCells<ModelPerformance> = {
 			groups: parts.flatMap(({ by, group, records, events }) =>
 				records === undefined ? [] : { by, group, records, ...(events !== undefined && { events }) },
 			),
-			averaged: [{ records, persons }],
+			averaged: [{ records }],
 		};
 	},
 	hideFields(exact, rules) {

@@ -74,7 +74,7 @@ function roundNumbers(row: NumberRow, table: TableOne, hidesSize: boolean): Tabl
 
 /** Any level may be another analysis's group or event. */
 function listCounts(table: TableOne, rules: Rules): PrintedCounts {
-	const { by, groups, rows, records, persons } = table;
+	const { by, groups, rows, records } = table;
 	const totals = [
 		...rows.flatMap(levelTotals),
 		...groups.map(({ group, records }) => ({ column: by!, level: group, count: records })),
@@ -94,10 +94,10 @@ function listCounts(table: TableOne, rules: Rules): PrintedCounts {
 		if (row.kind === "withheld" || row.kind === "category" || !row.overall.count) return [];
 		const { count, mean, standardDeviation } = row.overall;
 		const means = [{ column: row.column, mean: mean!, standardDeviation: standardDeviation! }];
-		return { records: count, persons, means };
+		return { records: count, means };
 	});
 	return {
-		averaged: [{ records, persons }, ...numbers],
+		averaged: [{ records }, ...numbers],
 		groups: totals.map(({ column, level, count }) => ({ by: column, group: level, records: count })),
 		events: totals,
 		cells: {
