@@ -24,6 +24,8 @@ const GOLDEN_RATIO = 0.6180339887;
 /** The possible error of a measured tail, in standard deviations of one bin's noise. */
 const TAIL_DOUBT = 8;
 const MIN_SPREAD = 1e-6;
+/** Equal labels lie between two probes, whose distance gives them a smaller spread than this. */
+const MIN_UNDIVIDED_SPREAD = 1e-4;
 
 function surveyRounds({ spec, hasNoise }: Table): number {
 	const { rounds } = spec.training;
@@ -166,8 +168,10 @@ function findings(
 	const label = surveyedColumns(table)[bins.length];
 	if (label?.kind !== "ordered") return { bins, output: { centre: 0, spread: 1 } };
 	const distribution = fitDistribution(label.bounds, survey[bins.length]!.probes);
-	const spread = spreadOf(distribution, TAIL_DOUBT * binNoise);
-	if (spread < MIN_SPREAD) throw refuseConstant();
+	const doubt = TAIL_DOUBT * binNoise;
+	const spread = spreadOf(distribution, doubt);
+	const isDivided = distribution.shares.some((share) => Math.min(share, 1 - share) > doubt);
+	if (spread < (isDivided ? MIN_SPREAD : MIN_UNDIVIDED_SPREAD)) throw refuseConstant();
 	return { bins, output: { centre: quantileOf(distribution, 0.5), spread } };
 }
 

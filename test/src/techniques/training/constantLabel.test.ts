@@ -14,6 +14,7 @@ async function train(kind: ModelKind, epsilon: number, drawLabel: Population["dr
 }
 
 it.each<[ModelKind, number]>([
+	["boosted_trees", 0],
 	["boosted_trees", 2],
 	["linear", 0],
 	["linear", 8],
@@ -21,7 +22,10 @@ it.each<[ModelKind, number]>([
 	"%s at epsilon %d fails for equal labels, but not for narrow ones",
 	{ tags: "slow" },
 	async (kind, epsilon) => {
-		await expect(train(kind, epsilon, () => 0)).rejects.toMatchObject({ code: "training.constant_label" });
+		for (const label of [0, 700])
+			await expect(train(kind, epsilon, () => label)).rejects.toMatchObject({
+				code: "training.constant_label",
+			});
 		await train(kind, epsilon, ([first = 0]) => 120 + first);
 	},
 );
