@@ -211,7 +211,7 @@ function featureOf(look: Look, cells: readonly string[], notify: Notify): Featur
 		const missing = cellOf(column, values[values.length >> 1]!);
 		return {
 			...{ name, kind, bounds: bounds.map((bound) => cellOf(column, bound)) },
-			...(kind === "date" ? cycles && { kind: "timestamp", parts: cycles } : codes),
+			...(kind === "date" ? cycles && { kind: "timestamp", parts: cycles } : codes && { codes: "nearest" }),
 			...(look.isDuration && { unit: DEFAULT_TIME_UNIT }),
 			...(hasGaps && { missing }),
 		} as FeatureColumn;

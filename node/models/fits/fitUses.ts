@@ -137,7 +137,7 @@ export function applyFit(
 	const outside = outsideCohort(rows, model.schema);
 	const counter = new GapCounter(model.schema).add(rows);
 	const { gaps } = counter;
-	const [inputWarning] = counter.checkRange(accept);
+	const inputWarning = counter.checkRange(accept).join(" ") || undefined;
 	const warning = findWarning(fit, model, described);
 	return {
 		...nameOutputs(described, outputs),

@@ -33,15 +33,18 @@ export class FarValues {
 			if (column.kind !== "number") return [];
 			const { name, bounds } = column;
 			if (at >= inputs.length) return buildCheck(name, bounds, isSurvival ? SHARES.time : SHARES.bounds);
-			const [ofRange, bulk] = [buildCheck(name, bounds, SHARES.bounds), findBulk(bounds, column.missing)];
-			// A fraction has no bucket, so a network would score it like a missing code.
-			const ofBounds =
-				column.codes === true
-					? { ...ofRange, range: `whole numbers from ${ofRange.range}`, isWhole: true }
-					: ofRange;
-			if (bulk === undefined) return ofBounds;
+			const [ofBounds, bulk] = [buildCheck(name, bounds, SHARES.bounds), findBulk(bounds, column.missing)];
+			// A fraction has no bucket, so a network would score it like a missing code. One is enough for a wrong answer.
+			const ofFractions = {
+				...ofBounds,
+				range: `whole numbers from ${ofBounds.range}`,
+				share: 0,
+				isWhole: true,
+			};
+			const checks = column.codes === true ? [ofBounds, ofFractions] : [ofBounds];
+			if (bulk === undefined) return checks;
 			const ofBulk = buildCheck(name, bulk, SHARES.bulk);
-			return [ofBounds, { ...ofBulk, low: -Infinity }, { ...ofBulk, high: Infinity }];
+			return [...checks, { ...ofBulk, low: -Infinity }, { ...ofBulk, high: Infinity }];
 		});
 	}
 
@@ -54,8 +57,8 @@ export class FarValues {
 				if (!Number.isFinite(code)) continue;
 				check.all++;
 				// Zero is a value of most wide columns, whose bulk does not show it.
-				if (code > check.high || (code < check.low && (code !== 0 || check.high < Infinity))) check.far++;
-				else if (check.isWhole && !Number.isInteger(code)) check.far++;
+				const isFar = code > check.high || (code < check.low && (code !== 0 || check.high < Infinity));
+				if (check.isWhole ? !Number.isInteger(code) : isFar) check.far++;
 			}
 		}
 	}
@@ -67,9 +70,10 @@ export class FarValues {
 
 		const counts = found.map(({ name, far, all, range }) => `${far} of ${all} in "${name}" (${range})`);
 		const message = `Values are far outside the model's range: ${shortList(counts)}. ${advice}`;
-		return [
-			{ message, stops: failed.some(({ far, all }) => far >= MIN_FAR_VALUES || (far === all && all > 1)) },
-		];
+		const stops = failed.some(
+			({ far, all, isWhole }) => isWhole || far >= MIN_FAR_VALUES || (far === all && all > 1),
+		);
+		return [{ message, stops }];
 	}
 }
 

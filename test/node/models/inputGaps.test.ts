@@ -57,15 +57,23 @@ test("a category that a column with codes does not list is not called a gap", ()
 	);
 });
 
-test("fractions in a column of codes stop a prediction, unless the column holds measurements", () => {
+test("one fraction in a column of codes stops a prediction, unless the column holds measurements", () => {
 	const check = (codes: true | "nearest", shift: number) => () => {
 		const columns = [{ kind: "number" as const, name: "score", bounds: [0, 900] as [number, number], codes }];
-		const rows = [478, 479, 480].map((score) => [score + shift]);
+		const rows = Array.from({ length: 30 }, (_, row) => [row === 0 ? 478 + shift : 478 + row]);
 		new GapCounter({ ...SCHEMA, features: { scale: "unit", columns } }).add(rows).checkRange(false);
 	};
-	expect(check(true, 0.01)).toThrow('3 of 3 in "score" (whole numbers from 0 to 900)');
+	expect(check(true, 0.01)).toThrow('1 of 30 in "score" (whole numbers from 0 to 900)');
 	expect(check(true, 0)).not.toThrow();
 	expect(check("nearest", 0.01)).not.toThrow();
+});
+
+test("a code for missing values stops the rows of a call, until it is accepted", () => {
+	const columns = [{ kind: "number" as const, name: "age", bounds: [0, 120] as [number, number] }];
+	const rows = Array.from({ length: 100 }, (_, row) => [row < 3 ? 999 : 20 + (row % 70)]);
+	const counter = new GapCounter({ ...SCHEMA, features: { scale: "unit", columns } }).add(rows);
+	expect(() => counter.checkRange(false)).toThrow(/"age" has 999 .*Pass null.*set accept to true/);
+	expect(counter.checkRange(true)).toHaveLength(1);
 });
 
 test("only the unlisted categories that the model has not learned get a warning", async () => {

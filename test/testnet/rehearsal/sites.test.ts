@@ -190,7 +190,7 @@ describe("the user's records", () => {
 			},
 			{ name: "day", kind: "timestamp", parts: ["weekday", "month"] },
 			{ name: "procedure", kind: "category", codes: true },
-			{ name: "unit", kind: "number", codes: true },
+			{ name: "unit", kind: "number", codes: "nearest" },
 			{ name: "age", kind: "number" },
 		]);
 		expect(columnsOf(schema.features)[4]).not.toHaveProperty("codes");
