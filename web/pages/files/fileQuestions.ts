@@ -5,11 +5,20 @@ import { statedText } from "#src/compliance/registers/wording.ts";
 import { formatWords } from "../../format.ts";
 import type { ParamsOf } from "../../rpc/types.ts";
 import { Form, optionsOf, type Typed } from "../forms/fields.ts";
+import { parseFormats } from "./parseFormats.ts";
 
 /** A file and how to read it. Only a draft takes `headerLine`, because a schema finds its own header. */
 export type GivenFile = Pick<
 	ParamsOf<"data.draft">,
-	"path" | "sheet" | "headerLine" | "decimal" | "dateFormat" | "missingValues" | "encoding" | "layout"
+	| "path"
+	| "sheet"
+	| "headerLine"
+	| "decimal"
+	| "dateFormat"
+	| "missingValues"
+	| "formats"
+	| "encoding"
+	| "layout"
 >;
 
 const detected = (options: Record<string, string>) => new Map([["", "Detect"], ...Object.entries(options)]);
@@ -28,7 +37,7 @@ export function askReading(typed: Typed, hasSchema: boolean) {
 	const codes = form.ask("text", {
 		key: "missingValues",
 		label: "Codes for missing values",
-		hint: "Separate the codes with commas, as in -99, n.d. (`--missing-values`).",
+		hint: "For all columns, as in -99, n.d., or for single ones, as in weight=999; age=-9 (`--missing-values`).",
 	});
 	form.choose(
 		{
@@ -64,10 +73,10 @@ export function askReading(typed: Typed, hasSchema: boolean) {
 		}),
 	);
 
-	const missingValues = codes.split(",").flatMap((code) => code.trim() || []);
 	const reading = {
 		...Object.fromEntries(form.values),
-		missingValues: missingValues.length > 0 ? missingValues : undefined,
+		missingValues: undefined,
+		...parseFormats((key) => (key === "missingValues" ? codes : undefined)),
 		layout: layout ? [layout] : undefined,
 	};
 	return { fields: form.groups[0]!.fields, reading: reading as Omit<GivenFile, "path"> };

@@ -1,6 +1,7 @@
 /** Turns the fields of the model page's forms into parameters. They take the same text as the flags of `althing model`. */
 import { describeLargeUpload, MAX_UPLOAD_BYTES } from "#node/api/jobs/uploadLimits.ts";
 import type { ParamsOf } from "../../rpc/types.ts";
+import { parseFormats } from "../files/parseFormats.ts";
 
 type Request = ParamsOf<"upload.validate">;
 type Reading = Omit<ParamsOf<"upload.predict">, "job" | "file" | "threshold" | "horizons" | "analysis">;
@@ -35,22 +36,9 @@ export function readSubgroups(form: FormData, columns: readonly string[]): Reque
 
 /** Reads the fields of `ReadingOptions`. The node checks the values. */
 export function readFormats(form: FormData): Reading {
-	const forAll: Record<string, unknown> = {};
-	const byColumn = new Map<string, object>();
-	for (const key of ["decimal", "dateFormat", "missingValues"])
-		for (const entry of readText(form, key)?.split(";") ?? []) {
-			const equals = entry.lastIndexOf("=");
-			const text = entry.slice(equals + 1).trim();
-			const value = key === "missingValues" ? text.split(",").map((code) => code.trim()) : text;
-			const column = entry.slice(0, equals).trim();
-			if (equals < 0) forAll[key] = value;
-			else byColumn.set(column, { ...byColumn.get(column), [key]: value });
-		}
-
 	const layout = readText(form, "layout");
 	return {
-		...forAll,
-		...(byColumn.size > 0 && { formats: Object.fromEntries(byColumn) }),
+		...parseFormats((key) => readText(form, key)),
 		...(layout && { layout: [layout] as Reading["layout"] }),
 		...(form.has("unmapped") && { mapping: {} }),
 		...(form.has("accept") && { accept: true }),
