@@ -3,7 +3,7 @@ import { chunksUntil } from "../../src/data/cancellation.ts";
 import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import type { Mapping } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
-import { createRecordSurvey, requireOnlyRecords, warnOfNonRecords } from "./report.ts";
+import { createRecordSurvey, requireOnlyRecords, settleCodes, warnOfNonRecords } from "./report.ts";
 import type { DurationReading } from "./sources/durationUnits.ts";
 import type { StreamedLocation, StreamSettings } from "./sources/location.ts";
 import { closingAfter, examined, openLocation } from "./sources/openLocation.ts";
@@ -25,7 +25,7 @@ export interface UnregisteredFile {
 /**
  * Reads the whole file.
  * @returns `header` lacks the columns of row names
- * @throws AlthingError `data.not_records`, and as {@link examined}
+ * @throws AlthingError `data.not_records`, `data.unlikely_values`, and as {@link examined}
  */
 export async function checkFile(
 	file: UnregisteredFile,
@@ -47,6 +47,7 @@ export async function checkFile(
 			for await (const chunk of chunksUntil(source, signal)) survey.add(chunk);
 			const summary = await survey.summary(source.columns, source.texts);
 			if (!file.accept) requireOnlyRecords(summary);
+			const codes = settleCodes(summary, file);
 
 			const header = (source.texts?.columns ?? []).flatMap(({ name, isRowNames }) =>
 				isRowNames ? [] : name,
@@ -54,7 +55,7 @@ export async function checkFile(
 			return {
 				location,
 				header,
-				warnings: [...warnings, ...warnOfNonRecords(summary).map(({ message }) => message)],
+				warnings: [...warnings, ...warnOfNonRecords(summary).map(({ message }) => message), ...codes],
 			};
 		},
 	);

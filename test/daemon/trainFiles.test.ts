@@ -158,6 +158,20 @@ it("measures and trains after one approval each, across restarts, and only once"
 	).rejects.toThrow("would be refused");
 });
 
+it("stops a proposer's file at a code for missing values, even if the schema is declared", async () => {
+	const [header = "", ...rows] = patientsCsv({ seed: 9 }).split("\n");
+	const weight = header.split(",").indexOf("weight");
+	const coded = rows.map((row, at) => (at < 5 ? row.split(",").with(weight, "-99").join() : row));
+	const path = await written(a, "coded.csv", [header, ...coded].join("\n"));
+	const request = {
+		path,
+		schema: { ...buildSchema(COLUMNS), person: "id" } as never,
+		label: "ill",
+		epsilon: 2,
+	};
+	await expect(a.call("train.propose", request)).rejects.toThrow("--missing-values weight=-99");
+});
+
 it("protects persons, and lets a member correct its units before the training is paid for", {
 	timeout: 400_000,
 }, async () => {

@@ -44,6 +44,8 @@ export const jointTrainingMethods = [
 		errors: [
 			"federation.not_member",
 			"data.unreadable",
+			"data.not_records",
+			"data.unlikely_values",
 			"job.invalid",
 			"job.upgrade_needed",
 			"train.too_few_records",

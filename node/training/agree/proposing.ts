@@ -126,7 +126,8 @@ async function registerOwnFile(
 		...(request.file.person === false && { person: false as const }),
 		...(ignore.length > 0 && { mapping: { ignore } }),
 	};
-	const registration = { ...file, name: schema.name, description: schema, sources, accept: true };
+	const accept = request.file.accept || ("values" as const);
+	const registration = { ...file, name: schema.name, description: schema, sources, accept };
 	await registerFile(parts, { registration, header }, context);
 }
 

@@ -109,7 +109,7 @@ export async function addMeasured(
 		const { registered, unlisted } = await fitted(rehearseColumns(plan, tallies, LUCKY_SIGMAS), {
 			measurement,
 		});
-		// A total holds other people's values, so it must not reach the measurement.
+		// A total holds other people's values, and a code is no value, so neither may reach the measurement.
 		const stated = { ...reading, formats: formatsFor(registered, tallies, registered.label) };
 		const mapping = { ignore: [...hidden, ...unlisted] };
 		const unread = { path, sheet: options.sheet, stated, mapping, settings: UNDESCRIBED_READING };

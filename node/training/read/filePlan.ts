@@ -23,7 +23,7 @@ import { derivedColumnOf } from "../derivationArguments.ts";
 import { isForAdditive, labelKindFor } from "../models.ts";
 import { isPrivate, MAX_STRAY_LABEL_SHARE, MIN_NAMED_UNITS, type TrainOptions } from "../options.ts";
 import { shortConditionOf } from "../shortConditions.ts";
-import { kindWarnings, requireNoCodes, settleFirstCodes } from "./kindCheck.ts";
+import { kindWarnings, requireNoCodes } from "./kindCheck.ts";
 import { openColumns, tooFewRecords } from "./smallTable.ts";
 
 /**
@@ -151,7 +151,6 @@ export async function planFile(
 	requireNoCodes(tallies, lucky);
 	const expected = schemaOf(name, plan, findings);
 	requireCohort(expected && withLabelAsFeature(expected), options);
-	settleFirstCodes(tallies, lucky, options);
 	return { plan, tallies, mergesRareClasses, hidden, doubts: kindWarnings(tallies, lucky, label) };
 }
 

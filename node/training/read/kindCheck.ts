@@ -13,7 +13,6 @@ import {
 import { groupsOf } from "../../data/describing/distinctValues.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import type { Findings } from "../../data/measuring/findings.ts";
-import { type Confirmation, settleCodes } from "../../data/report.ts";
 
 /** Infers the kind of a tallied column from its first cells, read with the file's decimal mark. */
 export function inspectFirstCells({ columns, formats }: FileTallies, name: string): ColumnLook {
@@ -32,13 +31,6 @@ export function kindWarnings(tallies: FileTallies, expected: Findings, label: st
 		if (!look.hasLimits) return [];
 		return `Column "${name}" has text values that will be treated as missing. ${LIMIT_ADVICE}`;
 	});
-}
-
-/** Stops at a code for missing values as the registration would, but before the schema is paid for. */
-export function settleFirstCodes(tallies: FileTallies, expected: Findings, given: Confirmation): void {
-	const numbers = [...tallies.columns.keys()].filter((name) => expected.get(name)?.kind === "number");
-	const looks = numbers.map((name) => ({ name, codes: inspectFirstCells(tallies, name).likelyCode ?? "" }));
-	settleCodes({ likelyCodes: looks.filter(({ codes }) => codes !== "") }, given);
 }
 
 /**

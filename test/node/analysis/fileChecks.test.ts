@@ -122,16 +122,14 @@ describe.each(Object.entries(COMMANDS))("%s", { tags: "slow" }, (_, run) => {
 		const rows = [["P7", "", "NA", "", ""], ...drawStays(), ["P8", "", "", "", ""]];
 		expect(JSON.stringify(await run(await write(rows), false))).not.toMatch(/look like/);
 	});
-});
 
-describe.each(Object.keys(COMMANDS).slice(0, 4))("%s", { tags: "slow" }, (command) => {
 	it("stops at a code for missing values, until it is accepted", async () => {
 		const path = await write(drawStays().map((row, at) => (at % 50 === 0 ? row.with(2, -99) : row)));
-		await expect(COMMANDS[command]!(path, false)).rejects.toMatchObject({
+		await expect(run(path, false)).rejects.toMatchObject({
 			code: "data.unlikely_values",
 			message: expect.stringMatching(/pass --missing-values weight=-99\. .*pass --accept/),
 		});
-		expect(JSON.stringify(await COMMANDS[command]!(path, true))).toContain("far from its other values");
+		expect(JSON.stringify(await run(path, true))).toContain("far from its other values");
 	});
 });
 

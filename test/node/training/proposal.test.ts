@@ -105,6 +105,17 @@ describe("with noise", { timeout: 60_000 }, () => {
 		expect(node.charges).toHaveLength(2);
 	});
 
+	it("pays nothing for a file with a code, even if thousands of other values come first", async () => {
+		const rows = Array.from({ length: 6000 }, (_, row) => `${row < 5990 ? 50 + row / 100 : 999},${row % 2}`);
+		const node = new ScriptedNode();
+		const request = await buildRequest(`weight,ill\n${rows.join("\n")}\n`, PRIVATE);
+		await expect(node.start(request)).rejects.toThrow("--missing-values weight=999");
+		expect(node.charges).toEqual([]);
+
+		for (const remedy of [{ formats: { weight: { missingValues: ["999"] } } }, { accept: true }])
+			await new ScriptedNode().start({ ...request, file: { ...request.file, ...remedy } });
+	});
+
 	it("pays once for a numeric label too, and measures again for another label", async () => {
 		const node = new ScriptedNode();
 		const request = { ...(await buildRequest(TABLE, PRIVATE)), label: "age" };

@@ -10,7 +10,7 @@ import { rehearseColumns } from "#node/data/measuring/findings.ts";
 import { schemaOf } from "#node/data/measuring/measuredSchema.ts";
 import { planMeasuring } from "#node/data/measuring/measuringPlan.ts";
 import { lossWarnings } from "#node/training/propose/losses.ts";
-import { kindWarnings, settleFirstCodes } from "#node/training/read/kindCheck.ts";
+import { kindWarnings } from "#node/training/read/kindCheck.ts";
 import { codeOf } from "#src/data/features/cellCodes.ts";
 import { columnsOf, type FeatureColumn } from "#src/data/features/featureColumns.ts";
 import { parseOptions } from "#testnet/options.ts";
@@ -56,7 +56,6 @@ async function measured(cells: readonly string[], label = "age") {
 		const tallies = await tally(plan);
 		const schema = schemaOf("table", plan, rehearseColumns(plan, tallies, 0))!;
 		const said = lossWarnings({ plan, tallies, schema }, {}).join("\n");
-		settleFirstCodes(tallies, rehearseColumns(plan, tallies, 0), {});
 		const doubts = kindWarnings(tallies, rehearseColumns(plan, tallies, 0), label);
 		return { schema, column: columnsOf(schema.features)[0]!, said, doubts };
 	});
@@ -161,10 +160,6 @@ describe("every inference", () => {
 		["a limit", [...ages, "> 89"], "--mapping"],
 	])("warns of %s among numbers before a training pays", async (_, cells, advice) => {
 		expect((await measured(cells)).doubts).toEqual([expect.stringContaining(advice)]);
-	});
-
-	it("stops at a code among numbers before a training pays", async () => {
-		await expect(measured([...ages, "-99"])).rejects.toThrow("--missing-values finding=-99");
 	});
 
 	it("has no doubt about plain numbers with gaps", async () => {
