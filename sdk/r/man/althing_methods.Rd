@@ -798,7 +798,7 @@ error of the class that is named here.
     \code{waitFor}: text or several: text.
     \code{accept}: TRUE or FALSE.
     Roles: admin.
-    Errors: \code{federation.not_member}, \code{data.unreadable}, \code{job.invalid}, \code{job.upgrade_needed}, \code{train.too_few_records}, \code{budget.exceeded}, \code{budget.unit}.}
+    Errors: \code{federation.not_member}, \code{data.unreadable}, \code{data.not_records}, \code{data.unlikely_values}, \code{job.invalid}, \code{job.upgrade_needed}, \code{train.too_few_records}, \code{budget.exceeded}, \code{budget.unit}.}
   \item{\code{node$train$progress(job)}}{Show the local progress of a proposal from train.start or train.propose, and how this organization's file differs from the others.
     \code{job}: text.
     Roles: admin, privacy_officer.

@@ -4363,7 +4363,7 @@ class TrainMethods(Group):
         """Measure a file with noise, and propose that the members measure theirs and train on them, within one epsilon and one approval.
 
         Roles: admin.
-        Errors: federation.not_member, data.unreadable, job.invalid, job.upgrade_needed, train.too_few_records, budget.exceeded, budget.unit.
+        Errors: federation.not_member, data.unreadable, data.not_records, data.unlikely_values, job.invalid, job.upgrade_needed, train.too_few_records, budget.exceeded, budget.unit.
         """
         return self._call("train.propose", {"path": path, "label": label, "epsilon": epsilon, "schema": schema, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "stream": stream, "statement": statement, "delta": delta, "model": model, "hidden": hidden, "rounds": rounds, "format": format, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "event": event, "name": name, "waitFor": waitFor, "accept": accept})
 
