@@ -1,10 +1,11 @@
 /** The totals of an analysis that a reader could subtract from another's. */
 
+import { caseless, normalText } from "#src/data/features/text.ts";
 import type { CohortFlow } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { Range } from "../contract/printedCounts.ts";
 import { exactly, plus } from "./ranges.ts";
-import { boundOnExcluded, isFewDropped, type Rules } from "./smallCells.ts";
+import { boundOnExcluded, isFew, isFewDropped, type Rules } from "./smallCells.ts";
 
 /** The records that remain after some steps of a cohort flow. */
 export interface Total {
@@ -18,6 +19,8 @@ export interface Total {
 	readonly wider: readonly number[];
 	/** The columns for which records have been dropped. */
 	readonly columns: readonly string[];
+	/** Those among them that only a few units lack. */
+	readonly rarelyMissing?: readonly string[] | undefined;
 	/** Present if the step that leads here is hidden: how many records it may leave out. */
 	readonly hiddenStep?: Range | undefined;
 }
@@ -31,8 +34,30 @@ export function mayOverlap(one: Total, other: Total): boolean {
 
 function excludes([column, below, high]: Limit, [other, above, low]: Limit): boolean {
 	if (column !== other || below.startsWith(">") || above.startsWith("<")) return false;
-	if (below === "=" && above === "=") return high !== low;
+	if (below === "<>") return above === "=" && isSameValue(high, low);
+	if (below === "=" && above === "=") return !isSameValue(high, low);
 	return Number(high) < Number(low) || (high === low && (below === "<" || above === ">"));
+}
+
+/** A condition matches a level in any case, and a numeric one with or without quotes. */
+function isSameValue(...constants: string[]): boolean {
+	const [one, other] = constants.map((text) => caseless(normalText(text.replace(/^['"]|['"]$/g, ""))));
+	return one === other || Number(one) === Number(other);
+}
+
+export function listConditionColumns(conditions: readonly string[]): string[] {
+	return conditions.map((one) => /^(?:not )?("[^"]*"|`[^`]*`|[^\s<>=!]*)/.exec(one)![1]!);
+}
+
+/** Whether a subgroup may be one group of another analysis, apart from a few records. */
+export function mayBeGroup(
+	part: Total,
+	{ by, group, records }: { readonly by: string; readonly group: string; readonly records: number },
+	rules: Rules,
+): boolean {
+	if (!isFew(Math.abs(records - part.records), rules)) return false;
+	const limits: Limit[] = [[`${rules.derivation} ${by}`, "=", group]];
+	return listConditionColumns(part.conditions).includes(by) && mayOverlap(part, { ...part, limits });
 }
 
 /** One person can have any number of records, and may keep some of them in both sets. */
@@ -71,11 +96,13 @@ export function flowTotals(
 	for (const step of flow.dropped) {
 		const bound = boundOnExcluded(step, rules);
 		const isHidden = bound || isFewDropped(step, rules);
+		const columns = step.reasons.flatMap(({ subject }) => subject ?? []);
 		last = {
 			...last,
 			wider: isHidden ? last.wider : totals.map((one) => one.records),
 			records: last.records - step.records,
-			columns: [...last.columns, ...step.reasons.flatMap(({ subject }) => subject ?? [])],
+			columns: [...last.columns, ...columns],
+			rarelyMissing: [...(last.rarelyMissing ?? []), ...(isHidden ? columns : [])],
 			hiddenStep: isHidden ? plus(exactly(bound ?? 0), fewRecords(rules)) : undefined,
 		};
 		totals.push(last);
@@ -87,7 +114,7 @@ export function flowTotals(
 function listLimits(condition: string, { derivation }: Rules): Limit[] {
 	if (/[(]| or |\bcase /.test(condition)) return [];
 	return condition.split(" and ").flatMap((part): Limit[] => {
-		const [, column, operator, value] = /^(\w+) (=|[<>]=?) (-?[\d.]+|"[^"]*"|'[^']*')$/.exec(part) ?? [];
+		const [, column, operator, value] = /^(\w+) (=|<>|[<>]=?) (-?[\d.]+|"[^"]*"|'[^']*')$/.exec(part) ?? [];
 		return column ? [[`${derivation} ${column}`, operator!, value!]] : [];
 	});
 }

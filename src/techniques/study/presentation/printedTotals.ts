@@ -5,7 +5,7 @@
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { Bounds, CellCounts, EventTotal, PrintedCounts, Range } from "../contract/printedCounts.ts";
-import { flowTotals, mayDifferByFewPersons, mayOverlap, type Total } from "./flowTotals.ts";
+import { flowTotals, mayBeGroup, mayDifferByFewPersons, mayOverlap, type Total } from "./flowTotals.ts";
 import { groupEvents, groupSizes, type KeyedCount, listModelEvents } from "./groupCounts.ts";
 import { exactly, findMiddle, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
 import { listRemainders } from "./remainders.ts";
@@ -120,6 +120,7 @@ class PrintedTotals {
 			(cells !== undefined &&
 				(this.#tellsMissing(cells, total) ||
 					this.#tellsEvents(counts.events, total) ||
+					this.#tellsSubgroup(counts, total) ||
 					this.#tellsGroup(groupEvents(counts), total)));
 		if (!isRounded) this.#addGroups(groupSizes(result, counts), total);
 		if (!isRounded && cells) this.#addTable(counts, cells, total);
@@ -159,6 +160,27 @@ class PrintedTotals {
 		return counts.some(({ key, count }) => {
 			const printed = others.flatMap((one) => one.counts[key] ?? []).map((one) => one.count);
 			return rangeBeside(count, printed, this.#rules.setting.smallestCell) !== undefined;
+		});
+	}
+
+	/** Whether a group has nearly the records of a subgroup whose events were printed earlier. */
+	#tellsSubgroup({ groups, events }: PrintedCounts, own: Total): boolean {
+		return this.#events
+			.filter(({ total, column }) => mayOverlap(total, own) && events.some((one) => one.column === column))
+			.some(({ total }) => groups.some((group) => mayBeGroup(total, group, this.#rules)));
+	}
+
+	/** Returns the printed events of the groups that have nearly the records of a subgroup. */
+	#listGroupEvents(own: Total, column: string): { count: number; total: Pick<Total, "records"> }[] {
+		const printed = this.#groups
+			.filter(({ total }) => mayOverlap(total, own))
+			.flatMap(({ counts }) => Object.values(counts).flatMap((some) => some ?? []));
+		return printed.flatMap(({ key, count: records }) => {
+			const [by, group, counted] = JSON.parse(key);
+			if (counted !== undefined || !mayBeGroup(own, { by, group: String(group), records }, this.#rules))
+				return [];
+			const events = printed.filter((one) => one.key === JSON.stringify([by, group, column]));
+			return events.map(({ count }) => ({ count, total: { records } }));
 		});
 	}
 
@@ -292,13 +314,15 @@ class PrintedTotals {
 				total: { records: read(({ total }) => total.records) },
 				count: read((one) => one.count),
 			}));
-			const bound = this.#boundEvents(count, own, others) ?? this.#boundEvents(count, own, remainders);
+			const bound =
+				this.#boundEvents(count, own, others) ??
+				this.#boundEvents(count, own, [...remainders, ...this.#listGroupEvents(own, column)]);
 			return bound ?? (this.#mayBeNear(own, others) ? UNBOUNDED : []);
 		});
 		if (range) return events.length === 1 ? range : UNBOUNDED;
 
 		this.#events.push(...events.map((one) => ({ total: own, ...one })));
-		if (this.#tellsGroup(groupEvents(counts), own))
+		if (this.#tellsGroup(groupEvents(counts), own) || this.#tellsSubgroup(counts, own))
 			return events.length === 1 ? exactly(events[0]!.count) : UNBOUNDED;
 
 		this.#addGroups(groupEvents(counts), own);

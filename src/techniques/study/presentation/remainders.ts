@@ -3,7 +3,7 @@
  * subgroups is one subgroup, plus the few records in which that column is missing.
  */
 import { sumOf } from "#src/statistics/sumOf.ts";
-import type { Total } from "./flowTotals.ts";
+import { listConditionColumns, type Total } from "./flowTotals.ts";
 
 interface Counted {
 	readonly total: Total;
@@ -54,6 +54,5 @@ function nameOf({ total }: Counted): string {
 /** Returns the columns of the conditions that `part` adds. It need not repeat those of `whole` in the same words. */
 function nameSplit(whole: Total, part: Total): string {
 	const further = part.conditions.filter((one) => !whole.conditions.includes(one));
-	const columns = further.map((one) => /^(?:not )?("[^"]*"|`[^`]*`|[^\s<>=!]*)/.exec(one)![1]);
-	return [...new Set(columns)].sort().join();
+	return [...new Set(listConditionColumns(further))].sort().join();
 }

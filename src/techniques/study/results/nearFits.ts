@@ -4,7 +4,13 @@ import type { AnalysisSpec } from "../contract/kind.ts";
 import type { Averaged, PrintedCounts, Rules } from "../contract/printedCounts.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
-import { flowTotals, mayDifferByFewPersons, mayOverlap, type Total } from "../presentation/flowTotals.ts";
+import {
+	flowTotals,
+	listConditionColumns,
+	mayDifferByFewPersons,
+	mayOverlap,
+	type Total,
+} from "../presentation/flowTotals.ts";
 import { listRemainders } from "../presentation/remainders.ts";
 import { isFew } from "../presentation/smallCells.ts";
 import { givesTotals } from "../summedSets.ts";
@@ -16,6 +22,9 @@ export interface Candidate extends Averaged {
 	readonly givesEvents?: boolean;
 	/** Equal for models of the same columns on the same scale, however they are written. A table has none. */
 	readonly outcome?: string;
+	readonly events?: number | undefined;
+	/** The columns for each of whose levels it gives the totals, or a fit of their own. */
+	readonly factors?: readonly string[];
 }
 
 /** The analysis that stays exact, from 1. It has a `job` if it belongs to an earlier study. */
@@ -54,7 +63,15 @@ export function listCandidates(
 	const columns = namesIn(parseFormula(formula).response).map(({ name }) => name);
 	const outcome = [ratio, spec.weights, ...new Set(columns.sort())].join();
 	const givesEvents = ratio === "odds" && means?.length === 0;
-	return [{ records, means, total, outcome, givesEvents, givesTotals: givesTotals(fit) }];
+	const [events, factors] = [counts.events[0]?.count, listFactors(fit)];
+	return [{ records, means, total, outcome, events, factors, givesEvents, givesTotals: givesTotals(fit) }];
+}
+
+function listFactors(fit: Fit & { readonly family?: string }): string[] {
+	if (!givesTotals(fit) && !/[*:]/.test(fit.formula)) return [];
+	// A column of two adjacent integers has no larger deviation.
+	const binary = (fit.means ?? []).filter(({ standardDeviation = 0 }) => standardDeviation <= 0.5);
+	return [...fit.references, ...binary].flatMap(({ column }) => column.match(/[\p{L}\p{N}_.]+/gu) ?? []);
 }
 
 /**
@@ -117,10 +134,22 @@ function canSubtract(one: Candidate, other: Candidate): boolean {
 	return (one.givesTotals && other.givesTotals) || one.outcome === other.outcome;
 }
 
+/** Whether a subgroup is a level of another fit, and only one of the two needs a column that a few records lack. */
+function isNearLevel({ total: part }: Candidate, { total: whole, factors = [] }: Candidate): boolean {
+	const further = part.conditions.filter((one) => !whole.conditions.includes(one));
+	const lacksMore = (one: Total, other: Total) =>
+		one.rarelyMissing?.some((name) => !other.columns.includes(name));
+	const isLevel = listConditionColumns(further).some((name) => factors.includes(name));
+	return isLevel && Boolean(lacksMore(part, whole) || lacksMore(whole, part));
+}
+
 function differByFew(one: Candidate, other: Candidate, rules: Rules): boolean {
 	if (!mayOverlap(one.total, other.total)) return false;
 	if (mayDifferByFewPersons(one.total, other.total, rules)) return true;
+	if (isNearLevel(one, other) || isNearLevel(other, one)) return true;
 	if (one.records !== other.records) return isFew(Math.abs(one.records - other.records), rules);
+	// Another horizon changes only the events.
+	if (one.outcome === other.outcome && isFew(Math.abs(one.events! - other.events!), rules)) return true;
 
 	// Each of the two may lack other records, but equally many.
 	return (other.means ?? []).some(({ column, mean, standardDeviation = mean }) =>

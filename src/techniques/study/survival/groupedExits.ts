@@ -30,7 +30,9 @@ export function* sumGroupedExits(grouping: Grouping): Steps<ExactSum, Omit<Group
 	};
 	const repeat = <One>(byPart: readonly One[]) => byPart.flatMap((one) => Array<One>(exits).fill(one));
 	const { searched, chosen } = yield* searchIntervals(parts, locatePart, grouping);
-	const joined = searched.map((intervals) => joinIntervals(intervals, smallestCell));
+	const joined = searched.map((intervals) =>
+		joinIntervals(rankLastTime(intervals, chosen, smallestCell), smallestCell),
+	);
 	const counted = yield* sumByInterval("events and censorings", repeat(joined), locate);
 	const steps = counted.map((intervals) => joinIntervals(intervals, smallestCell));
 	const spans = scales && repeat(scales).map((scale) => scale.map((total) => 2 * total));
@@ -60,9 +62,23 @@ export function* sumGroupedExits(grouping: Grouping): Steps<ExactSum, Omit<Group
 /** A narrow, crowded interval beside a nearly empty one holds a time that many records share. */
 function findTies(intervals: readonly Counted[], smallestCell: number): Interval[] {
 	return intervals.filter(({ from, to, rows }, at) => {
-		const isAlone = [intervals[at - 1], intervals[at + 1]].some((one) => (one?.rows ?? 0) < rows / 8);
-		return rows >= smallestCell && 8 * (to - from) <= to && isAlone;
+		const empty = [intervals[at - 1], intervals[at + 1]].filter((one) => (one?.rows ?? 0) < rows / 8);
+		// The search leaves an early visit's interval wide, but then both its neighbors are nearly empty.
+		if (empty.length === 2 && rows >= 2 * smallestCell) return 2 * (to - from) <= to;
+		return rows >= smallestCell && 8 * (to - from) <= to && empty.length > 0;
 	});
+}
+
+/** Keeps the cut at the tables' last time before a tie that ends the follow-up, or events would pass for its censorings. */
+function rankLastTime(
+	intervals: readonly Counted[],
+	chosen: readonly number[],
+	smallestCell: number,
+): Counted[] {
+	const end = intervals.findLast(({ rows }) => rows > 0);
+	const tie = findTies(intervals, smallestCell).find((one) => one === end);
+	const last = intervals.findLast(({ to }) => tie && to <= tie.from && chosen.includes(to));
+	return intervals.map((one) => (one === last ? { ...one, rank: -1 } : one));
 }
 
 function spreadRows(intervals: readonly Counted[]): Float64Array {

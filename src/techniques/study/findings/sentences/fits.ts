@@ -60,7 +60,7 @@ export const FIT_SENTENCES = {
 			: `fit it to the records of ${isSplit ? "the subgroups" : "that analysis"}, with a \`where\` such as \`bmi is not null\``;
 		if (isSplit)
 			return `${rounded} With ${source}, it is one of the fits of a cohort and its subgroups, and a few records of that cohort are in no subgroup. Their values would follow by subtraction. For exact estimates, ${remedy}.`;
-		return `${rounded} Its records differ from those of ${source} by only a few, whose values would follow by subtraction. For exact estimates, ${remedy}.`;
+		return `${rounded} Its records or events differ from those of ${source} by only a few, whose values would follow by subtraction. For exact estimates, ${remedy}.`;
 	},
 	"study.ridge": () =>
 		"Ridge shrinks the estimates toward 0, so the intervals and p-values do not have their usual coverage. Model-based standard errors are those of a Bayesian fit with a normal prior. Robust standard errors measure how the estimates vary between samples, but not their bias.",

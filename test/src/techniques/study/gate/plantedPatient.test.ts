@@ -230,6 +230,76 @@ describe.each(["died ~ arm", "died ~ age"])("after an exact logistic model %s", 
 	});
 });
 
+describe("a subgroup without the patient, and an analysis of all groups", () => {
+	const where = `arm = '${ONE.arm![1]}'`;
+	const subgroupCox = { ...PAIRS["Cox model"]![1], where };
+	const runPair = async (pair: readonly object[], table = ONE) =>
+		(await runInTurn(table, [[pair[0]!], [pair[1]!]])).map(({ shown }) => shown[0]!);
+	const listRounded = (results: AnalysisResult[]) =>
+		results.map(({ warnings }) => warnings.some(({ code }) => code.startsWith("study.rounded_")));
+
+	it.each([
+		["a term", { formula: "pressure ~ arm" }],
+		[
+			"the level in capitals",
+			{ formula: "pressure ~ age", where: where.replace(/'.*/, (level) => level.toUpperCase()) },
+		],
+	])("do not give its outcome through %s", async (_, keys) => {
+		const pair = [
+			{ kind: "glm", ...keys },
+			{ ...LINEAR[1], where },
+		];
+		for (const order of [pair, pair.toReversed()])
+			expect(listRounded(await runPair(order))).toEqual([false, true]);
+	});
+
+	it.each([
+		{ ...TABLE, by: "arm" },
+		{ ...PAIRS["survival curve"]![0], by: "arm" },
+	])("do not tell whether it died, with a $kind", async (whole) => {
+		const survivor = generateCohort(SEED, { count: 1, died: 0 });
+		for (const table of [ONE, survivor]) {
+			const [, subgroup] = await runPair([whole, subgroupCox], table);
+			expect(subgroup!.bounds!.events).toContain("–");
+			const [, later] = await runPair([subgroupCox, whole], table);
+			const hasHiddenEvents = "curves" in later! && later.curves.every(({ events }) => events === null);
+			expect(hasHiddenEvents || listRounded([later!])[0]).toBe(true);
+		}
+	});
+
+	it("stay exact if they have the same records, or none in common", async () => {
+		const pairs = [
+			[
+				{ ...LINEAR[0], where },
+				{ ...LINEAR[0], where: where.replace("=", "!=") },
+			],
+			[
+				{ kind: "glm", formula: "pressure ~ arm + bmi" },
+				{ ...LINEAR[1], where },
+			],
+			[
+				{ ...PAIRS["Cox model"]![0], where },
+				{ ...TABLE, by: "arm" },
+			],
+		];
+		for (const pair of pairs) expect(listRounded(await runPair(pair))).toEqual([false, false]);
+	});
+});
+
+it("rounds a Cox model whose horizon censors only the patient's death", async () => {
+	const died = ONE.died!.map((own, row) => (Number(ONE.days![row]) > 1825 ? 0 : own));
+	const table = { ...ONE, died: died.with(1, 1), days: ONE.days!.with(1, 1900) };
+	const [whole] = PAIRS["Cox model"]!;
+	const results = await runInTurn(table, [
+		[whole],
+		[{ ...whole, horizon: 1825 }],
+		[{ ...whole, horizon: 900 }],
+	]);
+	const isRounded = ({ warnings }: AnalysisResult) =>
+		warnings.some(({ code }) => code === "study.rounded_fit");
+	expect(results.map(({ shown }) => isRounded(shown[0]!))).toEqual([false, true, false]);
+});
+
 describe("a patient with twelve visits", () => {
 	// Every other patient has one visit. The planted one has a BMI only at the last.
 	const rows = [...ONE.age!.keys()].flatMap((row) => Array<number>(row === 1 ? 13 : 1).fill(row));

@@ -247,6 +247,28 @@ describe("from 500 records a group, the curves are within 0.01 of those of the s
 	});
 
 	test.each([
+		[365, 3000, { times: [365, 730, 1095, 1825] }],
+		[180, 1000, {}],
+	])("with many losses at the first of the visits every %i days", (unit, mean, keys) => {
+		const visits = {
+			event: (u: number) => exponential(mean, u),
+			censoring: (u: number) => 10 * unit * u,
+			unit,
+		};
+		for (const seed of [1, 2, 3, 4, 5, 6])
+			expect(measureDistance(simulate(visits, 500, seed), keys)).toBeLessThan(0.01);
+	});
+
+	test.each([{}, { times: [7, 14, 21, 28] }])(
+		"with few events before all are censored at day 28: %j",
+		(keys) => {
+			const trial = { event: (u: number) => exponential(200, u), censoring: () => 28, bound: 365 };
+			for (const seed of [1, 2, 3, 4, 5, 6])
+				expect(measureDistance(simulate(trial, 500, seed), keys)).toBeLessThan(0.01);
+		},
+	);
+
+	test.each([
 		["gbsg2", gbsg2, { time: "time", event: "cens", by: undefined, times: [365, 1825] }],
 		["rotterdam", rotterdam, { time: "dtime", event: "death", by: "meno", times: [365, 1825, 3650] }],
 	])("on %s, and so are the medians and restricted means", (_, load, stated) => {
