@@ -3,7 +3,7 @@
 import { caseless, normalText } from "#src/data/features/text.ts";
 import type { CohortFlow } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import type { Range } from "../contract/printedCounts.ts";
+import type { PrintedCounts, Range } from "../contract/printedCounts.ts";
 import { exactly, plus } from "./ranges.ts";
 import { boundOnExcluded, isFew, isFewDropped, type Rules } from "./smallCells.ts";
 
@@ -52,10 +52,10 @@ export function listConditionColumns(conditions: readonly string[]): string[] {
 /** Whether a subgroup may be one group of another analysis, apart from a few records. */
 export function mayBeGroup(
 	part: Total,
-	{ by, group, records }: { readonly by: string; readonly group: string; readonly records: number },
+	{ by, group, records }: PrintedCounts["groups"][number],
 	rules: Rules,
 ): boolean {
-	if (!isFew(Math.abs(records - part.records), rules)) return false;
+	if (by === undefined || !isFew(Math.abs(records - part.records), rules)) return false;
 	const limits: Limit[] = [[`${rules.derivation} ${by}`, "=", group]];
 	return listConditionColumns(part.conditions).includes(by) && mayOverlap(part, { ...part, limits });
 }
