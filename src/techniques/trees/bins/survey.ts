@@ -23,6 +23,8 @@ const ROUNDS_WITHOUT_NOISE = 3;
 const GOLDEN_RATIO = 0.6180339887;
 /** The possible error of a measured tail, in standard deviations of one bin's noise. */
 const TAIL_DOUBT = 8;
+/** The same for scaling a label that surely varies. Ignoring a true tail would clip every residual in it. */
+const SCALE_DOUBT = 4;
 const MIN_SPREAD = 1e-6;
 /** Equal labels lie between two probes, whose distance gives them a smaller spread than this. */
 const MIN_UNDIVIDED_SPREAD = 1e-4;
@@ -169,9 +171,9 @@ function findings(
 	if (label?.kind !== "ordered") return { bins, output: { centre: 0, spread: 1 } };
 	const distribution = fitDistribution(label.bounds, survey[bins.length]!.probes);
 	const doubt = TAIL_DOUBT * binNoise;
-	const spread = spreadOf(distribution, doubt);
 	const isDivided = distribution.shares.some((share) => Math.min(share, 1 - share) > doubt);
-	if (spread < (isDivided ? MIN_SPREAD : MIN_UNDIVIDED_SPREAD)) throw refuseConstant();
+	if (spreadOf(distribution, doubt) < (isDivided ? MIN_SPREAD : MIN_UNDIVIDED_SPREAD)) throw refuseConstant();
+	const spread = spreadOf(distribution, SCALE_DOUBT * binNoise);
 	return { bins, output: { centre: quantileOf(distribution, 0.5), spread } };
 }
 

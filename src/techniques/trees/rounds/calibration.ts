@@ -23,11 +23,13 @@ const CURVATURE_UNIT = Math.sqrt(0.06);
 /** Added to the curvatures, in standard deviations of their noise. */
 const DAMPING = 3;
 
-export function isCalibrating({ task, spec }: Table, { steps, signalToNoise }: TreeState): boolean {
-	const { rounds } = spec.training;
-	return (
-		task === "binary" && signalToNoise >= MIN_SIGNAL_TO_NOISE && steps >= rounds - Math.floor(SHARE * rounds)
-	);
+export function countLastRounds({ spec }: Table): number {
+	return Math.floor(SHARE * spec.training.rounds);
+}
+
+export function isCalibrating(table: Table, { steps, signalToNoise }: TreeState): boolean {
+	const isLast = steps >= table.spec.training.rounds - countLastRounds(table);
+	return table.task === "binary" && signalToNoise >= MIN_SIGNAL_TO_NOISE && isLast;
 }
 
 export function calibrationStep(state: TreeState): Step {
@@ -62,6 +64,6 @@ export function calibrationStep(state: TreeState): Step {
 	};
 }
 
-function within(bound: number, value: number): number {
+export function within(bound: number, value: number): number {
 	return Math.max(-bound, Math.min(bound, value));
 }

@@ -14,6 +14,7 @@ import { cycleSize, cycleStep } from "../terms/cycle.ts";
 import { isSearching, pairSearchSize, pairSearchStep, pairsSought } from "../terms/pairSearch.ts";
 import { PAIR_CELLS } from "../terms/terms.ts";
 import { CALIBRATION_SIZE, calibrationStep, isCalibrating } from "./calibration.ts";
+import { isRecentring, recentringStep } from "./recentring.ts";
 
 /** @param beacon the beacon of the job's start */
 export function initialTreeState(table: Table, beacon: Uint8Array): TreeState {
@@ -35,6 +36,7 @@ export function stepOf(table: Table, state: TreeState): Step {
 	const { model } = table.spec;
 	if (state.survey.length > 0) return surveyStep(table, state);
 	if (isCalibrating(table, state)) return calibrationStep(state);
+	if (isRecentring(table, state)) return recentringStep(table, state);
 	if (model.kind === "boosted_trees") return growthStep(table, shapeOf(table, model), state);
 	return isSearching(table, state) ? pairSearchStep(table, state) : cycleStep(table, state);
 }
