@@ -127,7 +127,7 @@ function roundingPlace(deviation: number, records: number): number {
 	return placeOfDigit(deviation / records, 1) < third ? third : third + 1;
 }
 
-function roundedSummary(summary: NumberSummary, records: number): NumberSummary {
+export function roundedSummary(summary: NumberSummary, records: number): NumberSummary {
 	const { mean, standardDeviation: deviation } = summary;
 	if (mean === null || deviation === null) return summary;
 	const place = deviation > 0 ? roundingPlace(deviation, records) : placeOfDigit(mean, CONSTANT_DIGITS);

@@ -1,7 +1,7 @@
 /**
  * Cell suppression for one category of a Table 1. A hidden cell is a corner of a rectangle of hidden cells, around which
  * records can move without changing any number that is shown (the hypercube method). Zeros are shown, so no corner may be
- * or become empty.
+ * or become empty. A level that is small in all groups together is first pooled with others.
  */
 import type { StudySetting } from "../../contract/table.ts";
 import { isSmall, unitsTogether } from "../../regression/smallCounts.ts";
@@ -33,23 +33,33 @@ export function hiddenCells(
 ): boolean[][] {
 	const together = (counts: readonly number[]) => unitsTogether(counts, hasPersons);
 	const overall = units[0]!.map((_, level) => together(units.map((group) => group[level]!)));
-	const groups = [...units, overall].map((counts, group) =>
+	// A level that no other group has may be rare in a hidden one.
+	const isRare = (count: number) => isSmall(count, smallestCell) || (hidesOverall && count === 0);
+	const rare = [...overall.keys()].filter((level) => isRare(overall[level]!));
+	const merged = rare.length > 0 ? listMerged(overall) : [];
+	const pool = choosePool(units, overall, rare, merged, (counts) => together(counts) >= smallestCell);
+
+	// Only the pool's total enters what follows, so the pattern is the same wherever the rare levels' units are.
+	const addPool = (counts: readonly number[]) =>
+		counts.map((count, level) => {
+			if (level === pool[0]) return together(pool.map((one) => counts[one]!));
+			return pool.includes(level) ? 0 : count;
+		});
+	const groups = [...units, overall].map(addPool).map((counts, group) =>
 		counts.map(
 			(count, level): Cell => ({
 				units: count,
 				least: joined[group]?.includes(level) ? 2 : 1,
 				group,
 				level,
-				isHidden: hidesOverall && counts === overall,
+				isHidden: pool.includes(level) || (hidesOverall && group === units.length),
 			}),
 		),
 	);
 	const levels = overall.map((_, level) => groups.map((cells) => cells[level]!));
 
 	const small = groups.flat().filter((cell) => isSmall(cell.units, smallestCell));
-	const rare = [...overall.keys()].filter((level) => isSmall(overall[level]!, smallestCell));
-	const isSafe = rare.length === 0 || listMerged(overall).every((set) => hideMerged(set, rare, groups));
-	if (!isSafe || !small.every((cell) => hideWithRectangle(cell, groups)))
+	if (!small.every((cell) => hideWithRectangle(cell, groups)))
 		return groups.map((cells) => cells.map(() => true));
 
 	// The rest of a line is its total less the cells that are shown. A level has no total once its last cell is hidden.
@@ -68,20 +78,28 @@ export function hiddenCells(
 }
 
 /**
- * Hides all cells of a set of levels if one of them is rare, because the set's total less the others would give it.
- * Returns false if a rare level is alone in the set within some group, so that no record can move inside the set.
+ * Returns the levels whose rows are hidden whole, with their zeros: the rare ones, those that the study merges with them,
+ * and the smallest others until each group has enough units in them. Subtraction gives only that total. The order of the
+ * others does not depend on the groups, so no table of these records prints the total of the first.
  */
-function hideMerged(
-	set: readonly number[],
+function choosePool(
+	units: readonly (readonly number[])[],
+	overall: readonly number[],
 	rare: readonly number[],
-	groups: readonly (readonly Cell[])[],
-): boolean {
-	const lines = groups.map((cells) => cells.filter(({ level, units }) => units > 0 && set.includes(level)));
-	const isRare = ({ level }: Cell) => rare.includes(level);
-	if (lines.at(-1)!.length < 2 || !lines.at(-1)!.some(isRare)) return true;
-
-	for (const cell of lines.flat()) cell.isHidden = true;
-	return lines.every((line) => line.length > 1 || !line.some(isRare));
+	merged: readonly (readonly number[])[],
+	isEnough: (counts: readonly number[]) => boolean,
+): number[] {
+	if (rare.length === 0) return [];
+	const common = [...overall.keys()].filter((level) => overall[level]! > 0 && !rare.includes(level));
+	common.sort((a, b) => overall[a]! - overall[b]!);
+	const partners = merged.filter((set) => set.some((level) => rare.includes(level))).flat();
+	const pool = new Set([...rare, ...partners]);
+	const filled = units.filter((counts) => counts.some((count) => count > 0));
+	for (const level of common) {
+		pool.add(level);
+		if (filled.every((counts) => isEnough([...pool].map((one) => counts[one]!)))) break;
+	}
+	return [...pool];
 }
 
 /** Takes the rectangle that hides the fewest further cells, and then units. Returns false if there is none. */
