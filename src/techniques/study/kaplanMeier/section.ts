@@ -139,7 +139,7 @@ export function describeIntervals(
 	if (context.isPrivate) return "The curves' intervals include the noise.";
 	const scale = `The curves' intervals are computed on the ${intervalScale} scale.`;
 	if (!isGrouped) return scale;
-	return `${scale} Times are grouped into steps of at least ${context.setting.smallestCell} events or censored records. Numbers at risk are rounded and can be too high, and a value is omitted where grouping makes it inaccurate.`;
+	return `${scale} Times are grouped into steps of at least ${context.setting.smallestCell} events or censored records. Numbers at risk are rounded, so they can be too high or slightly too low, and a value is omitted where grouping makes it inaccurate.`;
 }
 
 export function explainNoValue({ isGrouped }: CurveAnalysis, { isPrivate }: Context): string {

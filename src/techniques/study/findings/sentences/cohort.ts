@@ -12,9 +12,9 @@ function countRecords(records: number | undefined): string {
 }
 
 const WIDEN_ADVICE =
-	"If they are codes for a missing value, such as -99, list them under `missingValues`. If they are real values, the schema must include them. Write a new schema with `althing data describe`, and have each member register its file with that schema under a new name, using `althing data add`.";
+	"If they are codes for a missing value, such as -99, list them under the column's `missingValues` in the schema. If they are real values, the schema must include them. Write a new schema with `althing data describe`, and have each member register its file with that schema under a new name, using `althing data add`.";
 const KEPT_ADVICE =
-	"If they are real values, nothing needs to change. If they are codes for a missing value, such as -99, list them under `missingValues`. If they are errors, correct them, or exclude their records with `where`.";
+	"If they are real values, nothing needs to change. If they are codes for a missing value, such as -99, list them under the column's `missingValues` in the schema. If they are errors, correct them, or exclude their records with `where`.";
 
 export const COHORT_SENTENCES = {
 	"study.outside_bounds/category": ({ column }) =>

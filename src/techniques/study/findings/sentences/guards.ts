@@ -18,7 +18,10 @@ export const GUARD_SENTENCES = {
 			comparison === undefined
 				? `Remove the term, or widen the cohort. If at least two levels would remain, you can also exclude ${them} with \`where\`, or merge levels in a derived column.`
 				: `Exclude ${them} with \`where\`, or merge levels in a derived column or with a comparison, as in ${comparison}.`;
-		return `${start} fewer than ${smallestCell} records or persons. ${remedy}`;
+		const unlisted = levels.includes("other")
+			? ' If "other" stands for values that the schema does not list, `where` must name the levels to keep, with `in (...)`.'
+			: "";
+		return `${start} fewer than ${smallestCell} records or persons. ${remedy}${unlisted}`;
 	},
 	"study.disclosive/rare_combination": ({ subject, smallestCell }) =>
 		`A combination of levels of "${subject}" has fewer than ${smallestCell} records or persons. Merge levels, exclude the rare ones with \`where\`, or remove the interaction.`,
@@ -27,7 +30,7 @@ export const GUARD_SENTENCES = {
 	"study.disclosive/rare_outcome": ({ subject, smallestCell }) =>
 		`The outcome "${subject}" has the same value for all but fewer than ${smallestCell} records or persons, so the sums would reveal the exceptions. Widen the cohort, or define a more balanced outcome. If nearly all records have the event and its time is known, use a cox analysis.`,
 	"study.disclosive/far_values": ({ subject, smallestCell }) =>
-		`"${subject}" is far outside its bounds for fewer than ${smallestCell} records or persons, so the sums would reveal their values. If those are codes for a missing value, such as 99999, list them under \`missingValues\`. Otherwise correct them, or exclude their records with \`where\`.`,
+		`"${subject}" is far outside its bounds for fewer than ${smallestCell} records or persons, so the sums would reveal their values. If those are codes for a missing value, such as 99999, list them under the column's \`missingValues\` in the schema. Otherwise correct them, or exclude their records with \`where\`.`,
 	"study.disclosive/weights": ({ smallestCell }) =>
 		`The weights put nearly all of their mass on a few records or persons: the effective sample size is below ${smallestCell}. Cap the weights, or for a propensity model use \`estimand: overlap\`.`,
 	"study.disclosive/treatment_weights": ({ smallestCell }) =>
