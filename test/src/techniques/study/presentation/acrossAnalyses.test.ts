@@ -63,7 +63,7 @@ it("a rare cause is hidden in every group, and all causes if Table 1 has them", 
 
 it("Table 1 bounds the missing values of several groups", () => {
 	expect(publish(cohort(2), { ...TABLE, by: "stage", columns: ["age"] }).text).toContain(
-		"Missing | <20 | <10 | <10 | 0",
+		"Missing | <30 | <10 | <10 | <10",
 	);
 });
 

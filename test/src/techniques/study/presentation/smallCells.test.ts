@@ -25,15 +25,15 @@ describe("a published result", () => {
 			table(missing, (row) => (row % 100 < 40 ? first : second)),
 		);
 		expect(one).toBe(nine);
-		expect(one).toContain(`${first} or missing | 80 (40.0)† | 40 (40.0)† | 40 (40.0)`);
+		expect(one).toContain(`${first} or missing | 80 (40.0)† | 40 (40.0)† | 40 (40.0)†`);
 		expect(ten).toContain("Missing | 10 | 10 | 0");
 	});
 
 	it("Table 1 keeps a number with a missing value, unless only one can be missing", () => {
 		expect(table(1, ageAt)).toMatch(
-			/Mean \(SD\) \| 56 \(15\) \| 57 \(15\) .*\nMedian.*\nMissing \| <10 \| <10 \| 0/,
+			/Mean \(SD\) \| 56 \(15\) \| 57 \(15\) .*\nMedian.*\nMissing \| <20 \| <10 \| <10/,
 		);
-		expect(table(1, ageAt, 12)).toContain("Missing | <10 | <10 | 0");
+		expect(table(1, ageAt, 12)).toContain("Missing | <20 | <10 | <10");
 		expect(table(1, ageAt, 11)).toContain("Missing | * | * | 0");
 	});
 

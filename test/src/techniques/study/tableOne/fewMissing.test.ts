@@ -31,13 +31,17 @@ it.each([3, 4])("leaves each count below %i of a category another value", async 
 	const joined = ([missing = 0, ...counts]: number[]) =>
 		counts.map((count, at) => count + (isSmall(missing) && at === counts.findIndex(Boolean) ? missing : 0));
 	const isBlank = ({ count, hasFewMissing }: LevelSummary) => count === null && !hasFewMissing;
-	const agrees = ({ levels }: LevelSummary, counts: number[]) =>
+	// A hidden cell is not empty, unless its level's total is hidden too.
+	const agrees = ({ levels }: LevelSummary, counts: number[], overall: LevelSummary) =>
 		levels.every(
-			({ count, withMissing }, at) => counts[at]! === (withMissing?.count ?? count ?? (counts[at] || -1)),
+			({ count, withMissing }, at) => {
+const total = overall.levels[at]!;
+const mayBeEmpty = total.count === null && !total.withMissing;
+return counts[at]! === (withMissing?.count ?? count ?? (counts[at] || (mayBeEmpty ? 0 : -1)));},
 		);
-	const fits = (summary: LevelSummary, line: number[]) =>
+	const fits = (summary: LevelSummary, line: number[], overall: LevelSummary) =>
 		isBlank(summary) ||
-		(agrees(summary, joined(line)) &&
+		(agrees(summary, joined(line), overall) &&
 			!isSmall(sum(line.slice(1))) &&
 			summary.levels.every(({ count, withMissing }, at) =>
 				withMissing ? line[at + 1]! > 0 : line[at + 1] === (count ?? line[at + 1]),
@@ -57,11 +61,11 @@ it.each([3, 4])("leaves each count below %i of a category another value", async 
 			if (row.kind !== "category") return;
 
 			const [ones, others] = lines.map((own, g) =>
-				splitsOf(sum(own), 4).filter((split) => fits(row.groups[g]!, split)),
+				splitsOf(sum(own), 4).filter((split) => fits(row.groups[g]!, split, row.overall)),
 			);
 			const possible = ones!.flatMap((one) =>
 				others!
-					.filter((other) => isBlank(row.overall) || agrees(row.overall, added(joined(one), joined(other))))
+					.filter((other) => isBlank(row.overall) || agrees(row.overall, added(joined(one), joined(other)), row.overall))
 					.map((other) => [...one, ...other, ...added(one, other)]),
 			);
 			const truth = [...lines.flat(), ...added(...lines)];
