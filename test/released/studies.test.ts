@@ -51,6 +51,25 @@ function runRevealing({ study, description, outcome }: Recorded): Outcome {
 	return { ...runCase({ ...study, job: { ...job, analyses } }, description), planHash: outcome.planHash };
 }
 
+/** A level of Table 1 whose total is hidden is now hidden in every group. */
+function hideRareLevels(answer: StudyAnswer): StudyAnswer {
+	type Summary = { count: number | null; levels: { count: number | null; withMissing?: object }[] };
+	return JSON.parse(JSON.stringify(answer), (_, row) => {
+		if (row?.kind !== "category" || !row.overall?.count) return row;
+		const totals = (row.overall as Summary).levels;
+		const groups = row.groups.map((group: Summary) => ({
+			...group,
+			levels: group.levels.map((one, at) => (totals[at]!.count === null ? totals[at] : one)),
+		}));
+		return { ...row, groups };
+	});
+}
+
+/** The states that differ from the recorded ones only by those cells. */
+const STATES_WITH_RARE_LEVELS: Readonly<Record<string, string>> = {
+	"tables and expressions of revision 5": "PLACEHOLDER",
+};
+
 const hasPooledMetrics = ({ outcome }: Recorded) => outcome.answer.analyses.some(isRemeasured);
 
 /**
@@ -93,8 +112,9 @@ it.each(recording.studies.filter((one) => !hasPooledMetrics(one) && !hasNewState
 		const { answer: recordedAnswer, ...recordedHashes } = recorded.outcome;
 
 		// The answers come first, because their difference shows what has changed.
-		expect(answer).toEqual(recordedAnswer);
-		expect(hashes).toEqual(recordedHashes);
+		const stateHash = STATES_WITH_RARE_LEVELS[recorded.study.name];
+		expect(answer).toEqual(stateHash ? hideRareLevels(recordedAnswer) : recordedAnswer);
+		expect(hashes).toEqual({ ...recordedHashes, ...(stateHash && { stateHash }) });
 	},
 );
 
@@ -117,7 +137,7 @@ it.each(recording.studies.filter(hasPooledMetrics))(
 	(recorded) => {
 		rewordCurrentTable();
 		const { answer } = runRevealing(recorded);
-		expect(omitMeasures(answer)).toEqual(omitMeasures(recorded.outcome.answer));
+		expect(omitMeasures(answer)).toEqual(omitMeasures(hideRareLevels(recorded.outcome.answer)));
 	},
 );
 

@@ -44,7 +44,7 @@ function listedCode({ type, node }: Category, text: string, position: number): n
 	if (code === undefined)
 		throw invalid(
 			position,
-			`${quotedText(text)} is not in the list of ${excerpt(node)}. ${choices(text, type, excerpt(node))}`,
+			`${quotedText(text)} is not in the list of ${excerpt(node)}. ${choices(text, type)}`,
 			describeMisspelling(text, type.values),
 		);
 	if (ambiguous.has(type.values[code]!))
@@ -55,11 +55,11 @@ function listedCode({ type, node }: Category, text: string, position: number): n
 	return code;
 }
 
-function choices(text: string, { values }: CategoryType, column: string): string {
+function choices(text: string, { values }: CategoryType): string {
 	if (values.length === 0)
 		return "The schema lists no values for this column, so it can only be tested with `is null`.";
 	if (text === "other")
-		return `To exclude the unlisted values that a study calls "other", name the values to keep, as in \`${column} in (${values.slice(0, 2).map(quotedText).join(", ")})\`.`;
+		return `To exclude the unlisted values that a study calls "other", test for the values to keep, with a list such as \`in (${values.slice(0, 2).map(quotedText).join(", ")})\`.`;
 	const { meant } = describeMisspelling(text, values).misspelling;
 	if (meant !== undefined) return `Did you mean ${quotedText(meant)}?`;
 	return `Use one of ${shortList(values.map(quotedText), CHOICES_SHOWN)}.`;

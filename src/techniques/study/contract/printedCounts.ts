@@ -28,7 +28,12 @@ interface GroupCount {
 /** What a table of several columns prints besides its groups. All of it is rounded if a range stands for its size. */
 export interface CellCounts {
 	/** For each column, what a reader can tell about the number of records that have a value. */
-	readonly present: readonly { readonly column: string; readonly range: Range }[];
+	readonly present: readonly {
+		readonly column: string;
+		readonly range: Range;
+		/** Whether a group's values are hidden, and so are those of all groups together. */
+		readonly hidesGroup?: boolean;
+	}[];
 	/** The count of each level of `column` within each group. Any level may be another analysis's event. */
 	readonly levels: readonly {
 		readonly by: string | undefined;

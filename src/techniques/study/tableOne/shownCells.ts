@@ -2,7 +2,7 @@
 
 import type { NumberSummary, TableOne, TableOneRow } from "../contract/answer.ts";
 import type { SmallCells } from "../contract/presentation.ts";
-import type { EventTotal, PrintedCounts, Range } from "../contract/printedCounts.ts";
+import type { CellCounts, EventTotal, PrintedCounts } from "../contract/printedCounts.ts";
 import { createFinding } from "../findings/shared.ts";
 import { fewRecords } from "../presentation/flowTotals.ts";
 import { decimalsOf } from "../presentation/numbers.ts";
@@ -10,6 +10,7 @@ import { exactly, minus } from "../presentation/ranges.ts";
 import type { Rules } from "../presentation/smallCells.ts";
 import { placeOfDigit, roundBeyondOne, roundedAt, roundTest } from "../rounding.ts";
 import { withoutStoredMissing } from "./exact/fewMissing.ts";
+import { hideZeros } from "./hiddenZeros.ts";
 
 export type ShownRow = Exclude<TableOneRow, { kind: "withheld" }>;
 type NumberRow = Exclude<ShownRow, { kind: "category" }>;
@@ -17,7 +18,7 @@ type NumberRow = Exclude<ShownRow, { kind: "category" }>;
 export const tableOneCells: SmallCells<TableOne> = {
 	listCounts: (table, rules) => listCounts(guardStored(table, rules), rules),
 	hideFields(table, rules) {
-		const rows = guardStored(table, rules).rows.map((row) => roundRow(row, table, rules));
+		const rows = guardStored(table, rules).rows.map((row) => roundRow(hideZeros(row, table), table, rules));
 		if (!rules.hasNearSets || !rows.some((row) => row.kind !== "withheld" && row.kind !== "category"))
 			return { rows };
 		return { rows, warnings: [...table.warnings, createFinding("study.rounded_table")] };
@@ -112,7 +113,7 @@ function listCounts(table: TableOne, rules: Rules): PrintedCounts {
 }
 
 /** Returns, for each column, what a Table 1 shows of the number of records that have a value. */
-function presentValues({ records, rows }: TableOne, rules: Rules): { column: string; range: Range }[] {
+function presentValues({ records, rows }: TableOne, rules: Rules): CellCounts["present"] {
 	return rows.flatMap((row) => {
 		if (row.kind === "withheld") return [];
 		const { column, overall, groups } = row;
@@ -120,7 +121,8 @@ function presentValues({ records, rows }: TableOne, rules: Rules): { column: str
 			if (one.missing !== null) return exactly(one.missing);
 			return one.hasFewMissing ? fewRecords(rules) : { low: 0, high: Number.POSITIVE_INFINITY };
 		});
-		return { column, range: missing.reduce(minus, exactly(records)) };
+		const hidesGroup = overall.missing === null && !overall.hasFewMissing;
+		return { column, range: missing.reduce(minus, exactly(records)), ...(hidesGroup && { hidesGroup }) };
 	});
 }
 

@@ -148,6 +148,6 @@ it("says how to exclude the level of unlisted values, and the condition works", 
 		return certify(job, { ...table, marital: MARITAL.with(0, "engaged") }).analyses[0];
 	};
 	expect(run("age > 0")).toHaveProperty("refused");
-	expect(() => run("marital != 'other'")).toThrow("`marital in ('married', 'single')`");
+	expect(() => run("marital != 'other'")).toThrow("`in ('married', 'single')`");
 	expect(run("marital in ('married', 'single', 'widowed')")).toMatchObject({ records: ROWS.length - 1 });
 });

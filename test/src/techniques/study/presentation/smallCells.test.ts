@@ -161,5 +161,5 @@ it("marks each tidy value that a few missing values change", () => {
 	expect(csv).toMatch(/,proportion,smokes,\w+,a,.*0\.4,.*denominator/);
 	expect(csv).toMatch(/,mean,age,,a,.*rounded/);
 	expect(csv).toMatch(/,standardizedDifference,age,.*rounded/);
-	expect(csv).not.toMatch(/,mean,age,,b,.*rounded/);
+	expect(csv).toMatch(/,mean,age,,b,.*rounded/);
 });
