@@ -67,7 +67,7 @@ function hideRareLevels(answer: StudyAnswer): StudyAnswer {
 
 /** The states that differ from the recorded ones only by those cells. */
 const STATES_WITH_RARE_LEVELS: Readonly<Record<string, string>> = {
-	"tables and expressions of revision 5": "PLACEHOLDER",
+	"tables and expressions of revision 5": "cfc987b73414452fb359631abc1ae3b77fcbe398d9cdeaaddc25f8442f041045",
 };
 
 const hasPooledMetrics = ({ outcome }: Recorded) => outcome.answer.analyses.some(isRemeasured);

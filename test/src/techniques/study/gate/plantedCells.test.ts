@@ -129,7 +129,13 @@ describe.each([
 });
 
 it("shows the same incidence table whichever group has the patient with a rare cause", async () => {
-	const analysis = { kind: "cumulative_incidence", time: "days", event: "cause", censored: "censored", by: "arm" };
+	const analysis = {
+		kind: "cumulative_incidence",
+		time: "days",
+		event: "cause",
+		censored: "censored",
+		by: "arm",
+	};
 	const readings = [];
 	for (const arm of ["control", "drug"]) {
 		const row = ROWS.find((one) => COHORT.arm![one] === arm && COHORT.cause![one] === "censored")!;

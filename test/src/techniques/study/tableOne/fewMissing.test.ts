@@ -33,12 +33,11 @@ it.each([3, 4])("leaves each count below %i of a category another value", async 
 	const isBlank = ({ count, hasFewMissing }: LevelSummary) => count === null && !hasFewMissing;
 	// A hidden cell is not empty, unless its level's total is hidden too.
 	const agrees = ({ levels }: LevelSummary, counts: number[], overall: LevelSummary) =>
-		levels.every(
-			({ count, withMissing }, at) => {
-const total = overall.levels[at]!;
-const mayBeEmpty = total.count === null && !total.withMissing;
-return counts[at]! === (withMissing?.count ?? count ?? (counts[at] || (mayBeEmpty ? 0 : -1)));},
-		);
+		levels.every(({ count, withMissing }, at) => {
+			const total = overall.levels[at]!;
+			const mayBeEmpty = total.count === null && !total.withMissing;
+			return counts[at]! === (withMissing?.count ?? count ?? (counts[at] || (mayBeEmpty ? 0 : -1)));
+		});
 	const fits = (summary: LevelSummary, line: number[], overall: LevelSummary) =>
 		isBlank(summary) ||
 		(agrees(summary, joined(line), overall) &&
@@ -65,7 +64,10 @@ return counts[at]! === (withMissing?.count ?? count ?? (counts[at] || (mayBeEmpt
 			);
 			const possible = ones!.flatMap((one) =>
 				others!
-					.filter((other) => isBlank(row.overall) || agrees(row.overall, added(joined(one), joined(other)), row.overall))
+					.filter(
+						(other) =>
+							isBlank(row.overall) || agrees(row.overall, added(joined(one), joined(other)), row.overall),
+					)
 					.map((other) => [...one, ...other, ...added(one, other)]),
 			);
 			const truth = [...lines.flat(), ...added(...lines)];
