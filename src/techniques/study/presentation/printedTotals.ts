@@ -36,7 +36,7 @@ interface Shown extends Range {
 /** What a reader knows. */
 interface Printed {
 	readonly totals: { total: Total; shown: Shown }[];
-	readonly present: { total: Total; column: string; range: Range }[];
+	readonly present: (CellCounts["present"][number] & { total: Total })[];
 	readonly events: (EventTotal & { total: Total })[];
 	readonly groups: { total: Total; counts: Partial<Record<string, readonly KeyedCount[]>> }[];
 }
@@ -81,6 +81,10 @@ export function boundTotals(
 /** A Table 1 goes first, because all its cells must be rounded with its size. */
 function turnOf({ counts, totals }: Flow): number {
 	return (counts.cells ? 0 : 2) + Number(totals.some(({ hiddenStep }) => hiddenStep));
+}
+
+function isExact({ low, high }: Range): boolean {
+	return low === high;
 }
 
 function inexact(range: Range): Shown {
@@ -196,11 +200,20 @@ class PrintedTotals {
 		const fills = (count: Range, { low, high }: Range) =>
 			count.low === count.high &&
 			low < high &&
-			high - low < smallestCell &&
+			// A few persons may have any number of records, so their range has no lower end.
+			high - (Number.isFinite(low) ? low : count.low) < smallestCell &&
 			low <= count.low &&
 			count.low <= high;
 
-		return present.some(({ column, range }) => {
+		return present.some(({ column, range, hidesGroup }) => {
+			// Whatever one table of the same records hides, the total of another gives by subtraction.
+			const givesHidden = this.#present
+				.filter(
+					(one) => one.column === column && one.total.records === own.records && mayOverlap(one.total, own),
+				)
+				.some((one) => one.hidesGroup !== hidesGroup || isExact(one.range) !== isExact(range));
+			if (givesHidden) return true;
+
 			const others = [
 				...this.#present.filter((one) => one.column === column),
 				...this.#totals.flatMap(({ total, shown }) =>
