@@ -110,7 +110,8 @@ describe("known records share their budget", slow, () => {
 	it("after an unclosed quote between tabs", async () => {
 		const german = known.map((row) => row.map((cell) => `${cell.replace(".", ",")}0`));
 		await add("first", await saved("first.tsv", german, "\t"));
-		await add("second", await saved("second.tsv", withNote(german, '"dizzy'), "\t"));
+		const quoted = await saved("second.tsv", withNote(german, '"dizzy'), "\t");
+		await add("second", quoted, COLUMNS, { layout: ["literal-quotes"] });
 		expect(accountOf("second")).toBe("first");
 	});
 });
