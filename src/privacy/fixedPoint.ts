@@ -129,7 +129,7 @@ export function planEncoding(request: EncodingRequest): EncodingPlan {
 	}
 	throw new AlthingError(
 		"privacy.no_headroom",
-		`A sum of ${request.maximumContributors} vectors of ${length} coordinates, each bounded by ${request.perSiteBound} clipping norms, with noise of ${request.largestNoiseMultiplier ?? 0} times the sensitivity, does not fit modulus 2^${largest}. If the job samples records, lower privacy.samplingRate, and lower training.expectedBatch in proportion if the job states it. Otherwise use a smaller model or fewer participants.`,
+		`A sum of ${request.maximumContributors} vectors of ${length} coordinates, each bounded by ${request.perSiteBound} clipping norms, with noise of ${request.largestNoiseMultiplier ?? 0} times the sensitivity, does not fit modulus 2^${largest}. If the job samples records, lower privacy.samplingRate, and lower training.expectedBatch in proportion if the job states it. Otherwise use a smaller model, fewer participants, or a larger epsilon, which needs less noise.`,
 		{ ...request, modulusBits: largest },
 	);
 }

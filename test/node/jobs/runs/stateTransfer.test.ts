@@ -153,9 +153,9 @@ function recoveryOf(
 	corruption: number,
 	advance?: unknown,
 ): [Recovery, CatchUp] {
-	const participants = () => ({ electorate: { members: ["behind", ...HOLDERS], corruption } });
+	const electorateOf = () => ({ members: ["behind", ...HOLDERS], corruption });
 	const standing = () => ({ head: head(), certified: head(), proof: undefined });
-	const catchUp = new CatchUp({ self, participants } as never, standing);
+	const catchUp = new CatchUp({ self, electorateOf } as never, standing);
 	const membership = { count: 1, partnerAt() {}, takeInformed() {}, others: [] };
 	return [new Recovery({ catchUp, membership, chain: standing(), rounds: { advance } } as never), catchUp];
 }
