@@ -49,9 +49,6 @@ describe("a job whose trainer is queued twice, and preempted at each kind of req
 
 		expect(ends).toHaveLength(settings.participants);
 		expect(undisturbed.epsilonSpent > 0).toBe(hasNoise);
-		// Correlated noise cannot be resumed after a step that was interrupted, so the node draws and charges new noise.
-		const paysMore = settings.job === "correlated";
-		if (paysMore) expect(ends[0]!.epsilonSpent).toBeGreaterThan(undisturbed.epsilonSpent);
 		for (const [place, end] of ends.entries())
 			expect(end).toEqual({
 				state: "completed",
@@ -61,8 +58,7 @@ describe("a job whose trainer is queued twice, and preempted at each kind of req
 				model: hasNoise ? ends[0]!.model : undisturbed.model,
 				zeros: 0,
 				differences: [],
-				epsilonSpent:
-					paysMore && place === 0 ? expect.any(Number) : expect.closeTo(undisturbed.epsilonSpent, 6),
+				epsilonSpent: expect.closeTo(undisturbed.epsilonSpent, 6),
 			});
 	});
 });
