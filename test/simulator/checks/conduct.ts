@@ -16,7 +16,7 @@ const EXPLAINED: readonly { line: RegExp; after: readonly StepKind[] }[] = [
 	{ line: /^job\.halted /, after: ["kill", "powerCut", ...DISK_FAULTS] },
 	{ line: /the disk (is full|has free space again)|our node's disk is too full/, after: ["fullDisk"] },
 	{ line: /charter is unconfirmed/, after: ["join", ...DEPARTURES] },
-	{ line: /this job would exceed the privacy budget/, after: ["limit", ...DEPARTURES] },
+	{ line: /will refuse the job: .*the privacy budget/, after: ["limit", ...DEPARTURES] },
 	{ line: /this node (was expelled|left the federation)/, after: DEPARTURES },
 	{ line: /the job failed on this node|a joint training cannot continue here/, after: JOB_ENDINGS },
 ];

@@ -88,7 +88,7 @@ export const labelPhase: PhaseRules = {
 		};
 	},
 
-	end(terms, state) {
+	end(terms, state, spec) {
 		if (terms.label === undefined) return {};
 
 		const { pooled } = state;
@@ -110,7 +110,7 @@ export const labelPhase: PhaseRules = {
 		const ofQuantiles = measureSpread(terms, state) / SPREAD_IN_SCALES;
 		const scale = Math.max(Math.sqrt(squares), ofQuantiles, ofFullest, reaches.at(-1)!);
 		if (scale <= reaches[FIRST_EQUAL_BIN]! && isConstant(terms, state, Math.sqrt(squares)))
-			throw refuseConstant();
+			throw refuseConstant((spec.data.description.label as { readonly column: string }).column);
 
 		const tied = reaches.reduce(
 			(sum, reach, bin) => sum + (reach <= TIE * scale ? (pooled[1 + bin] ?? 0) : 0),
