@@ -20,6 +20,12 @@ vi.mock(import("../../src/techniques/study/cohort/otherLevels.ts"), () => ({
 	withOtherLevels: (kind) => kind,
 }));
 
+// The recorded fits did not list the totals that the gate compares. gate/nearVariables.test.ts tests those.
+vi.mock(import("../../src/techniques/study/regression/termTotals.ts"), async (importOriginal) => ({
+	...(await importOriginal()),
+	listTermTotals: () => undefined as never,
+}));
+
 const recording = readStudies("e17b3432");
 
 type Analysis = StudyAnswer["analyses"][number];

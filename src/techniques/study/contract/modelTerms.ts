@@ -10,6 +10,19 @@ export interface ModelTerms {
 	readonly predictor?: { readonly columns: readonly Expression[]; readonly offset?: Expression };
 	/** In an exact fit without imputation: the numeric columns whose means follow from those of the terms. */
 	readonly means?: readonly ColumnMean[];
+	/** Only in the certified answer of such a fit. The gate compares and removes them. */
+	readonly termTotals?: readonly TermTotal[];
+}
+
+/** The records of one level of a variable, or the sum of a numeric one. */
+export interface TermTotal {
+	/** The columns that the variable is computed from. */
+	readonly columns: readonly string[];
+	/** A factor's name and level, such as `arm=drug`. */
+	readonly level?: string | undefined;
+	readonly total: number;
+	/** The most that one record can change a sum. A level has none. */
+	readonly reach?: number;
 }
 
 /** Over the complete records, without weights. */

@@ -102,6 +102,8 @@ export interface Rules extends Bounds {
 	readonly hasNearSets?: boolean;
 	/** The digest of the job's derived columns and cohort. */
 	readonly derivation?: string;
+	/** Names the registered columns from which these are computed, so that derived columns compare under any name. */
+	readonly nameSources?: (columns: readonly string[]) => string;
 	/** An earlier study that the node cannot read. Every count may be near one of its counts. */
 	readonly unreadJob?: string | undefined;
 	/** As in {@link PrintedCounts}. */

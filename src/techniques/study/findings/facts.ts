@@ -133,6 +133,7 @@ const FIT_FACTS = {
 		job: name.optional(),
 		smallestCell: number.optional(),
 		isSplit: z.literal(true).optional(),
+		columns: name.optional(),
 	},
 	"study.ridge": {},
 	"study.model_errors/glm": {},

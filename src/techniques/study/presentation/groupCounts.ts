@@ -2,7 +2,7 @@
 
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AnalysisResult, Curve, CurveAnalysis } from "../contract/answer.ts";
-import type { EventTotal, PrintedCounts } from "../contract/printedCounts.ts";
+import type { EventTotal, PrintedCounts, Rules } from "../contract/printedCounts.ts";
 
 export interface KeyedCount {
 	readonly key: string;
@@ -19,6 +19,25 @@ export function groupSizes({ persons }: AnalysisResult, { groups }: PrintedCount
 		...keyed(persons, "persons"),
 		...groups.flatMap(({ by, group, records }) => keyed(records, by, group)),
 	];
+}
+
+/** Returns the groups under a key that any other division of the same records by the same columns shares. */
+export function listDivisions({ groups }: PrintedCounts, all: number, { nameSources }: Rules): KeyedCount[] {
+	return groups.flatMap(({ by, records }) => (by ? keyed(records, `${all} by`, nameSources!([by])) : []));
+}
+
+/** Two definitions of an event are compared, whatever the derived columns are called. */
+export function nameEventSources(counts: PrintedCounts, { nameSources }: Rules): PrintedCounts {
+	const rename = <One extends { column: string }>(one: One) => ({
+		...one,
+		column: nameSources!([one.column]),
+	});
+	const { events, cells } = counts;
+	return {
+		...counts,
+		events: events.map(rename),
+		...(cells && { cells: { ...cells, levels: cells.levels.map(rename) } }),
+	};
 }
 
 /** Returns the events of each group or site. A table of columns does not know which level is the event, so it gives all. */

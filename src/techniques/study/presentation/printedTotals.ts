@@ -6,7 +6,7 @@ import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { Bounds, CellCounts, EventTotal, PrintedCounts, Range } from "../contract/printedCounts.ts";
 import { flowTotals, mayBeGroup, mayDifferByFewPersons, mayOverlap, type Total } from "./flowTotals.ts";
-import { groupEvents, groupSizes, type KeyedCount, listModelEvents } from "./groupCounts.ts";
+import { groupEvents, groupSizes, type KeyedCount, listDivisions, listModelEvents } from "./groupCounts.ts";
 import { exactly, findMiddle, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
 import { listRemainders } from "./remainders.ts";
 import { roundPart } from "./sizes.ts";
@@ -117,22 +117,27 @@ class PrintedTotals {
 		this.#totals.push(...totals.map((total, at) => ({ total, shown: shown[at]! })));
 
 		const [total, analyzed] = [totals.at(-1)!, shown.at(-1)!];
+		const divisions = listDivisions(counts, total.records, this.#rules);
+		const sizes = [...groupSizes(result, counts), ...divisions];
+		const isRedivided = this.#tellsGroup(divisions, total);
 		const isRounded =
 			analyzed.unknown !== undefined ||
 			isUnknown ||
-			this.#tellsGroup(groupSizes(result, counts), total) ||
+			this.#tellsGroup(sizes, total) ||
 			(cells !== undefined &&
 				(this.#tellsMissing(cells, total) ||
 					this.#tellsEvents(counts.events, total) ||
 					this.#tellsSubgroup(counts, total) ||
 					this.#tellsGroup(groupEvents(counts), total)));
-		if (!isRounded) this.#addGroups(groupSizes(result, counts), total);
+		if (!isRounded) this.#addGroups(sizes, total);
 		if (!isRounded && cells) this.#addTable(counts, cells, total);
 
-		const events = cells ? undefined : this.#addEvents(counts, total);
+		const events = cells ? undefined : this.#addEvents(counts, total, isRedivided);
 		// A model that prints no events gives them by its null deviance or covariance. NaN stands for that count.
-		if (!isRounded && counts.events.length === 0 && "formula" in result)
-			this.#events.push({ ...listModelEvents({ ...result, events: Number.NaN })[0]!, total });
+		if (!isRounded && counts.events.length === 0 && "formula" in result) {
+			const { column, count } = listModelEvents({ ...result, events: Number.NaN })[0]!;
+			this.#events.push({ column: this.#rules.nameSources!([column]), count, total });
+		}
 		const flowTexts = this.#flowTexts(flow, shown);
 		const isOwn = (one: { total: Total }) => totals.includes(one.total);
 		return {
@@ -312,8 +317,11 @@ class PrintedTotals {
 		return printed.some(({ total }) => mayDifferByFewPersons(total, own, this.#rules));
 	}
 
-	/** Returns what stands for the events, if they or those of a group are close to printed ones. */
-	#addEvents(counts: PrintedCounts, own: Total): Range | undefined {
+	/**
+	 * Returns what stands for the events, if they or those of a group are close to printed ones.
+	 * @param isRedivided whether its groups are those of another analysis, apart from a few records
+	 */
+	#addEvents(counts: PrintedCounts, own: Total, isRedivided: boolean): Range | undefined {
 		const events = counts.events.filter(({ count }) =>
 			shownEvents({ records: own.records, events: count }, this.#rules),
 		);
@@ -335,7 +343,7 @@ class PrintedTotals {
 		if (range) return events.length === 1 ? range : UNBOUNDED;
 
 		this.#events.push(...events.map((one) => ({ total: own, ...one })));
-		if (this.#tellsGroup(groupEvents(counts), own) || this.#tellsSubgroup(counts, own))
+		if (isRedivided || this.#tellsGroup(groupEvents(counts), own) || this.#tellsSubgroup(counts, own))
 			return events.length === 1 ? exactly(events[0]!.count) : UNBOUNDED;
 
 		this.#addGroups(groupEvents(counts), own);

@@ -10,6 +10,7 @@ import {
 import { distinctBy } from "../contract/lists.ts";
 import type { ColumnMean, Expression, ModelTerms } from "../contract/modelTerms.ts";
 import type { Guarded } from "./guards.ts";
+import { listTermTotals } from "./termTotals.ts";
 
 /** The value `shift + slope × column`. A constant has no column. */
 interface Line {
@@ -18,8 +19,12 @@ interface Line {
 	readonly shift: number;
 }
 
-/** Returns the field `means`. A column is left out unless a term is linear in it, or a spline of such a value. */
-export function describeMeans({ design, terms: moments }: Guarded): Pick<ModelTerms, "means"> {
+export function describeMeans(guarded: Guarded): Pick<ModelTerms, "means" | "termTotals"> {
+	return { means: listMeans(guarded), termTotals: listTermTotals(guarded) };
+}
+
+/** A column is left out unless a term is linear in it, or a spline of such a value. */
+function listMeans({ design, terms: moments }: Guarded): ColumnMean[] {
 	const ofLines = design.terms.flatMap(({ expression }, j): ColumnMean[] => {
 		const line = readLine(expression);
 		if (line?.column === undefined || line.slope === 0) return [];
@@ -40,7 +45,7 @@ export function describeMeans({ design, terms: moments }: Guarded): Pick<ModelTe
 		return [{ column: line.column, mean: (mean - line.shift) / line.slope }];
 	});
 
-	return { means: distinctBy([...ofLines, ...ofSplines], ({ column }) => column) };
+	return distinctBy([...ofLines, ...ofSplines], ({ column }) => column);
 }
 
 /**

@@ -23,6 +23,7 @@ const MEAN_DIGITS = 3;
 export function coarsenParts(result: Pick<AnalysisResult, "records">, rules: Rules, totals: Totals): object {
 	return JSON.parse(JSON.stringify(result), function (this: object, key, value) {
 		if (key === "warnings") return totals.hideWarnings(value);
+		if (key === "termTotals") return undefined;
 		if (key === "means" && "coefficients" in this)
 			return value.map((one: ColumnMean) => roundMean(one, totals.records));
 		if (key === "dropped" && totals.hidesDropped) return null;

@@ -1,10 +1,12 @@
 /** Decides what each analysis must hide because of the others in its study, and of those that the node has shown before. */
+import { compileDerivation, withSources } from "#src/data/derivation/compile.ts";
 import { derivationKeysOf } from "#src/data/derivation/effectiveSchema.ts";
 import type { AnalysisAnswer } from "../contract/answer.ts";
 import type { CellCounts, Rules } from "../contract/printedCounts.ts";
 import { kindOf } from "../job/analyses.ts";
 import { recallSetting } from "../job/storedSetting.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { nameEventSources } from "../presentation/groupCounts.ts";
 import { type BoundedTotals, boundTotals } from "../presentation/printedTotals.ts";
 import { restoreSetting } from "../recoding/computedColumns.ts";
 import { digestOf } from "../trial/digest.ts";
@@ -39,7 +41,7 @@ export function compareAnalyses(
 	const compared = shown.filter(({ isPart }) => isPart || setting.earlier === undefined);
 	const unreadJob = isPrivate || setting.earlier ? undefined : firstUnread;
 	const derivation = digestOf(derivationKeysOf(job.data.description));
-	const common = { setting, isPrivate, unreadJob, derivation };
+	const common = { setting, isPrivate, unreadJob, derivation, nameSources: buildSourceNamer(job) };
 	// A private analysis adds nothing to what a reader can subtract, and neither does a rounded repetition.
 	const earlier = compared.flatMap(({ job, comparisons }) =>
 		comparisons.flatMap((one, at) => (one?.printed || one?.exact.length ? { ...one, job, at } : [])),
@@ -48,7 +50,7 @@ export function compareAnalyses(
 		if ("refused" in result) return [];
 		const spec = job.analyses[at]!;
 		const rules = { ...common, setting: restoreSetting(setting, spec, result) };
-		const counts = kindOf(result).smallCells.listCounts(result, rules);
+		const counts = nameEventSources(kindOf(result).smallCells.listCounts(result, rules), rules);
 		const candidates = listCandidates(result, spec, counts, rules);
 		const key = digestOf([spec, job.smallestCell, result.flow, counts, candidates]);
 		const first = earlier.find((one) => one.key === key);
@@ -82,4 +84,16 @@ export function compareAnalyses(
 		comparisons[at] = { ...totals[turn]!, key, rules, near: near.get(at), exact, cells: counts.cells };
 	}
 	return comparisons;
+}
+
+function buildSourceNamer({ data }: ResolvedStudyJob): NonNullable<Rules["nameSources"]> {
+	const { from, columns: derived } = data.description.derivation ?? {};
+	const compiled = derived?.length ? compileDerivation({ from: from!, columns: derived }) : undefined;
+	return (columns) => {
+		const read = compiled ? withSources(compiled, columns) : new Set(columns);
+		return [...read]
+			.filter((name) => !compiled?.derived.has(name))
+			.sort()
+			.join(", ");
+	};
 }

@@ -1,6 +1,7 @@
 /** Finds the results from which another could be subtracted, leaving the values of a few records. */
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
+import type { TermTotal } from "../contract/modelTerms.ts";
 import type { Averaged, PrintedCounts, Rules } from "../contract/printedCounts.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
@@ -13,7 +14,9 @@ import {
 } from "../presentation/flowTotals.ts";
 import { listRemainders } from "../presentation/remainders.ts";
 import { isFew } from "../presentation/smallCells.ts";
+import { totalNumber } from "../regression/termTotals.ts";
 import { givesTotals } from "../summedSets.ts";
+import { findNearTotal, type NamedTotal, nameTotals } from "./nearTotals.ts";
 
 export interface Candidate extends Averaged {
 	readonly total: Total;
@@ -25,6 +28,10 @@ export interface Candidate extends Averaged {
 	readonly events?: number | undefined;
 	/** The columns for each of whose levels it gives the totals, or a fit of their own. */
 	readonly factors?: readonly string[];
+	/** Those of its variables or groups. */
+	readonly totals?: readonly NamedTotal[];
+	/** Its records, as a level of each column in its conditions. */
+	readonly asLevels?: readonly NamedTotal[];
 }
 
 /** The analysis that stays exact, from 1. It has a `job` if it belongs to an earlier study. */
@@ -34,6 +41,8 @@ export interface Near {
 	readonly job?: string;
 	/** Present if it takes a cohort and several of its subgroups to leave a few records. */
 	readonly isSplit?: true;
+	/** Present if the two differ by a few records only in a variable that is computed from these columns. */
+	readonly columns?: string;
 	/** Present unless it has fewer records, to which the rounded fit could be restricted. */
 	readonly smallestCell?: number;
 }
@@ -56,15 +65,40 @@ export function listCandidates(
 	const { flow, persons } = result;
 	if (flow === undefined) return [];
 	const total = flowTotals(flow, spec, { ...rules, cohort: flow.records ?? Number.NaN, persons }).at(-1)!;
+	const asLevels = nameTotals(
+		listConditionColumns(total.conditions).map((column) => ({ columns: [column], total: total.records })),
+		rules,
+	);
 	const fit = findFit(result);
-	if (fit === undefined) return (counts.averaged ?? []).map((one) => ({ ...one, total, givesTotals: true }));
+	if (fit === undefined)
+		return (counts.averaged ?? []).map((one) => {
+			const totals = nameTotals(listTableTotals(result, one), rules);
+			return { ...one, total, totals, asLevels, givesTotals: true };
+		});
 
-	const { records, means, ratio, formula } = fit;
+	const { records, means, ratio, formula, termTotals = [] } = fit;
 	const columns = namesIn(parseFormula(formula).response).map(({ name }) => name);
-	const outcome = [ratio, spec.weights, ...new Set(columns.sort())].join();
+	const outcome = [ratio, spec.weights, rules.nameSources!(columns)].join();
 	const givesEvents = ratio === "odds" && means?.length === 0;
 	const [events, factors] = [counts.events[0]?.count, listFactors(fit)];
-	return [{ records, means, total, outcome, events, factors, givesEvents, givesTotals: givesTotals(fit) }];
+	const variables = { factors, totals: nameTotals(termTotals, rules), asLevels };
+	return [
+		{ records, means, total, outcome, events, ...variables, givesEvents, givesTotals: givesTotals(fit) },
+	];
+}
+
+/** Returns the sums of a table's numeric column, or else the sizes of the groups for which it gives means. */
+function listTableTotals(result: AnalysisResult, { records, means }: Averaged): TermTotal[] {
+	if (means)
+		return means.map(({ column, mean, standardDeviation: spread = 0 }) =>
+			totalNumber([column], { mean, spread, bounds: [-Infinity, Infinity] }, records),
+		);
+	if (result.kind !== "table_one") return [];
+	return result.groups.map((one) => ({
+		columns: [result.by!],
+		level: `${result.by}=${one.group}`,
+		total: one.records,
+	}));
 }
 
 function listFactors(fit: Fit & { readonly family?: string }): string[] {
@@ -86,15 +120,14 @@ export function findNear(
 	const own = analyses.flatMap(({ candidates, ...analysis }) =>
 		candidates.map((one) => ({ ...analysis, one })),
 	);
-	const fits: Exact[] = [];
-	const tables: Exact[] = [];
+	const exact: Exact[] = [];
 	const rounded = new Map<number, Near>();
-	for (const { at, first, one } of own.sort((a, b) => a.one.records - b.one.records)) {
-		// Beside a fit of its own study, a table is rounded anyway because of their near sizes.
-		const peers = one.outcome ? fits : tables;
-		const near = first?.exact.length ? undefined : findReason(one, [...peers, ...earlier], rules);
+	// Rounding costs a table little, so the fits choose first.
+	own.sort((a, b) => Number(!a.one.outcome) - Number(!b.one.outcome) || a.one.records - b.one.records);
+	for (const { at, first, one } of own) {
+		const near = first?.exact.length ? undefined : findReason(one, [...exact, ...earlier], rules);
 		if (near) rounded.set(at, near);
-		else peers.push({ at, exact: [one] });
+		else exact.push({ at, exact: [one] });
 	}
 	return rounded;
 }
@@ -113,6 +146,10 @@ function findReason(one: Candidate, others: readonly Exact[], rules: Rules): Nea
 	for (const { source, read } of listRemainders(one.total, subtractable)) {
 		const records = read((other) => other.records);
 		if (isFew(Math.abs(one.records - records), rules)) return { ...name(source, records), isSplit: true };
+	}
+	for (const other of subtractable) {
+		const columns = findNearVariable(one, other, rules) ?? findNearVariable(other, one, rules);
+		if (columns !== undefined) return { ...other.name, columns };
 	}
 	if (rules.unreadJob) return { job: rules.unreadJob };
 	return rules.hasNearSets && one.givesEvents ? {} : undefined;
@@ -141,6 +178,19 @@ function isNearLevel({ total: part }: Candidate, { total: whole, factors = [] }:
 		one.rarelyMissing?.some((name) => !other.columns.includes(name));
 	const isLevel = listConditionColumns(further).some((name) => factors.includes(name));
 	return isLevel && Boolean(lacksMore(part, whole) || lacksMore(whole, part));
+}
+
+/** Returns the columns of a variable whose totals in the two results differ by those of a few records. */
+function findNearVariable(one: Candidate, other: Candidate, { setting }: Rules): string | undefined {
+	if (!mayOverlap(one.total, other.total)) return undefined;
+	const { records, persons = records } = one.total;
+	const few = (setting.smallestCell * records) / persons;
+	if (one.records === other.records) return findNearTotal(one.totals ?? [], other.totals ?? [], few);
+
+	// Among many dropped records, only those of one level can be told apart, and only by equations for that level.
+	const listLevels = ({ totals = [], factors, givesTotals }: Candidate) =>
+		givesTotals || factors?.length ? totals.filter(({ reach }) => reach === undefined) : [];
+	return findNearTotal([...listLevels(one), ...(one.asLevels ?? [])], listLevels(other), few);
 }
 
 function differByFew(one: Candidate, other: Candidate, rules: Rules): boolean {

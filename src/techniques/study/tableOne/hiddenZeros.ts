@@ -7,8 +7,9 @@ type CategoryRow = Extract<TableOneRow, { kind: "category" }>;
 export function hideZeros(stated: TableOneRow, { groups: sizes }: TableOne): TableOneRow {
 	if (stated.kind === "withheld") return stated;
 	const row = stated.kind === "category" ? hideLevelsWithoutTotal(stated) : stated;
-	const summaries: readonly Pick<LevelSummary, "missing" | "hasFewMissing">[] = row.groups;
-	if (!summaries.some((one) => one.hasFewMissing) || summaries.some((one) => one.missing)) return row;
+	const summaries: readonly Pick<LevelSummary, "missing">[] = row.groups;
+	// A group that is hidden whole may have only a few missing values too.
+	if (!summaries.some((one) => one.missing === null) || summaries.some((one) => one.missing)) return row;
 
 	// A group without missing values is shown like one with a few, down to its marks and digits.
 	if (row.kind === "category") {

@@ -3,7 +3,7 @@
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { LevelSummary } from "../../contract/answer.ts";
 import type { StudySetting } from "../../contract/table.ts";
-import { unitsTogether } from "../../regression/smallCounts.ts";
+import { isSmall, unitsTogether } from "../../regression/smallCounts.ts";
 import { differenceOfProportions } from "../differences.ts";
 import type { LevelColumn } from "../layout.ts";
 import { hiddenCells } from "./suppression.ts";
@@ -43,7 +43,13 @@ export function categoryRow(
 	shown: readonly number[],
 	rules: CellRules,
 ) {
-	const lines = groups.map((group) => joinMissing(group, rules));
+	const countUnits = (level: number) =>
+		unitsTogether(
+			groups.map(({ units }) => units[level]!),
+			rules.hasPersons,
+		);
+	const rare = [...levels.keys()].filter((level) => isSmall(countUnits(level), rules.smallestCell));
+	const lines = groups.map((group) => joinMissing(group, rare, rules));
 	const overall = {
 		records: sumOf(lines.map(({ records }) => records)),
 		rows: levels.map((_, level) => sumOf(lines.map(({ rows }) => rows[level]!))),
@@ -89,11 +95,12 @@ export function compareCounts(counts: readonly (readonly number[])[]) {
 /**
  * Counts a few missing values with the group's first level. Any choice by size would bound them: if the larger of 76 and
  * 75 holds them, there is exactly one.
+ * @param rare the levels that are small overall. Every group counts as having them, or the mark's place would tell which do
  */
-function joinMissing(group: GroupCells, { hasPersons }: CellRules): Line {
+function joinMissing(group: GroupCells, rare: readonly number[], { hasPersons }: CellRules): Line {
 	const { records, rows, units, fewMissing, isHidden } = group;
 	if (fewMissing === 0 || isHidden) return { ...group, joined: [] };
-	const first = rows.findIndex((count) => count > 0);
+	const first = rows.findIndex((count, level) => count > 0 || rare.includes(level));
 	return {
 		...group,
 		rows: rows.with(first, rows[first]! + records - sumOf(rows)),

@@ -157,3 +157,28 @@ it("says how to exclude the level of unlisted values, and the condition works", 
 	expect(() => run("marital != 'other'")).toThrow("`in ('married', 'single')`");
 	expect(run("marital in ('married', 'single', 'widowed')")).toMatchObject({ records: ROWS.length - 1 });
 });
+
+it("puts the mark for missing values in the same row whichever group has a rare first level", async () => {
+	const readings = [];
+	for (const arm of ["control", "drug"]) {
+		const findRow = (own: string, status: string) =>
+			ROWS.find((row) => COHORT.arm![row] === own && MARITAL[row] === status)!;
+		const marital = (MARITAL as (string | null)[])
+			.with(findRow(arm, "widowed"), "annulled")
+			.with(findRow("control", "married"), null);
+		const [study] = await showTables({ ...COHORT, marital }, "marital", ["arm"]);
+		readings.push((study!.shown[0] as TableOne).rows[0]);
+	}
+	expect(readings[0]!.kind).toBe("category");
+	expect(readings[1]).toEqual(readings[0]);
+});
+
+it.each(["pressure", "marital"])(
+	"prints no zero beside a group that is hidden for its one missing %s",
+	async (column) => {
+		const ward = ROWS.map((row) => (row < 11 ? "a" : "b"));
+		const table: Table = { ...COHORT, marital: MARITAL, ward };
+		const [study] = await showTables({ ...table, [column]: table[column]!.with(0, null) }, column, ["ward"]);
+		expect(JSON.stringify((study!.shown[0] as TableOne).rows)).not.toContain('"missing":0');
+	},
+);

@@ -34,7 +34,7 @@ describe("a published result", () => {
 			/Mean \(SD\) \| 56 \(15\) \| 57 \(15\) .*\nMedian.*\nMissing \| <20 \| <10 \| <10/,
 		);
 		expect(table(1, ageAt, 12)).toContain("Missing | <20 | <10 | <10");
-		expect(table(1, ageAt, 11)).toContain("Missing | * | * | 0");
+		expect(table(1, ageAt, 11)).toContain("Missing | * | * | <10");
 	});
 
 	it("a fit is published alike with 1 and 9 dropped records", () => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { TableOne } from "#src/techniques/study/contract/answer.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
 
-/** Without a merge, the table hides `rare` and the next smallest level, `b`. */
+/** The table always hides `rare` and the next smallest level, `b`, because another table would give their total. */
 function makeRows(rare: number): Row[] {
 	return Object.entries({ a: 80, b: 30, c: 60, rare })
 		.flatMap(([route, size], code) => Array.from({ length: size }, () => ({ route, code })))
@@ -37,7 +37,7 @@ describe("a table with a rare level", { tags: "slow" }, () => {
 		["a term", [tableOf("route"), model(JOINED)]],
 		["another of its columns", [tableOf("route", JOINED)]],
 	])("hides the level that it is merged with by %s", (_, analyses) => {
-		expect(listHidden(analyses)).toEqual(["c", "rare"]);
+		expect(listHidden(analyses)).toEqual(["b", "c", "rare"]);
 		expect(listHidden(analyses, makeRows(10))).toEqual([]);
 	});
 
@@ -46,13 +46,13 @@ describe("a table with a rare level", { tags: "slow" }, () => {
 			{ ...tableOf("route"), by: "arm" },
 			model("route", MERGE),
 		]).result;
-		const levels = [{ count: 40 }, { count: 15 }, { count: null }, { count: null }];
+		const levels = [{ count: 40 }, { count: null }, { count: null }, { count: null }];
 		expect(rows[0]).toMatchObject({ groups: [{ levels }, { levels }] });
 	});
 
 	it.each([
-		["factor(code)", ["2", "3"]],
-		["cut(dose,c(0,100,200,300,400))", ["(200,300]", "(300,400]"]],
+		["factor(code)", ["1", "2", "3"]],
+		["cut(dose,c(0,100,200,300,400))", ["(100,200]", "(200,300]", "(300,400]"]],
 	])("follows smallLevels in %s", (column, hidden) => {
 		expect(listHidden([tableOf(column), model(column, MERGE)])).toEqual(hidden);
 	});
@@ -65,6 +65,6 @@ describe("a table with a rare level", { tags: "slow" }, () => {
 
 	it("hides a rare level together with the one that a model merges it with", () => {
 		const analyses = [tableOf("route"), model('I(route %in% c("c", "rare"))')];
-		expect(listHidden(analyses)).toEqual(["c", "rare"]);
+		expect(listHidden(analyses)).toEqual(["b", "c", "rare"]);
 	});
 });

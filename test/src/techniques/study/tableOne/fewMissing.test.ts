@@ -28,8 +28,10 @@ function splitsOf(total: number, parts: number): number[][] {
 it.each([3, 4])("leaves each count below %i of a category another value", async (smallestCell) => {
 	const isSmall = (count: number) => count > 0 && count < smallestCell;
 	// A line has the number of missing values, and then that of each level.
-	const joined = ([missing = 0, ...counts]: number[]) =>
-		counts.map((count, at) => count + (isSmall(missing) && at === counts.findIndex(Boolean) ? missing : 0));
+	const joined = ([missing = 0, ...counts]: number[], rare: boolean[]) => {
+		const first = counts.findIndex((count, at) => count > 0 || rare[at]);
+		return counts.map((count, at) => count + (isSmall(missing) && at === first ? missing : 0));
+	};
 	const isBlank = ({ count, hasFewMissing }: LevelSummary) => count === null && !hasFewMissing;
 	// A hidden cell is not empty, unless its level's total is hidden too.
 	const agrees = ({ levels }: LevelSummary, counts: number[], overall: LevelSummary) =>
@@ -38,12 +40,12 @@ it.each([3, 4])("leaves each count below %i of a category another value", async 
 			const mayBeEmpty = total.count === null && !total.withMissing;
 			return counts[at]! === (withMissing?.count ?? count ?? (counts[at] || (mayBeEmpty ? 0 : -1)));
 		});
-	const fits = (summary: LevelSummary, line: number[], overall: LevelSummary) =>
+	const fits = (summary: LevelSummary, line: number[], overall: LevelSummary, rare: boolean[]) =>
 		isBlank(summary) ||
-		(agrees(summary, joined(line), overall) &&
+		(agrees(summary, joined(line, rare), overall) &&
 			!isSmall(sum(line.slice(1))) &&
 			summary.levels.every(({ count, withMissing }, at) =>
-				withMissing ? line[at + 1]! > 0 : line[at + 1] === (count ?? line[at + 1]),
+				withMissing ? line[at + 1]! > 0 || rare[at] : line[at + 1] === (count ?? line[at + 1]),
 			) &&
 			(summary.hasFewMissing ? isSmall(line[0]!) : line[0] === summary.missing));
 	const added = (one: number[], other: number[]) => one.map((count, at) => count + other[at]!);
@@ -59,17 +61,21 @@ it.each([3, 4])("leaves each count below %i of a category another value", async 
 			const row = rowOf(values, smallestCell, ["a", "b", "c"]);
 			if (row.kind !== "category") return;
 
-			const [ones, others] = lines.map((own, g) =>
-				splitsOf(sum(own), 4).filter((split) => fits(row.groups[g]!, split, row.overall)),
-			);
-			const possible = ones!.flatMap((one) =>
-				others!
-					.filter(
-						(other) =>
-							isBlank(row.overall) || agrees(row.overall, added(joined(one), joined(other)), row.overall),
-					)
-					.map((other) => [...one, ...other, ...added(one, other)]),
-			);
+			const possible = sequence(8, (bits) => bits).flatMap((bits) => {
+				const rare = [1, 2, 4].map((bit) => (bits & bit) > 0);
+				const [ones, others] = lines.map((own, g) =>
+					splitsOf(sum(own), 4).filter((split) => fits(row.groups[g]!, split, row.overall, rare)),
+				);
+				const isPossible = (one: number[], other: number[]) =>
+					isBlank(row.overall) ||
+					(rare.every((isRare, at) => isRare === isSmall(one[at + 1]! + other[at + 1]!)) &&
+						agrees(row.overall, added(joined(one, rare), joined(other, rare)), row.overall));
+				return ones!.flatMap((one) =>
+					others!
+						.filter((other) => isPossible(one, other))
+						.map((other) => [...one, ...other, ...added(one, other)]),
+				);
+			});
 			const truth = [...lines.flat(), ...added(...lines)];
 			expect(possible.map(String)).toContain(String(truth));
 			for (const [at, count] of truth.entries())

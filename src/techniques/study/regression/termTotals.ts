@@ -1,0 +1,50 @@
+/** Lists the totals of a model's variables that its estimates may give away, so that the gate can compare them. It takes no sums. */
+
+import { sumOf } from "#src/statistics/sumOf.ts";
+import type { TermTotal } from "../contract/modelTerms.ts";
+import { parseFormula } from "../formula/parse.ts";
+import { namesIn } from "../formula/syntax.ts";
+import type { Bounds } from "../formula/types.ts";
+import type { Guarded } from "./guards.ts";
+import type { Moments } from "./moments.ts";
+
+/** Leaves out interactions and the bases of curves, whose totals would often be close by chance. */
+export function listTermTotals({ design, terms: moments, response, records }: Guarded): TermTotal[] {
+	const terms = design.terms.map((term, at) => ({ ...term, ...moments[at]! }));
+	const mainEffects = terms.filter(({ label }) => label !== "" && !label.includes(":"));
+	const ofTerms = [...Map.groupBy(mainEffects, ({ label }) => label).values()].flatMap((own) => {
+		const first = own[0]!;
+		if (!first.isIndicator) return own.length === 1 ? totalNumber(first.columns, first, records) : [];
+		const factor = design.factors[first.levels[0]?.factor ?? -1];
+		const names = [...own.map(({ levels }) => levels[0]?.level), 0].map(
+			(level) => factor && `${factor.name}=${factor.levels[level!]}`,
+		);
+		return countLevels(first.columns, own, records, names);
+	});
+	if (response.spread === 0) return ofTerms;
+
+	const columns = namesIn(parseFormula(design.formula).response).map(({ name }) => name);
+	if (design.response.levels) return [...ofTerms, ...countLevels(columns, [response], records)];
+	return [...ofTerms, totalNumber(columns, { ...design.response, ...response }, records)];
+}
+
+/** The reference level has the remaining records. */
+function countLevels(
+	columns: readonly string[],
+	levels: readonly Moments[],
+	records: number,
+	names: readonly (string | undefined)[] = [],
+): TermTotal[] {
+	const counts = levels.map(({ mean }) => Math.round(mean * records));
+	return [...counts, records - sumOf(counts)].flatMap((total, at) =>
+		total > 0 ? { columns, level: names[at], total } : [],
+	);
+}
+
+export function totalNumber(
+	columns: readonly string[],
+	{ mean, spread, bounds: [low, high] }: Moments & { readonly bounds: Bounds },
+	records: number,
+): TermTotal {
+	return { columns, total: mean * records, reach: Math.min(high - low, spread * Math.sqrt(records)) };
+}

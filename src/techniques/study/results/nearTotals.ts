@@ -1,0 +1,41 @@
+/**
+ * Compares two results variable by variable. Two cut-offs for one column, a capped and a plain outcome, or a level that
+ * loses one of many dropped records all leave totals that differ by a few records, whatever the results' sizes are.
+ */
+import type { TermTotal } from "../contract/modelTerms.ts";
+import type { Rules } from "../contract/printedCounts.ts";
+
+/** The share of one record's reach by which two sums over the same records may differ. */
+const SAME_TOTAL = 1e-6;
+
+/** A {@link TermTotal} under the name of the registered columns that it is computed from. */
+export interface NamedTotal extends Omit<TermTotal, "columns"> {
+	readonly sources: string;
+}
+
+export function nameTotals(totals: readonly TermTotal[], { nameSources }: Rules): NamedTotal[] {
+	return totals.map(({ columns, ...total }) => ({ ...total, sources: nameSources!(columns) }));
+}
+
+/**
+ * Returns the sources of a total that is close to one of `others`, and equal to none.
+ * @param few the number of records that count as too few
+ */
+export function findNearTotal(
+	totals: readonly NamedTotal[],
+	others: readonly NamedTotal[],
+	few: number,
+): string | undefined {
+	return totals.find((own) => {
+		const alike = others.filter(
+			({ sources, reach }) => sources === own.sources && typeof reach === typeof own.reach,
+		);
+		// Balanced groups have close sizes, so a level that both results name is compared only with itself.
+		const same = alike.filter(({ level }) => level !== undefined && level === own.level);
+		const gaps = (same.length > 0 ? same : alike).map(
+			({ total, reach = 1 }) => Math.abs(total - own.total) / Math.min(reach, own.reach ?? 1),
+		);
+		const least = Math.min(...gaps);
+		return least > SAME_TOTAL && least < few;
+	})?.sources;
+}
