@@ -95,7 +95,8 @@ describe("cbind()", () => {
 			{ formula: `I(pmin(pnodes, 3)/tsize) ~ horTh + age${terms}`, weights: "tsize" },
 		].map((own) => {
 			const spec = KINDS[kind].keys.parse({ kind, family: "binomial", ...keys, ...own });
-			const { formula: _, ...result } = runExact(KINDS[kind].exact(spec, study.setting), study.tables) as Fit;
+			const fit = runExact(KINDS[kind].exact(spec, study.setting), study.tables) as Fit;
+			const result = { ...fit, formula: undefined, termTotals: undefined };
 			return JSON.stringify(result, (_, value) => (typeof value === "number" ? value.toPrecision(4) : value));
 		});
 		expect(trials).toBe(proportion);
