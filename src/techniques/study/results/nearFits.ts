@@ -69,10 +69,11 @@ export function listCandidates(
 		listConditionColumns(total.conditions).map((column) => ({ columns: [column], total: total.records })),
 		rules,
 	);
+	const groups = counts.groups.filter(({ by }) => "by" in result && by === result.by);
 	const fit = findFit(result);
 	if (fit === undefined)
 		return (counts.averaged ?? []).map((one) => {
-			const totals = nameTotals(listTableTotals(result, one), rules);
+			const totals = nameTotals(listTableTotals(one, groups), rules);
 			return { ...one, total, totals, asLevels, givesTotals: true };
 		});
 
@@ -88,17 +89,12 @@ export function listCandidates(
 }
 
 /** Returns the sums of a table's numeric column, or else the sizes of the groups for which it gives means. */
-function listTableTotals(result: AnalysisResult, { records, means }: Averaged): TermTotal[] {
+function listTableTotals({ records, means }: Averaged, groups: PrintedCounts["groups"]): TermTotal[] {
 	if (means)
 		return means.map(({ column, mean, standardDeviation: spread = 0 }) =>
 			totalNumber([column], { mean, spread, bounds: [-Infinity, Infinity] }, records),
 		);
-	if (result.kind !== "table_one") return [];
-	return result.groups.map((one) => ({
-		columns: [result.by!],
-		level: `${result.by}=${one.group}`,
-		total: one.records,
-	}));
+	return groups.map(({ by, group, records: total }) => ({ columns: [by!], level: `${by}=${group}`, total }));
 }
 
 function listFactors(fit: Fit & { readonly family?: string }): string[] {
