@@ -3,15 +3,14 @@
  * every later pass.
  */
 
-import { AlthingError, hasCode } from "#crypto/error.ts";
+import { AlthingError } from "#crypto/error.ts";
 import { chunksUntil } from "#src/data/cancellation.ts";
 import type { RecordSource, SourceTexts } from "#src/data/columns.ts";
 import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
 import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
-import { caseless } from "#src/data/features/text.ts";
 import { decideFormats, type FormatRequest } from "#src/data/formats/decideFormats.ts";
 import type { Convention } from "#src/data/formats/formatChoice.ts";
-import { type FormatColumn, formatsIn, overriding } from "#src/data/formats/statedFormats.ts";
+import { formatsIn, overriding } from "#src/data/formats/statedFormats.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { needsCopy } from "../files/textBytes.ts";
 import { CellCounts } from "./columns/cellCounts.ts";
@@ -101,11 +100,7 @@ export async function withFormats(
 	const isEarly = groups && earlyPass && "path" in given && !textFormatsOf(given).some(needsCopy);
 	const { plain, ...decided } = await decideFormats(
 		isEarly ? { ...request, texts: { ...request.texts, groups: countedEarly } } : request,
-	).catch((error: unknown) => {
-		const witnesses = ignoredTexts(description, texts);
-		const isOpen = hasCode(error, "data.ambiguous_dates") && textFormatsOf(given).length > 0;
-		return isOpen && witnesses.length > 0 ? decideFormats({ ...request, witnesses }) : Promise.reject(error);
-	});
+	);
 	const { formats } = withDurations(decided.formats);
 	await requireOneMark(name, texts, formats);
 	const absent = (("columns" in given && given.columns) || []).filter(({ isAbsent }) => isAbsent);
@@ -128,13 +123,6 @@ export async function withFormats(
 	const parsed = new Set(plain[format.decimal === "," ? "comma" : "point"]);
 	const unparsed = described.filter(({ as, place }) => as.kind === "number" && !parsed.has(place));
 	return { location: { ...location, formats, texts: unparsed.map(({ place }) => place) }, warnings };
-}
-
-function ignoredTexts({ ignore = [] }: DatasetSchema, { columns }: SourceTexts): FormatColumn[] {
-	const ignored = new Set(ignore.map(caseless));
-	return columns.flatMap(({ name, holds }, place) =>
-		holds === "texts" && ignored.has(caseless(name)) ? { place, name, as: undefined } : [],
-	);
 }
 
 function firstChunkOf(texts: SourceTexts): SourceTexts {

@@ -21,8 +21,6 @@ export interface FormatRequest {
 	readonly texts: SourceTexts;
 	/** The columns to inspect. */
 	readonly columns: readonly FormatColumn[];
-	/** Ignored columns that may show the order of the others' dates. They get no format themselves. */
-	readonly witnesses?: readonly FormatColumn[] | undefined;
 	readonly stated: StatedFormats;
 	/** The formats of the dataset's earlier files. */
 	readonly earlier?: readonly EarlierFormat[] | undefined;
@@ -32,7 +30,7 @@ export interface FormatRequest {
 	readonly gather?: EvidenceGatherer | undefined;
 }
 
-export type EvidenceRequest = Pick<FormatRequest, "source" | "columns" | "witnesses" | "stated" | "earlier"> &
+export type EvidenceRequest = Pick<FormatRequest, "source" | "columns" | "stated" | "earlier"> &
 	Partial<Pick<FormatRequest, "pointConvention">>;
 
 export interface ShardEvidence {
@@ -84,7 +82,7 @@ export async function decideFormats(request: FormatRequest): Promise<FormatDecis
 	for (const key of ["decimal", "dateFormat"] as const) {
 		const asked = questions.filter((question) => question.key === key);
 		const answer = answerer(asked, key === "decimal" ? pointConvention : "firm");
-		for (const question of asked.filter(({ column }) => formats.has(column))) {
+		for (const question of asked) {
 			const { column } = question;
 			const { format: index, findings: found } = answer(question);
 			const format = FORMATS[key][index ?? -1];
@@ -153,12 +151,7 @@ class Inquiry {
 		this.#texts = texts;
 		this.#request = request;
 		const formats = formatsByColumn(request.stated, request.columns);
-		const ofWitnesses = (request.witnesses ?? []).flatMap((column) => this.#questionsOf(column, {}));
-		this.questions = [
-			...request.columns.flatMap((column, i) => this.#questionsOf(column, formats[i]!)),
-			// Codes such as 401.9 would pass for proof of a decimal mark.
-			...ofWitnesses.filter(({ key }) => key === "dateFormat"),
-		];
+		this.questions = request.columns.flatMap((column, i) => this.#questionsOf(column, formats[i]!));
 		this.alone = new FilesAlone(this.questions, texts.files, request.pointConvention ?? "none");
 	}
 

@@ -29,6 +29,8 @@ export interface Answer {
 }
 
 const NO_FORMAT: Answer = { findings: [] };
+/** A column with more texts than this for each number or date holds notes. */
+const TEXTS_PER_VALUE = 2;
 
 /** @param questions all of one kind; columns without a stated format serve as evidence for each other */
 export function answerer(
@@ -43,9 +45,7 @@ export function answerer(
 		if (question.stated >= 0) return withCentury(question, asStated(question, convention));
 		const own = inferred(question, pooled, pooledByValues, convention);
 		const answer = (!hasChanged && inherited(question, own)) || besideEarlier(question, own, convention);
-		return question.column.as === undefined
-			? withoutSchema(question, answer, pooled)
-			: withCentury(question, answer);
+		return question.column.as === undefined ? withoutSchema(question, answer) : withCentury(question, answer);
 	};
 }
 
@@ -85,15 +85,19 @@ function inherited(
 		: undefined;
 }
 
-/** Refuses to read a delivery otherwise than earlier ones, unless its own cells prove the change. */
+/**
+ * Refuses to read ambiguous cells otherwise than in earlier files, unless the file's own cells prove the change. Nothing
+ * overrules an inherited format, because the file would get it without the records that contradict it.
+ */
 function besideEarlier(question: Question, answer: Answer, convention: Convention): Answer {
-	const { key, evidence, earlier, isCompared } = question;
+	const { key, evidence, earlier, isInherited, isCompared } = question;
 	const { format = earlier, findings } = answer;
-	if (earlier < 0 || !isCompared || format === earlier || findings.some(isRefusal)) return answer;
+	if (earlier < 0 || format === earlier || findings.some(isRefusal)) return answer;
 
 	const proofs = evidence.against[earlier]!;
-	if (evidence.differ(format, earlier) && proofs.count < FIRM_PROOF)
+	if (evidence.differ(format, earlier) && (isInherited || (isCompared && proofs.count < FIRM_PROOF)))
 		return { format, findings: [{ kind: "unlike earlier", records: evidence.ambiguous }] };
+	if (!isCompared) return answer;
 	// The numbers of JSON and of a workbook have a point, whatever the earlier files had.
 	const isExpected = key === "decimal" && convention === "firm" && DECIMAL_MARKS[format] === "point";
 	return proofs.count === 0 || isExpected
@@ -109,16 +113,17 @@ function hasTextsAmongNumbers({ column, key, evidence }: Question): boolean {
 	return column.as === undefined && key === "decimal" && evidence.texts > 0;
 }
 
-/** A column without a schema need not hold numbers or dates: notes, and dates of an unknown order, stay texts. */
-function withoutSchema(question: Question, answer: Answer, pooled: readonly number[]): Answer {
-	const { key, evidence } = question;
-	const { texts, values, open } = evidence;
-	if (texts > values) return NO_FORMAT;
-	if (key === "decimal" || answer.findings.some(({ kind }) => kind === "inherited")) return answer;
-	const [againstDayFirst = 0, againstMonthFirst = 0] = pooled;
-	const staysText =
-		againstDayFirst + againstMonthFirst === 0 && open.count > 1 && evidence.valuesWithoutFormat === 0;
-	return staysText ? { findings: [{ kind: "read as text", records: open }] } : answer;
+/**
+ * A column without a schema need not hold numbers or dates: notes stay texts. Between the two cases it is refused if
+ * its cells depend on a format, so that no single record decides whether the others are read with one.
+ */
+function withoutSchema({ evidence }: Question, answer: Answer): Answer {
+	const { texts, values, valuesWithoutFormat, ambiguous, against } = evidence;
+	if (texts <= values) return answer;
+	const needsFormat = values > valuesWithoutFormat || (ambiguous.count > 0 && answer.format !== 0);
+	if (!needsFormat || texts > TEXTS_PER_VALUE * values) return NO_FORMAT;
+	const records = [ambiguous, ...against].find(({ count }) => count > 0) ?? ambiguous;
+	return { findings: [{ kind: "among texts", records }] };
 }
 
 /**
@@ -132,9 +137,12 @@ function asStated(question: Question, convention: Convention): Answer {
 	if (key === "decimal" && convention === "firm" && stated !== 0) {
 		const records = against[0]!.count > 0 ? against[0]! : open;
 		const commas = against[0]!.count + open.count;
-		if (commas === 0)
-			return { format: 0, findings: ambiguous.count > 0 ? [{ kind: "typed", records: ambiguous }] : [] };
-		if (commas === 1 && (evidence.hasConventional || against[1]!.count > 0))
+		const hasPoints = against[1]!.count > 0;
+		if (commas === 0 && ambiguous.count === 0) return { format: 0, findings: [] };
+		if (commas === 0 && hasPoints) return { format: 0, findings: [{ kind: "typed", records: ambiguous }] };
+		// Without a number that proves the point, two records with a comma would change how 1.234 is read.
+		if (commas === 0) return { format: stated, findings: [{ kind: "not as stated", records: ambiguous }] };
+		if (commas === 1 ? evidence.hasConventional || hasPoints : evidence.hasConventional && hasPoints)
 			return { format: 0, findings: [{ kind: "mixed", records }] };
 	}
 	const records = against[stated]!;

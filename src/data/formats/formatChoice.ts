@@ -1,5 +1,9 @@
 /**
  * Chooses a column's format from the evidence in the whole file, or determines that no format can be chosen.
+ *
+ * Differential privacy compares a file with the same file less one record or person. If both are accepted, they must read
+ * their common cells alike. So evidence never overrules a format that a part of the records would get without it: that of
+ * the convention or of the other columns. A contradiction refuses the file instead.
  */
 import type { FormatEvidence } from "./formatEvidence.ts";
 
@@ -14,7 +18,7 @@ export interface Witness {
 
 /**
  * How ambiguous cells such as 1.234 or 03.04.1980 are resolved without evidence in their column: not at all,
- * by convention unless other columns disagree, or always by convention.
+ * or by convention. A firm one comes from a file type whose typed numbers have a point.
  */
 export type Convention = "none" | "weak" | "firm";
 
@@ -29,7 +33,7 @@ export type FormatChoice =
 	/** No format reads all cells; `format` reads the most. */
 	| { readonly kind: "mixed"; readonly format: number };
 
-/** The records that outweigh a convention, other columns or earlier deliveries. One alone may be a typing error. */
+/** The records that prove a format. One alone may be a typing error. */
 export const FIRM_PROOF = 2;
 /** A lenient column may have one stray cell per this many cells that confirm its format. */
 const PROOFS_PER_STRAY = 10;
@@ -42,10 +46,10 @@ function objections({ evidence, isLenient }: Witness): number[] {
 	return counts.map((count) => (hasStrays && count === least ? 0 : count));
 }
 
-/** For each format, the most records that rule it out in any one of the columns. */
+/** For each format, the most records that rule it out in any one of the columns, including stray cells. */
 export function pooledObjections(witnesses: readonly Witness[]): readonly number[] {
 	return witnesses
-		.map(objections)
+		.map(({ evidence }) => evidence.against.map(({ count }) => count))
 		.reduce((most, counts) => counts.map((count, format) => Math.max(count, most[format] ?? 0)), []);
 }
 
@@ -58,15 +62,16 @@ export function chooseFormat(
 	const { evidence } = witness;
 	const own = objections(witness);
 	if (!own.includes(0)) return { kind: "mixed", format: own.indexOf(Math.min(...own)) };
-	const proven = unrivalled(evidence, own, FIRM_PROOF);
-	if (proven >= 0) return { kind: "chosen", format: proven };
+	const undisputed = unrivalled(evidence, own, Number.POSITIVE_INFINITY);
+	if (undisputed >= 0) return { kind: "chosen", format: undisputed };
 
+	const proven = unrivalled(evidence, own, FIRM_PROOF);
 	const hasConvention = convention !== "none" && evidence.hasConventional;
+	if (hasConvention && evidence.open.count === 0 && (proven === 0 || pooled[0] === 0))
+		return { kind: "chosen", format: 0 };
 	const shown = unrivalled(evidence, pooled, 1);
-	if (hasConvention && evidence.open.count === 0 && pooled[0] === 0) return { kind: "chosen", format: 0 };
-	if (shown < 0) return { kind: "ambiguous" };
-	const overrules = convention === "weak" && pooled[0]! >= FIRM_PROOF;
-	if (hasConvention && evidence.differ(0, shown) && !overrules) return { kind: "ambiguous" };
+	if (shown < 0 || (hasConvention && evidence.differ(0, shown))) return { kind: "ambiguous" };
+	if (proven >= 0) return { kind: "chosen", format: shown };
 	const basis = unrivalled(evidence, own, 1) < 0 ? "other columns" : "one record";
 	return { kind: "chosen", format: shown, basis };
 }

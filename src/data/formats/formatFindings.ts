@@ -2,16 +2,16 @@
 import { AlthingError } from "#crypto/error.ts";
 import { type LineFinder, placeNamer, type RecordTally } from "../recordTally.ts";
 
-const REFUSALS = ["ambiguous", "mixed", "not as stated", "no century", "unlike earlier"] as const;
+const REFUSALS = [
+	"ambiguous",
+	"mixed",
+	"not as stated",
+	"no century",
+	"unlike earlier",
+	"among texts",
+] as const;
 type Warning =
-	| "one record"
-	| "other columns"
-	| "read as text"
-	| "typed"
-	| "missing century"
-	| "changed"
-	| "inherited"
-	| "other files";
+	"one record" | "other columns" | "typed" | "missing century" | "changed" | "inherited" | "other files";
 
 export interface FormatFinding {
 	readonly column: string;
@@ -64,8 +64,8 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 	switch (kind) {
 		case "ambiguous":
 			return `Column "${column}" has ${cells} ${ambiguity} (${places}).`;
-		case "read as text":
-			return `Column "${column}" is read as text: it has ${cells} ${ambiguity} (${places}).`;
+		case "among texts":
+			return `Column "${column}" has almost as many ${cells} as other texts, so it may hold either (${places}).`;
 		case "typed":
 			return `Column "${column}" is read with ${name} despite the stated comma as the decimal mark: none of its numbers has a comma, and this kind of file stores numbers with a point (${places}).`;
 		case "missing century":
@@ -77,7 +77,7 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 		case "no century":
 			return `Column "${column}" has two-digit years for which the column's bounds allow either no century or more than one (${places}).`;
 		case "unlike earlier":
-			return `Column "${column}" would be read with ${name}, unlike in earlier deliveries, and its values do not prove that the format has changed (${places}).`;
+			return `Column "${column}" would be read with ${name}, unlike in the dataset's earlier files, and some of its values fit both formats (${places}).`;
 		case "changed":
 			return `Column "${column}" has ${cells} with ${name}, unlike in earlier deliveries (${places}).`;
 		case "one record":

@@ -18,7 +18,7 @@ export type ColumnReader = (cells: readonly string[], first: number) => void;
  * @throws AlthingError as {@link decideFormats}
  */
 export async function readWithFormats(
-	request: Omit<FormatRequest, "witnesses" | "gather">,
+	request: Omit<FormatRequest, "gather">,
 	startReader: (column: string, format: ColumnFormat | undefined) => ColumnReader,
 ): Promise<FormatDecision> {
 	const { texts, columns } = request;

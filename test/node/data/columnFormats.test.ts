@@ -52,11 +52,10 @@ describe("an ignored column", () => {
 		]);
 	});
 
-	it("shows the order of dates that no described one does", async () => {
-		const text = (...codes: string[]) =>
-			`code,day,value\n${codes.map((code) => `${code},04/01/1980,3\n`).join("")}`;
-		expect(await registered(file(text("12/25/2020")), visits)).toEqual([3743, 3]);
-		await expect(registered(file(text("12/25/2020", "25/12/2020")), visits)).rejects.toThrow("--date-format");
+	it("does not settle the order of dates", async () => {
+		const text = "code,day,value\n12/25/2020,04/01/1980,3\n";
+		await expect(registered(file(text), visits)).rejects.toThrow("--date-format");
+		expect(await registered(file(text, { dateFormat: "mdy" }), visits)).toEqual([3743, 3]);
 	});
 
 	it("does not outvote a described one", async () => {
@@ -136,10 +135,11 @@ it("reads a dataset that was stored with one notation for its file as it was reg
 });
 
 it("never takes the point of a JSON number for grouped digits", async () => {
-	const json = (...values: unknown[]) =>
-		file(values.map((one) => `${JSON.stringify({ value: one })}\n`).join(""));
-	expect(await registered(json("0,5", "2,25", 7))).toEqual([0.5, 2.25, 7]);
-	await expect(registered(json("0,5", "2,25", 1.234))).rejects.toThrow(
+	const json = (...values: unknown[]) => values.map((one) => `${JSON.stringify({ value: one })}\n`).join("");
+	expect(await registered(file(json("0,5", "2,25", 7)))).toEqual([0.5, 2.25, 7]);
+	const mixed = json("0,5", "2,25", 1.234);
+	await expect(registered(file(mixed))).rejects.toMatchObject({ code: "data.ambiguous_numbers" });
+	await expect(registered(file(mixed, { decimal: "comma" }))).rejects.toThrow(
 		/"value".*JSON numbers with a decimal point/,
 	);
 });

@@ -60,7 +60,12 @@ describe("the decimal mark", () => {
 		["a comma-separated file", [["1.234"]], { convention: "weak" }, [[1.234]]],
 		["another column", [["1.234"], ["0,5"]], {}, [[1234], [0.5]]],
 		["the operator", [["1,200"]], { stated: { decimal: "comma" } }, [[1.2]]],
-		["JSON's own numbers", [["1.234"]], { convention: "firm", stated: { decimal: "comma" } }, [[1.234]]],
+		[
+			"JSON's own numbers",
+			[["1.234", "0.5"]],
+			{ convention: "firm", stated: { decimal: "comma" } },
+			[[1.234, 0.5]],
+		],
 		[
 			"a code that is no evidence",
 			[["0,5", "-9.9"]],
@@ -71,18 +76,19 @@ describe("the decimal mark", () => {
 		expect((await read(NUMBER, cells, options)).values).toEqual(values);
 	});
 
-	it("is each column's own", async () => {
+	it("is each column's own only if no cell is ambiguous, or the operator states it", async () => {
 		const cells = [
-			["1,200", "0,5", "12,25"],
-			["1,200", "0.5", "12.25"],
+			["0,5", "12,25", "1,200"],
+			["0.5", "12.25", "1,200"],
 		];
-		expect(await read(NUMBER, cells)).toEqual({
-			values: [
-				[1.2, 0.5, 12.25],
-				[1200, 0.5, 12.25],
-			],
-			warnings: [],
-		});
+		const plain = cells.map((column) => column.slice(0, 2));
+		expect((await read(NUMBER, plain)).values).toEqual([
+			[0.5, 12.25],
+			[0.5, 12.25],
+		]);
+		await expect(read(NUMBER, cells)).rejects.toThrow("--decimal COLUMN=comma");
+		const { values } = await read(NUMBER, cells, { stated: { formats: { c0: { decimal: "comma" } } } });
+		expect(values.map((column) => column[2])).toEqual([1.2, 1200]);
 	});
 
 	it("comes with a warning where one record or another column shows it", async () => {
@@ -99,6 +105,7 @@ describe("the decimal mark", () => {
 		[[["1.200"]], {}, "data.ambiguous_numbers", /"c0"/],
 		[[["1,200"], ["0,5"], ["0.5"]], {}, "data.ambiguous_numbers", /"c0"/],
 		[[["1.200", "0,5"]], { convention: "weak" }, "data.ambiguous_numbers", /"c0"/],
+		[[["1.200", "0,5", "2,5"]], { convention: "weak" }, "data.ambiguous_numbers", /--decimal/],
 		[[["0.5", "0,5", "2.5"]], {}, "data.not_numeric", /"c0" mixes formats.*record 2/],
 		[[["0.5"]], { stated: { decimal: "comma" } }, "data.not_numeric", /stated to have.*comma/],
 		[[["1"]], { stated: { formats: { c9: { decimal: "comma" } } } }, "data.bad_format", /"c9"/],
@@ -118,7 +125,8 @@ describe("the decimal mark", () => {
 
 	it("is a point in JSON and workbooks despite a stated comma, with a warning", async () => {
 		const options = { convention: "firm", stated: { decimal: "comma" } } as const;
-		expect((await read(NUMBER, [["1.234"]], options)).warnings).toEqual([
+		await expect(read(NUMBER, [["1.234"]], options)).rejects.toThrow(/stated to have.*--decimal point/);
+		expect((await read(NUMBER, [["1.234", "0.5"]], options)).warnings).toEqual([
 			expect.stringMatching(/"c0" .* despite the stated comma/),
 		]);
 		await expect(read(NUMBER, [["1.234", "0,5"]], options)).rejects.toThrow(/mixes formats.*record 2/);
@@ -183,7 +191,7 @@ describe("the order of a date", () => {
 	it.each<[string[], string, RegExp]>([
 		[["04/01/1980", "12/01/1981"], "data.ambiguous_dates", /"c0".*records 1, 2.*--date-format/],
 		[["25/12/20"], "data.ambiguous_dates", /order of day, month and year/],
-		[["03.04.1980", "12.25.1980"], "data.ambiguous_dates", /--date-format/],
+		[["03.04.1980", "12.25.1980", "12.26.1980"], "data.ambiguous_dates", /--date-format/],
 		[["25/12/1980", "12/25/1980"], "data.not_numeric", /mixes formats/],
 		[["25/12/80", "25/12/40"], "data.ambiguous_dates", /no century.*record 2.*four-digit years/],
 	])("is not guessed in %j", async (cells, code, message) => {
@@ -205,11 +213,10 @@ it("counts a two-digit year without a century as missing where the schema says s
 describe("a column without a schema", () => {
 	const TEXT = Number.POSITIVE_INFINITY;
 
-	it("stays text, with a warning, if nothing shows the order of its dates", async () => {
-		expect(await read(undefined, [["01/03/2020", "01/04/2020"]])).toEqual({
-			values: [[TEXT, TEXT]],
-			warnings: [expect.stringMatching(/"c0" is read as text.*--date-format/)],
-		});
+	it("is refused if nothing shows the order of its dates, until the operator states it", async () => {
+		const cells = [["03/04/1980", "03/04/1980"]];
+		await expect(read(undefined, cells)).rejects.toThrow("--date-format");
+		expect((await read(undefined, cells, { stated: { dateFormat: "dmy" } })).values).toEqual([[3745, 3745]]);
 	});
 
 	it("takes the order that one record shows, with a warning", async () => {
@@ -222,13 +229,59 @@ describe("a column without a schema", () => {
 	it.each([["1,200"], ["0,5", "0.5"], ["03/04/1980 called"], ["25/12/1980", "12/25/1980"]])(
 		"needs no format for %s among more texts",
 		async (...cells) => {
-			expect((await read(undefined, [[...cells, "a", "b", "c"]])).warnings).toEqual([]);
+			expect((await read(undefined, [[...cells, ..."abcde"]])).warnings).toEqual([]);
 		},
 	);
+
+	it("is refused with up to twice as many texts as numbers, if those need a format", async () => {
+		const cells = [["0,5", "2,5", ..."abcd"]];
+		await expect(read(undefined, cells)).rejects.toThrow(/may hold either.*--decimal/);
+		expect((await read(undefined, cells, { stated: { decimal: "comma" } })).values[0]![0]).toBe(0.5);
+		expect((await read(undefined, [["0.5", "2.5", ..."abcd"]])).values[0]![0]).toBe(0.5);
+	});
 
 	it("keeps its numbers beside as many texts", async () => {
 		expect((await read(undefined, [["0,5", "2,5", "a", "b"]])).values).toEqual([[0.5, 2.5, TEXT, TEXT]]);
 		expect((await read(undefined, [["0.5", "2.5", "a", "b"]])).values).toEqual([[0.5, 2.5, TEXT, TEXT]]);
+	});
+});
+
+describe("two files that are both accepted", () => {
+	const NUMBERS = ["", "7", "1.234", "1,234", "0.5", "0,5", "1.234,5"];
+	const DATES = ["", "1980-04-03", "03/04/1980", "03.04.1980", "25/12/1980", "12/25/1980", "12.25.1980"];
+
+	it.each([
+		["numbers", NUMBER, NUMBERS, 3],
+		["dates", DATE, DATES, 3],
+		["numbers without a schema", undefined, NUMBERS, 3],
+		["dates without a schema", undefined, DATES, 3],
+		["numbers among texts", undefined, [...NUMBERS, "a", "b", "c"], 1],
+	] as const)("read the %s that they have in common alike", async (_, as, cells, addedRows) => {
+		const rows = (maxLength: number) => {
+			const cell = fc.constantFrom<string>(...cells);
+			return fc.array(fc.tuple(cell, cell), { minLength: 1, maxLength });
+		};
+		const settings = fc.record({
+			convention: fc.constantFrom("none", "weak", "firm"),
+			stated: fc.constantFrom<StatedFormats>({}, {}, as === NUMBER ? { decimal: "comma" } : {}),
+		});
+		let compared = 0;
+		await fc.assert(
+			fc.asyncProperty(rows(4), rows(addedRows), settings, async (common, added, options) => {
+				const [without, withPerson] = await Promise.all(
+					[common, [...common, ...added]].map((file) =>
+						read(as, [file.map(([a]) => a), file.map(([, b]) => b)], options).catch(() => undefined),
+					),
+				);
+				if (without === undefined || withPerson === undefined) return;
+				// A cell that contradicts a stated format is refused when the records are read.
+				if (as !== undefined && withPerson.values.flat().includes(Number.POSITIVE_INFINITY)) return;
+				compared++;
+				expect(withPerson.values.map((column) => column.slice(0, common.length))).toEqual(without.values);
+			}),
+			{ seed: 113, numRuns: 3000 },
+		);
+		expect(compared).toBeGreaterThan(100);
 	});
 });
 

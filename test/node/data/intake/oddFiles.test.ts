@@ -73,9 +73,10 @@ describe("a format that only other files show", () => {
 		expect(await warningsOf(days("."), SEEN)).toEqual([]);
 	});
 
-	it("is a warning if it overrules the convention", async () => {
+	it("is refused if it contradicts the convention, until it is stated", async () => {
 		const files = { ...limits(","), "1.csv": table("limit", ['"3606,5"', '"4100,5"']) };
-		expect((await warningsOf(files, LIMIT)).join()).toMatch(/decimal comma.* in 2\.csv do not/);
+		await expect(warningsOf(files, LIMIT)).rejects.toThrow(/2\.csv.*--decimal comma/);
+		expect(await warningsOf(files, LIMIT, { decimal: "comma" })).toEqual([]);
 	});
 });
 

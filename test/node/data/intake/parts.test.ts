@@ -413,7 +413,16 @@ describe("a delivery", () => {
 		const json = (...cells: string[]) =>
 			cells.map((cost) => `${JSON.stringify({ id: `j${count++}`, cost })}\n`).join("");
 		const { name } = await add(await file(json("1.107,5", "2,5")), schema({ cost: number(10_000) }));
-		await expect(extend(name, json("2.117", "3.250"))).rejects.toThrow("unlike in earlier deliveries");
+		await expect(extend(name, json("2.117", "3.250"))).rejects.toThrow(
+			"unlike in the dataset's earlier files",
+		);
+	});
+
+	it("does not overrule an inherited decimal mark, however many of its records do", async () => {
+		const csv = (...cells: string[]) => `id;cost\n${cells.map((cost) => `j${count++};${cost}\n`).join("")}`;
+		const { name } = await add(await file(csv("1107,5", "2,5")), schema({ cost: number(10_000) }));
+		const changed = csv("2.117", "3.25", "4.5");
+		await expect(extend(name, changed)).rejects.toThrow(/unlike in the dataset's earlier files.*--decimal/);
 	});
 
 	it.each([
