@@ -68,7 +68,6 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 			refusalByTraining(input) ??
 			(bringsRecords && !awaitsFile ? refusalByData(input) : undefined) ??
 			refusalByExactResults(input) ??
-			// A node that allows no exact result must not reveal how its exact size compares with the minimum.
 			(bringsRecords && dataset !== undefined
 				? refusalByMinimum(spec, dataset, findMinimumRecords(input))
 				: undefined);
@@ -180,6 +179,9 @@ function refusalByData({
 }
 
 /** Naming an earlier version of the charter must not lower the minimum. */
-function findMinimumRecords({ charter, currentCharter = charter }: Judgement): number {
+export function findMinimumRecords({
+	charter,
+	currentCharter = charter,
+}: Pick<Judgement, "charter" | "currentCharter">): number {
 	return Math.max(...[charter, currentCharter].map(({ rules }) => rules.dataRequirements.minimumRecords));
 }

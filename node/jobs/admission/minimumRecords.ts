@@ -16,6 +16,7 @@ import { HOW_TO_STATE_RECORDS } from "../../trainers/appRecords.ts";
 import { type Judgement, type Refusal, refuse } from "./judgement.ts";
 
 type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;
+type Admitted = NonNullable<ReturnType<Judgement["dataset"]>>;
 type CountedJob = { readonly spec: ResolvedSpecification; readonly minimumRecords: number };
 
 export interface ProposedJob {
@@ -43,32 +44,42 @@ function isApp(spec: ResolvedSpecification, { trainingRows }: Sizes): boolean {
 }
 
 /**
- * Refuses a job if the dataset is smaller than the minimum. A differentially private job sees only the public size of
- * the training set. Any other job sees the exact count, because a size that is rounded up or declared would let a
- * few records into an exact result.
+ * Refuses a proposal if the dataset's public size is below the minimum. Every member sees the refusal, and every role
+ * can ask for it, so the exact count waits for {@link refusalOnceApproved}.
  */
 export function refusalByMinimum(
 	spec: ResolvedSpecification,
-	dataset: NonNullable<ReturnType<Judgement["dataset"]>>,
+	dataset: Admitted,
 	minimumRecords: number,
 ): Refusal | undefined {
-	const refuseBelow = (count: number, where: string) =>
-		count >= minimumRecords
-			? undefined
-			: refuse(
-					"policy.few_records",
-					`the charter requires ${minimumRecords} records, and the dataset has fewer${where}. Its owner can register a larger one. ${howToAmend("dataRequirements.minimumRecords")}`,
-				);
+	if (isApp(spec, dataset.exactSizes))
+		return dataset.countAppRecords?.() === undefined ? refusalByMissingCount(minimumRecords) : undefined;
+	return traitsOf(spec).promise === undefined && !countsTrainingSet(spec)
+		? refuseBelow(minimumRecords, countRecords(spec, dataset), "")
+		: refuseBelow(minimumRecords, dataset.trainingRows, " in the training set");
+}
 
-	const isExact = traitsOf(spec).promise === undefined;
-	const sizes = isExact ? dataset.exactSizes : dataset;
-	if (isApp(spec, sizes)) {
-		const stated = dataset.countAppRecords?.();
-		return stated === undefined ? refusalByMissingCount(minimumRecords) : refuseBelow(stated, "");
-	}
-	return isExact && !countsTrainingSet(spec)
-		? refuseBelow(countRecords(spec, sizes), "")
-		: refuseBelow(sizes.trainingRows, " in the training set");
+/**
+ * Compares the exact count, for a job that this node is about to accept. A size that is rounded up or declared would let
+ * a few records into an exact result. A differentially private job never sees the count.
+ */
+export function refusalOnceApproved(
+	spec: ResolvedSpecification,
+	{ exactSizes, countAppRecords }: Admitted,
+	minimumRecords: number,
+): Refusal | undefined {
+	if (isApp(spec, exactSizes)) return refuseBelow(minimumRecords, countAppRecords?.() ?? 0, "");
+	if (traitsOf(spec).promise !== undefined) return undefined;
+	const where = countsTrainingSet(spec) ? " in the training set" : "";
+	return refuseBelow(minimumRecords, countRecords(spec, exactSizes), where);
+}
+
+function refuseBelow(minimumRecords: number, count: number, where: string): Refusal | undefined {
+	if (count >= minimumRecords) return undefined;
+	return refuse(
+		"policy.few_records",
+		`the charter requires ${minimumRecords} records, and the dataset has fewer${where}. Its owner can register a larger one. ${howToAmend("dataRequirements.minimumRecords")}`,
+	);
 }
 
 /**

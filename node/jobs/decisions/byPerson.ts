@@ -53,6 +53,8 @@ export class PersonDecisions {
 		if (isTried(job) || !job.agreement.ownResponse?.accept) this.#requireApprovable(job);
 		const keys = keysQueriedOf(job.spec, this.#options.self.peer);
 		requireAllowed(job, this.#parts.judge.recount(job, verdict));
+		const remedy = " The other members have not been told. To let them go on, reject the job.";
+		requireAllowed(job, this.#parts.judge.countExactly(job, verdict), remedy);
 		this.#parts.byPolicy.noteDecision(job);
 		// Nothing is awaited between the recount and the response, because another approval could intervene.
 		await Promise.all([
@@ -122,12 +124,16 @@ export class PersonDecisions {
 }
 
 /** @throws AlthingError `job.refused_by_policy` */
-function requireAllowed({ jobId }: JobRuntime, verdict: Acceptance): void {
+function requireAllowed({ jobId }: JobRuntime, verdict: Acceptance, remedy = ""): void {
 	if (verdict.decision !== "refuse") return;
-	throw new AlthingError("job.refused_by_policy", `this job cannot be approved here: ${verdict.reason}`, {
-		job: jobId,
-		because: verdict.code,
-	});
+	throw new AlthingError(
+		"job.refused_by_policy",
+		`this job cannot be approved here: ${verdict.reason}${remedy}`,
+		{
+			job: jobId,
+			because: verdict.code,
+		},
+	);
 }
 
 function requireUndecided({ jobId, agreement, needsRestart, hasExpired, isRecipient }: JobRuntime): void {

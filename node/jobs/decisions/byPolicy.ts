@@ -125,19 +125,28 @@ export class PolicyDecisions {
 		return { lastDecision: this.#lastDecisions.get(job.spec.data.set), waiting };
 	}
 
-	/** @returns whether it has accepted the job. It answers before it awaits anything, so that no two jobs get one share */
+	/** @returns whether it has answered the job. It answers before it awaits anything, so that no two jobs get one share */
 	async #acceptIfAllowed(job: JobRuntime, verdict: Verdict): Promise<boolean> {
 		const { follows } = verdict;
 		const standingApproval = verdict.decision === "accept" && !follows ? this.#buildCover(job) : undefined;
 		if (verdict.decision !== "accept" || (verdict.isRoutine && standingApproval === undefined)) return false;
 
 		// Other members are not told whether there is an approval.
-		await this.#parts.responses.accept(job, verdict, "within our policy", {
+		await this.#answerApproved(job, verdict, "within our policy", {
 			by: "policy",
 			standingApproval,
 			follows,
 		});
 		return true;
+	}
+
+	/** Accepts an approved job, unless the dataset's exact count is too low. */
+	#answerApproved(job: JobRuntime, verdict: Verdict, reason: string, decision: Decision): Promise<void> {
+		const { judge, responses } = this.#parts;
+		const counted = judge.countExactly(job, verdict);
+		return counted.decision === "refuse"
+			? responses.refuse(job, counted.reason, { by: "policy", code: counted.code })
+			: responses.accept(job, verdict, reason, decision);
 	}
 
 	/**
@@ -162,7 +171,7 @@ export class PolicyDecisions {
 		if (verdict.decision === "refuse")
 			await this.#parts.responses.refuse(part, verdict.reason, { by: "policy", code: verdict.code });
 		else if (earlier !== undefined && isApproved)
-			await this.#parts.responses.accept(part, verdict, "approved with its study", earlier);
+			await this.#answerApproved(part, verdict, "approved with its study", earlier);
 		else if (!(await this.#acceptIfAllowed(part, this.#withStanding(part, verdict))))
 			await this.#parts.responses.refuse(part, "its whole study now needs manual approval", {
 				by: "policy",

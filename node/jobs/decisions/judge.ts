@@ -8,10 +8,11 @@ import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
 import { DEFAULT_DELTA } from "#src/techniques/training/job/openTraining.ts";
 import { listMeasurements, listOwnReleases } from "../../data/measuring/schemaMeasurements.ts";
 import { isStoreFailure } from "../../store/index.ts";
-import { judgeJob } from "../admission/acceptance.ts";
+import { findMinimumRecords, judgeJob } from "../admission/acceptance.ts";
 import { refusalByAccepted } from "../admission/budgetOutlook.ts";
 import { affordableFor } from "../admission/deliveries.ts";
 import { type Acceptance, type Planner, refuse } from "../admission/judgement.ts";
+import { refusalOnceApproved } from "../admission/minimumRecords.ts";
 import { refusalByExactResults } from "../admission/policyChecks.ts";
 import { refusalByDisk } from "../admission/resourceLimits.ts";
 import { refusalByOwnModel, refusalByOwnTraining } from "../admission/validatedModel.ts";
@@ -93,6 +94,15 @@ export class JobJudge {
 			refusalByExactResults({ spec: job.spec, policy, self: self.peer, exactResults }) ??
 			(planned && refusalByAccepted(budgets.ledger, budgets.commitments.besides(job.jobId), planned));
 		return refusal === undefined ? verdict : refuse(refusal.code, refusal.reason);
+	}
+
+	/** Call it only when nothing else keeps this node from accepting the job, because the outcome is exact. */
+	countExactly({ spec, charter }: JobRuntime, verdict: Verdict): Verdict {
+		const { datasets, self } = this.#options;
+		if (verdict.decision === "refuse" || traitsOf(spec).bringsRecords?.(self.peer) === false) return verdict;
+		const dataset = datasets.forAdmission(verdict.dataset ?? spec.data.set);
+		const minimum = findMinimumRecords({ charter, currentCharter: this.#options.charter() });
+		return (dataset && refusalOnceApproved(spec, dataset, minimum)) ?? verdict;
 	}
 
 	/** Refuses to evaluate a model that this node does not have, or to validate one on its training records. */

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { Datasets } from "#node/data/datasets.ts";
-import { refusalByMinimum, requireMinimumRecords } from "#node/jobs/admission/minimumRecords.ts";
+import { refusalOnceApproved, requireMinimumRecords } from "#node/jobs/admission/minimumRecords.ts";
 import { openStore, type Store } from "#node/store/index.ts";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
 import { charterOf } from "../oneNode.ts";
@@ -57,7 +57,7 @@ function resolveJob(job: object, set: string, keys: object = {}) {
 	return resolveSpecification(checkAnyJob({ ...job, data: { set, ...keys } }), description as never);
 }
 const findRefusal = (job: object, set: string, minimumRecords: number) =>
-	refusalByMinimum(resolveJob(job, set), datasets.forAdmission(set)!, minimumRecords);
+	refusalOnceApproved(resolveJob(job, set), datasets.forAdmission(set)!, minimumRecords);
 const checkStart = (job: object, set: string, minimumRecords: number, keys: object = {}) =>
 	requireMinimumRecords(
 		{

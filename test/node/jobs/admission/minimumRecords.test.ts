@@ -9,6 +9,7 @@ import { requireCurrentFit } from "#node/jobs/admission/currentFit.ts";
 import {
 	cohortMinimumNotices,
 	refusalByMinimum,
+	refusalOnceApproved,
 	requireMinimumRecords,
 } from "#node/jobs/admission/minimumRecords.ts";
 import { openStore, type Store } from "#node/store/index.ts";
@@ -60,7 +61,7 @@ afterAll(async () => {
 const resolveJob = (job: object, set: string, keys: object = {}) =>
 	resolveSpecification(checkAnyJob({ ...job, data: { set, ...keys } }), datasets.require(set).description);
 const findRefusal = (job: object, set: string, minimumRecords: number) =>
-	refusalByMinimum(resolveJob(job, set), datasets.forAdmission(set)!, minimumRecords);
+	refusalOnceApproved(resolveJob(job, set), datasets.forAdmission(set)!, minimumRecords);
 
 describe.each(DATASETS)("the dataset %s", (set) => {
 	it("joins an exact study only if all its records together reach the minimum", () => {
@@ -93,13 +94,18 @@ describe.each(DATASETS)("the dataset %s", (set) => {
 		expect(await listWarnings(UNITS + 1, "data_scientist")).toEqual([]);
 	});
 
-	it("shows a private job only its public size", () => {
-		const { trainingRows } = datasets.forAdmission(set)!;
+	it("shows a proposal only its public size, and a private job nothing else after approval", () => {
+		const dataset = datasets.forAdmission(set)!;
+		const { trainingRows, heldOutRows } = dataset;
 		expect(trainingRows % 10).toBe(0);
-		for (const job of [TRAINING, QUERY]) {
-			expect(findRefusal(job, set, trainingRows)).toBeUndefined();
-			expect(findRefusal(job, set, trainingRows + 1)).toMatchObject({ code: "policy.few_records" });
+		for (const job of [TRAINING, QUERY, EXACT_TRAINING, STUDY]) {
+			const size = job === STUDY ? trainingRows + heldOutRows : trainingRows;
+			expect(refusalByMinimum(resolveJob(job, set), dataset, size)).toBeUndefined();
+			expect(refusalByMinimum(resolveJob(job, set), dataset, size + 1)).toMatchObject({
+				code: "policy.few_records",
+			});
 		}
+		for (const job of [TRAINING, QUERY]) expect(findRefusal(job, set, UNITS + 1)).toBeUndefined();
 	});
 
 	it("counts the whole cohort of a study, including its test set", async () => {
@@ -140,8 +146,9 @@ it.each([0, 800])("uses the stated count of an app whose public size is %d", (tr
 	const spec = { ...resolveJob(EXACT_TRAINING, "rows"), model } as never;
 	const exactSizes = { trainingRows: 0, heldOutRows: 0 };
 	const app = { ...datasets.forAdmission("rows")!, trainingRows, exactSizes, countAppRecords: () => 500 };
-	expect(refusalByMinimum(spec, app, 500)).toBeUndefined();
-	expect(refusalByMinimum(spec, app, 501)).toMatchObject({ code: "policy.few_records" });
+	expect(refusalByMinimum(spec, app, 501)).toBeUndefined();
+	expect(refusalOnceApproved(spec, app, 500)).toBeUndefined();
+	expect(refusalOnceApproved(spec, app, 501)).toMatchObject({ code: "policy.few_records" });
 });
 
 it("checks the dataset again in each round of a job without noise", () => {

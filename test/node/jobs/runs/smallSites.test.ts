@@ -26,20 +26,23 @@ async function listProblems(all: ComputingNodes, place: number): Promise<string[
 	return problems.map(({ code }) => code);
 }
 
-it("runs without a site of nine records, and would admit one of ten", { tags: "slow" }, async () => {
-	const all = await openNodes([ROWS, ROWS, 10, 9]);
-	expect(await listProblems(all, 2)).toEqual([]);
-	expect(await listProblems(all, 3)).toEqual(["policy.few_records"]);
+it("shows that a site has nine records only after approval, and runs without it", {
+	tags: "slow",
+}, async () => {
+	const all = await openNodes([ROWS, ROWS, 10, 9], { autoApproveJobs: false });
+	for (const place of [2, 3]) expect(await listProblems(all, place)).toEqual([]);
 
-	const { jobs } = all.nodes[0]!;
+	const [{ jobs }, small] = [all.nodes[0]!, all.nodes[3]!.jobs];
 	const { id: job } = await jobs.submit({ spec: STUDY as never });
+	await vi.waitUntil(() => small.waitingForPerson().length > 0, WAIT);
+	await expect(small.approve({ job })).rejects.toThrow(/requires 10 records.*reject/s);
+	await small.reject({ job, reason: "not now" });
 	await vi.waitFor(async () => {
 		for (const node of all.nodes)
 			if (node.jobs.waitingForPerson().length > 0) await node.jobs.approve({ job });
 		expect((await jobs.show({ job })).state).toBe("completed");
 	}, WAIT);
 	expect((await jobs.show({ job })).answer).toMatchObject({ analyses: [{ records: 2 * ROWS + 10 }] });
-	expect((await all.nodes[3]!.jobs.show({ job })).state).toBe("rejected");
 });
 
 it("answers alike for nine and ten records if the policy allows no exact results", {
