@@ -198,7 +198,7 @@ function budgetWarning(dataset: RegisteredDataset): string[] {
 		];
 	const shared = description.person === undefined ? "records" : "persons";
 	const why = isAlike
-		? `Dataset ${name} may have ${shared} of dataset ${overlaps}, but not all of their ids could be compared. So`
+		? `Dataset ${name} may have ${shared} of dataset ${overlaps}, but not all of them could be compared. So`
 		: `Its ${shared} overlap those of dataset ${overlaps}, and`;
 	if (overlaps !== undefined)
 		return [

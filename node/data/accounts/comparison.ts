@@ -46,7 +46,7 @@ export interface Compared {
  */
 export async function* compareRows(
 	rows: AddedRows,
-	sketches: AsyncIterable<Sketched>,
+	sketches: AsyncIterable<Sketched> | Iterable<Sketched>,
 	isWanted: (earlier: Sketched) => boolean,
 	context: ComparisonContext,
 ): AsyncIterable<Compared> {

@@ -1,13 +1,13 @@
 /** Finds the datasets, current or removed, whose records, persons or images a new one overlaps. */
 
-import { hasCode } from "#crypto/error.ts";
+import { AlthingError, hasCode } from "#crypto/error.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { Store } from "../../store/index.ts";
 import { listIdColumns } from "../describing/repeatedIds.ts";
 import { statedAs } from "../files/textFormat.ts";
 import type { Relation } from "../overlap/evidence.ts";
 import { equalImagesIn, sharesImages } from "../overlap/imageSketch.ts";
-import { MIN_OVERLAP } from "../overlap/overlap.ts";
+import { MIN_OVERLAP, mayEvadeSample } from "../overlap/overlap.ts";
 import { type CommonPersons, comparePersons } from "../overlap/personSketch.ts";
 import { sketchedFiles } from "../overlap/sharedFiles.ts";
 import type { Sketch } from "../overlap/sketch.ts";
@@ -155,6 +155,7 @@ export class RecordIndex {
 		}));
 		const alike: Match[] = [];
 		const unknown: Match[] = [];
+		const unread: Match[] = [];
 		const personsIn = await this.#comparingPersons(added, sketch);
 		const isOpen = (earlier: Sketched) => {
 			const { dataset, account, union } = earlier;
@@ -171,7 +172,12 @@ export class RecordIndex {
 		for await (const { earlier, relation, readings } of this.#compared(added, sketch, isOpen)) {
 			const { dataset, account } = earlier;
 			if (countEqualRows(added, readings, earlier.sketch) > 0) note(dataset, account);
-			if (relation === "distinct") continue;
+			if (relation === "distinct") {
+				const isExtract = !matches.has(account) && (await this.#isExtract(added, sketch, earlier));
+				if (isExtract) note(dataset, account);
+				else if (isExtract === undefined) unread.push({ dataset, account, isAlike: true });
+				continue;
+			}
 			// A source that still has all its earlier rows has grown, however common they are.
 			if (relation === "overlaps" || atSource.some(({ name }) => name === dataset)) note(dataset, account);
 			else if (relation === "lostIds") alike.push({ dataset, account, isAlike: true });
@@ -186,9 +192,42 @@ export class RecordIndex {
 		if (isNewName && matches.size === 0 && (key ?? person) === undefined)
 			for (const match of alike) matches.set(match.account, match);
 		else doubts.push(...alike);
+		if (isNewName && matches.size === 0) for (const match of unread) matches.set(match.account, match);
+		else doubts.push(...unread);
 		for (const match of unknown) matches.getOrInsert(match.account, match);
 		const uncompared = doubts.filter(({ account }) => !matches.has(account));
 		return { matches: [...matches.values()], uncompared };
+	}
+
+	/**
+	 * Looks for the rows of a small table in all rows of a large one, whose sample is too thin to show an extract. That
+	 * takes a pass over the large table, so deliveries, which come in long series, are not compared in this way.
+	 * @returns undefined if the large table can no longer be read, or cannot rule the rows out without their ids
+	 */
+	async #isExtract(added: RegisteredDataset, sketch: Sketch, large: Sketched): Promise<boolean | undefined> {
+		const hasOwnPersons = sketch.persons !== undefined && large.sketch.persons !== undefined;
+		if (hasOwnPersons || trainerOf(added) !== undefined || !mayEvadeSample(large.sketch, sketch))
+			return false;
+
+		const { streams, current, partsOf, sourceOf } = this.#options;
+		const dataset = current().find(({ name }) => name === large.dataset);
+		const isSketched = (one: RegisteredDataset) => recordsOf(one).content === large.content;
+		if (dataset === undefined) return undefined;
+		// The union of a dataset's deliveries answers for each of them.
+		if (!isSketched(dataset))
+			return dataset.deliveries && partsOf(dataset).some(isSketched) ? false : undefined;
+		if (trainerOf(dataset) !== undefined || large.sketch.detail === undefined) return undefined;
+
+		const rows = { added: large.sketch, set: sourceOf(dataset) };
+		const context = { streams, key: await this.key(), locationOf: () => locationOf(added) };
+		try {
+			const compared = compareRows(rows, [{ ...recordsOf(added), sketch }], () => true, context);
+			const { relation } = (await Array.fromAsync(compared))[0]!;
+			return relation === "lostIds" || relation === "gainedIds" ? undefined : relation !== "distinct";
+		} catch (error) {
+			if (!(error instanceof AlthingError) || error.code === "data.pass_ended") throw error;
+			return undefined;
+		}
 	}
 
 	/**

@@ -18,6 +18,8 @@ import { DIGEST_RANGE, estimatedRows, rowHash, type Sketch } from "./sketch.ts";
 export const MIN_OVERLAP = 0.2;
 /** Two samples are conclusive only if this many of their rows would match at {@link MIN_OVERLAP}. */
 const MIN_EXPECTED_MATCHES = 100;
+/** If this many rows of an extract are expected in a sample, it has the 12 that prove it, except once in ten million. */
+const MIN_SAMPLED_ROWS = 42;
 /** Pairings of columns that a pass tries for each earlier table. */
 const PAIRINGS_IN_A_PASS = 4;
 
@@ -51,6 +53,15 @@ export async function overlapping(
 			for (const digest of lookup!.digests) found.set(digest, counts![at++]!);
 	}
 	return tests.map((own) => own.map((test) => test.relation()).find(Boolean) ?? "distinct");
+}
+
+/** Whether a table has an earlier one's columns, and is so small that too few rows of such an extract are in its sample. */
+export function mayEvadeSample(earlier: Sketch, added: Sketch): boolean {
+	const rows = distinctRows(added);
+	if (rateOf(earlier) === 1 || rows >= distinctRows(earlier) || rows * rateOf(earlier) >= MIN_SAMPLED_ROWS)
+		return false;
+	const names = new Set(earlier.columns.map(({ name }) => name));
+	return 2 * added.columns.filter(({ name }) => names.has(name)).length > added.columns.length;
 }
 
 /** Returns the tests for one earlier table, the strongest relation first. */

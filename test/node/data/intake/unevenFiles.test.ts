@@ -94,7 +94,7 @@ describe("known records get no new budget", () => {
 		const { ignore, ...description } = schema;
 		const name = await add(await file(csv(patients.slice(300, 600), BARE)), description);
 		expect(site.datasets.require(name).account).toBe(first);
-		expect(await warningsOf(name)).toMatch(/may have records of .* not all of their ids could be compared/);
+		expect(await warningsOf(name)).toMatch(/may have records of .* not all of them could be compared/);
 
 		const path = await file(csv(patients.slice(600), BARE));
 		await site.datasets.add({ name: "own", path, description, budgetOf: "own", reason: "another ward" });
