@@ -64,7 +64,7 @@ export async function requireMovable(
 
 /**
  * Copies an account's charges of all periods to the destination, where they add to every other charge, because a record
- * may change its partition. The originals stay, so a common parent account counts both. Call {@link requireMovable} first.
+ * may change its partition. The originals stay, and a common parent counts only the copies. Call {@link requireMovable} first.
  * It can be repeated after a crash.
  * @param exactJobs the marks of the account's own jobs with exact results, which then count toward the destination's limits
  */

@@ -6,7 +6,7 @@ import type { FilterWeights } from "../accounting/filter.ts";
 import { MAX_ACCOUNT_EPSILON } from "../slack.ts";
 import type { Account, Limits } from "./account.ts";
 import { isMissed, UNKNOWN_TOKEN } from "./attribution.ts";
-import { type Charge, type ChargeRequest, counts } from "./charges.ts";
+import { type Charge, type ChargeBook, type ChargeRequest, counts } from "./charges.ts";
 import type { Branches } from "./deliveries.ts";
 import { covers, type Loss } from "./loss.ts";
 import type { ChargeRecord } from "./records.ts";
@@ -44,6 +44,7 @@ interface Charged {
 	readonly deliveries?: readonly number[] | undefined;
 }
 
+type OwnedWindow = { readonly owner: Account; readonly window: Window };
 type Scope = Partial<Pick<Charged, "dataset" | "deliveries">>;
 
 export class Balances {
@@ -53,8 +54,15 @@ export class Balances {
 	readonly #tree: AccountTree;
 	readonly #prices: PriceList;
 	readonly #unattributed: UnattributedCharges;
+	readonly #charges: () => ChargeBook;
 
-	constructor(tree: AccountTree, prices: PriceList, unattributed: UnattributedCharges) {
+	constructor(
+		tree: AccountTree,
+		prices: PriceList,
+		unattributed: UnattributedCharges,
+		charges: () => ChargeBook,
+	) {
+		this.#charges = charges;
 		this.#unattributed = unattributed;
 		this.#tree = tree;
 		this.#prices = prices;
@@ -323,13 +331,25 @@ export class Balances {
 	}
 
 	/**
-	 * Yields each window that a charge belongs to, once.
+	 * Returns each window that a charge belongs to, once. A release counts once in a group: if the charge has followed its
+	 * records to another account, and the group adds that copy in full, the charge itself is left out.
 	 * @param place the charge's index in the ledger, which determines its period
 	 */
-	*#windowsOf(
-		charged: Charged,
-		place: number,
-	): Generator<{ readonly owner: Account; readonly window: Window }> {
+	#windowsOf(charged: Charged, place: number): Iterable<OwnedWindow> {
+		const copies = this.#charges().listLaterCopies(charged, place);
+		if (copies.length === 0) return this.#windowsAbove(charged, place);
+
+		const covered = new Set<Window>();
+		for (const { record, place: later } of copies)
+			for (const { owner, window } of this.#windowsAbove(record, later)) {
+				// Such a group takes the largest loss of its children, which may hide the copy.
+				if (owner.children === "disjoint") break;
+				covered.add(window);
+			}
+		return this.#windowsAbove(charged, place).filter(({ window }) => !covered.has(window));
+	}
+
+	*#windowsAbove(charged: Charged, place: number): Generator<OwnedWindow> {
 		const { dataset, jobId, chargeId = "" } = charged;
 		const isPassedOn = this.#tree.isVacated(dataset) && isMissed({ jobId, chargeId });
 		const path = this.#tree.pathOf(dataset, jobId);

@@ -1,7 +1,7 @@
 /** The record of all charges, each with its attempts to release the update that it paid for. */
 import { AlthingError } from "#crypto/error.ts";
 import { leavesOf, type PrivacyEvent } from "../accounting/events.ts";
-import { isMissed } from "./attribution.ts";
+import { isMissed, isMoved, stripMoves } from "./attribution.ts";
 import type { ChargeRecord, Partition } from "./records.ts";
 import { eventKey, type PricedEvent, type PriceList } from "./spending.ts";
 import type { ChargeUnit } from "./units.ts";
@@ -88,6 +88,8 @@ export class ChargeBook {
 	/** The charges that are not per person, by dataset. */
 	readonly #otherUnits = new Map<string, Charge[]>();
 	readonly #missed: Charge[] = [];
+	/** The copies that followed their records to other accounts, by the ID of the first charge. */
+	readonly #moved = new Map<string, Charge[]>();
 	readonly #prices: PriceList;
 	readonly #listener: CountListener;
 	#nextPlace = 0;
@@ -126,6 +128,19 @@ export class ChargeBook {
 	/** The charges for jobs that a restored node missed. */
 	get missed(): readonly Charge[] {
 		return this.#missed;
+	}
+
+	get hasMoved(): boolean {
+		return this.#moved.size > 0;
+	}
+
+	/** Returns the counted copies of a charge that were made after it, when its records moved to another account. */
+	listLaterCopies(
+		{ chargeId = "", dataset }: { chargeId?: string; dataset: string },
+		place: number,
+	): Charge[] {
+		const copies = this.hasMoved ? (this.#moved.get(stripMoves(chargeId)) ?? []) : [];
+		return copies.filter((copy) => counts(copy) && copy.place > place && copy.record.dataset !== dataset);
 	}
 
 	get(chargeId: string): Charge | undefined {
@@ -203,6 +218,7 @@ export class ChargeBook {
 		this.#charges.set(chargeId, charge);
 		if (unit !== "person") this.#otherUnits.getOrInsert(dataset, []).push(charge);
 		if (isMissed(charge.record)) this.#missed.push(charge);
+		if (isMoved(charge.record)) this.#moved.getOrInsert(stripMoves(chargeId), []).push(charge);
 		this.#byJob.getOrInsert(jobId, []).push(charge);
 		const rounds = this.#byRound.get(jobId);
 		if (rounds !== undefined) rounds.getOrInsert(round, []).push(charge);

@@ -24,7 +24,7 @@
 import { AlthingError } from "#crypto/error.ts";
 import { MAX_ACCOUNT_EPSILON } from "../slack.ts";
 import { type Account, isExpired, periodEndsAt } from "./account.ts";
-import { INCLUDES_UNATTRIBUTED, UNKNOWN_TOKEN, type Unattributed } from "./attribution.ts";
+import { INCLUDES_UNATTRIBUTED, isMoved, UNKNOWN_TOKEN, type Unattributed } from "./attribution.ts";
 import { Balances, type Cost, type SupposedCharge } from "./balances.ts";
 import { type ChangeContext, type ChangeRecord, carryOut, requireAllowed } from "./changes.ts";
 import {
@@ -73,9 +73,15 @@ export class BudgetLedger {
 	readonly #tree = new AccountTree();
 	readonly #prices = new PriceList();
 	readonly #unattributed: UnattributedCharges = new UnattributedCharges(this.#tree, () => this.#charges);
-	readonly #balances = new Balances(this.#tree, this.#prices, this.#unattributed);
+	readonly #balances: Balances = new Balances(
+		this.#tree,
+		this.#prices,
+		this.#unattributed,
+		() => this.#charges,
+	);
 	readonly #charges: ChargeBook = new ChargeBook(this.#prices, (charge, change) => {
 		this.#balances.count(charge, change);
+		if (isMoved(charge.record)) this.#recountGroups(this.#tree.upwards(charge.record.dataset));
 		this.jobs.count(charge, change);
 	});
 	#seenAt: string | undefined;
@@ -109,6 +115,8 @@ export class BudgetLedger {
 		for (const [jobId, token] of tokens ?? []) ledger.#balances.tokens.set(jobId, token);
 		ledger.#tree.restore(tree);
 		ledger.#charges.restore(charges);
+		// The sums of earlier releases count both a moved charge and its copy.
+		if (ledger.#charges.hasMoved) ledger.#recountGroups(ledger.#tree.all());
 		return ledger;
 	}
 
@@ -491,6 +499,11 @@ export class BudgetLedger {
 			nextCharge: this.#charges.nextPlace,
 			recount: (account) => this.#balances.recount(account, this.#charges.all()),
 		};
+	}
+
+	#recountGroups(accounts: readonly Account[]): void {
+		for (const account of accounts)
+			if (account.kind !== "dataset" && account.kind !== "job") this.#context.recount(account);
 	}
 
 	/**

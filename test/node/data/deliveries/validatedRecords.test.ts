@@ -61,6 +61,7 @@ it("charges a delivery what its validations have spent, also after a restart and
 	await validate("spring", 4.5);
 	await validate("spring");
 	const [spent, earlier] = [readSpent("spring"), readSpent("visits")];
+	const inAll = site.budgets.ledger.totals.spent("organization").epsilon;
 	await expect(site.extend("visits", { path })).rejects.toThrow("althing data rm");
 
 	await site.datasets.remove({ name: "spring" });
@@ -71,6 +72,7 @@ it("charges a delivery what its validations have spent, also after a restart and
 	await site.stop();
 	await site.start();
 	expect([readSpent("visits", 2), readSpent("visits")]).toEqual([expect.closeTo(spent, 10), earlier]);
+	expect(site.budgets.ledger.totals.spent("organization").epsilon).toBeCloseTo(inAll, 10);
 	expect(await site.spend("visits")).toBe("budget.exceeded");
 
 	expect(countExact("visits", "spring", ["spring-job-1"])).toBe(1);

@@ -3,7 +3,9 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { gaussian, type PrivacyEvent } from "#src/privacy/accounting/events.ts";
 import { RdpFilter } from "#src/privacy/accounting/filter.ts";
 import { rdpOf } from "#src/privacy/accounting/rdp.ts";
+import { nameCopy, nameMove } from "#src/privacy/budget/attribution.ts";
 import type { ChangeRecord } from "#src/privacy/budget/changes.ts";
+import type { ChargeView } from "#src/privacy/budget/charges.ts";
 import { BudgetLedger } from "#src/privacy/budget/ledger.ts";
 import type { LedgerEntry, Partition } from "#src/privacy/budget/records.ts";
 
@@ -152,4 +154,63 @@ it("a charged data set leaves the account that the node opened for it, and no ot
 	expect(() => ledger.prepareChange({ type: "place", account: "patients", parent: "clinic" }, stamp)).toThrow(
 		expect.objectContaining({ code: "budget.in_use" }),
 	);
+});
+
+describe("a charge that has moved with its records", () => {
+	const spentIn = (account: string, from = ledger) => from.totals.spent(account).epsilon;
+	function copyTo(dataset: string, event = trained) {
+		const [{ chargeId }] = ledger.history("patients") as [ChargeView];
+		const one = { dataset, event, jobId: "job", round: 0, attempt: 0, extraDelta: 0 };
+		return { ...one, partition: "train", chargeId: nameCopy(chargeId, nameMove(dataset)) } as const;
+	}
+	function moveTo(account: string, parent = "organization"): void {
+		change({ type: "open", account, kind: "dataset", parent, ...opened });
+		entries.push(ledger.preparePastCharge(copyTo(account), stamp, "moved"));
+	}
+
+	it("counts once in a common parent, through several moves and a restart", () => {
+		charge("train", trained);
+		for (const account of ["second", "third"]) moveTo(account);
+		for (const from of [
+			ledger,
+			BudgetLedger.fromEntries(entries),
+			BudgetLedger.fromState(structuredClone(ledger.state)),
+		])
+			for (const account of ["organization", "patients", "second", "third"])
+				expect(spentIn(account, from)).toBeCloseTo(stated(trained), 9);
+
+		charge("heldOut", evaluated, "third");
+		expect(spentIn("organization")).toBeCloseTo(stated(trained, evaluated), 9);
+	});
+
+	it("is not refused by a parent that has room for it only once, and a check leaves it counted", () => {
+		const costly = gaussian(0.7);
+		charge("train", costly);
+		change({ type: "open", account: "second", kind: "dataset", parent: "organization", ...opened });
+		expect(stated(costly, costly)).toBeGreaterThan(limits.epsilonLimit);
+		ledger.checkCharges([copyTo("second", costly)], stamp);
+		expect([spentIn("organization"), spentIn("second")]).toEqual([expect.closeTo(stated(costly), 9), 0]);
+	});
+
+	it("counts again where it was made if its copy leaves the parent", () => {
+		charge("train", trained);
+		moveTo("second");
+		change({ type: "open", account: "other", kind: "organization", ...opened });
+		change({ type: "place", account: "second", parent: "other" });
+		for (const account of ["organization", "other"]) expect(spentIn(account)).toBeCloseTo(stated(trained), 9);
+	});
+
+	it("stays counted if a disjoint group may hide its copy", () => {
+		charge("train", trained);
+		change({
+			type: "open",
+			account: "wards",
+			kind: "unit",
+			parent: "organization",
+			...opened,
+			children: "disjoint",
+		});
+		moveTo("second", "wards");
+		expect(spentIn("organization")).toBeCloseTo(stated(trained, trained), 9);
+	});
 });
