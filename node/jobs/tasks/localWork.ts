@@ -34,7 +34,7 @@ import { isHistogramPasses } from "#src/techniques/trees/job/opaque.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
-import { padScan } from "../../data/paddedScan.ts";
+import { padRound, padScan } from "../../data/paddedScan.ts";
 import { paddedSizes, withPublicSizes } from "../../data/publicSize.ts";
 import { trainerOf } from "../../data/registered.ts";
 import type { Logger } from "../../logging/logger.ts";
@@ -172,9 +172,10 @@ export class LocalWork {
 			const worked = { kind: "site", job: { ...this.#siteJob(job), records }, name, task } as const;
 			const isPadded = WITH_RECORDS.has(name) && worked.job.paddedTo !== undefined;
 			const timeoutMs = WITH_RECORDS.has(name) ? this.#options.trainingTimeoutMs : undefined;
-			const running = isPadded
-				? this.#runPadded(job, worked, transfer)
-				: this.run(job, worked, transfer, timeoutMs);
+			const run = () =>
+				isPadded ? this.#runPadded(job, worked, transfer) : this.run(job, worked, transfer, timeoutMs);
+			const running =
+				records === undefined ? run() : padRound(this.#dataset(job), job.plan.passes, false, run);
 			return answerOf(await running, "site").result as never;
 		};
 	}
@@ -371,13 +372,13 @@ export class LocalWork {
 				applyModelAt(this.self, predictions, await this.#options.startingModels.requirePacked(predictions));
 			const asked = { spec: passes.spec, plan: passes.plan, peer: this.self, state, model };
 			const checkRows = sameRowsCheck(jobId, this.#options.notes);
-			return { kind: "sums", sums: await streams.study(jobId, set, asked, checkRows) };
+			const scan = () => streams.study(jobId, set, asked, checkRows);
+			return { kind: "sums", sums: await padRound(dataset, passes, true, scan) };
 		}
-		if (isHistogramPasses(passes))
-			return {
-				kind: "sums",
-				sums: await streams.histograms(jobId, { set, spec: passes.spec, round, state }),
-			};
+		if (isHistogramPasses(passes)) {
+			const scan = () => streams.histograms(jobId, { set, spec: passes.spec, round, state });
+			return { kind: "sums", sums: await padRound(dataset, passes, true, scan) };
+		}
 		if (!isRoundPasses(passes)) return undefined;
 		if (isTallyRound(passes, round)) {
 			const { qualityQuery } = await import("#src/techniques/evaluation/qualityQuery.ts");

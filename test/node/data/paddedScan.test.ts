@@ -1,6 +1,8 @@
-import { afterEach, expect, it, vi } from "vitest";
-import { padScan } from "#node/data/paddedScan.ts";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import { padRound, padScan } from "#node/data/paddedScan.ts";
 import type { RegisteredDataset } from "#node/data/registered.ts";
+import { histogramPasses } from "#src/techniques/trees/job/opaque.ts";
+import { PRIVATE, tablesOfEachTask, treeJob } from "#test/src/techniques/trees/training/treeJobs.ts";
 
 const clock = vi.hoisted(() => ({ nowMs: 0 }));
 vi.mock("node:timers/promises", () => ({
@@ -47,3 +49,40 @@ it.each([
 		expect(await timeScan(fullMs)).toBeCloseTo(await timeScan(0));
 	},
 );
+
+describe("a round on 50,000 rows", () => {
+	const { description } = tablesOfEachTask(10).binary;
+	const study = (mechanism: string) => ({
+		kind: "study",
+		spec: { privacy: { mechanism } },
+		plan: { valuesPerRow: 20, length: 100 },
+	});
+	function trees(privacy: object, where?: string) {
+		const spec = treeJob(description, { kind: "explainable_boosting" }, { privacy });
+		const derivation = where && { where, columns: [], from: spec.data.description };
+		const data = { ...spec.data, description: { ...spec.data.description, ...(where && { derivation }) } };
+		return histogramPasses({ ...spec, data } as never);
+	}
+	async function timeRound(passes: object, workMs: number, readsSource = false): Promise<number> {
+		vi.spyOn(performance, "now").mockImplementation(() => clock.nowMs);
+		clock.nowMs = 0;
+		const dataset = { columns: [..."abcdefghi"], trainingRows: 40_000, heldOutRows: 10_000 };
+		await padRound(dataset as unknown as RegisteredDataset, passes as never, readsSource, async () => {
+			clock.nowMs += workMs;
+		});
+		return clock.nowMs;
+	}
+
+	it.each([
+		["a private study", study("distributed_gaussian"), 150],
+		["private trees on a cohort", trees(PRIVATE, "age > 80"), 30],
+	])("of %s takes as long for any number of matching rows", async (_, passes, fullMs) => {
+		expect(await timeRound(passes, fullMs)).toBeCloseTo(await timeRound(passes, 0));
+		expect(await timeRound(passes, fullMs + 400, true)).toBeCloseTo(await timeRound(passes, 200, true));
+	});
+
+	it("is not delayed without noise, or if trees read every row", async () => {
+		for (const passes of [study("none"), trees({ mechanism: "none" }, "age > 80"), trees(PRIVATE)])
+			expect(await timeRound(passes, 7)).toBe(7);
+	});
+});
