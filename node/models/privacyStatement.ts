@@ -38,7 +38,7 @@ export function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean):
 	return [
 		...(isSingleOrganization ? [] : [noise]),
 		...unitLimits(spec, isSingleOrganization),
-		"Epsilon covers the data releases that went into this model. Other releases from the same records increase the total privacy loss, which is recorded in the organization's budget ledger.",
+		"Epsilon covers the computations on the records that went into this model. Other results from the same records add to the total privacy loss, which each organization keeps track of.",
 		"The guarantee does not cover how long training took, who took part, or when.",
 	];
 }
@@ -46,18 +46,18 @@ export function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean):
 function unitLimits(spec: ModelSpec, isSingleOrganization: boolean): string[] {
 	if (unitIn(spec) === "organization")
 		return [
-			"The privacy unit is one organization's entire dataset. Whether and when the organization took part is not hidden.",
+			"The guarantee protects one organization's entire dataset. Whether and when the organization took part is not hidden.",
 		];
 	const whole =
 		"Properties of a participant's dataset as a whole, such as its size and label distribution, are not hidden.";
 	const person = traitsOf(spec).promise?.person;
 	if (person === undefined)
 		return [
-			`The privacy unit is one record of one participant. A person with several records incurs their combined privacy loss. ${whole}`,
+			`The guarantee protects one record of one participant. A person with several records incurs their combined privacy loss. ${whole}`,
 		];
 	const sites = `Assumption: no person has rows at more than ${person.sitesPerPerson} of the participants (sitesPerPerson). No node can check this, and epsilon is larger for a person who has rows at more participants.`;
 	return [
-		`The privacy unit is one person, with all of that person's rows. A person who appears under several identifiers counts as several persons. ${whole}`,
+		`The guarantee protects one person, with all of that person's rows. A person who appears under several identifiers counts as several persons. ${whole}`,
 		...(isSingleOrganization ? [] : [sites]),
 	];
 }

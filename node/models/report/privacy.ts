@@ -41,7 +41,7 @@ function writeGuarantee({ privacy, cost }: ModelCardFacts): Part {
 
 function writeCost(cost: ModelCost): Part[] {
 	const parts: Part[] = [
-		"The following data releases went into the model:",
+		"The following computations on the records went into the model:",
 		{
 			kind: "table",
 			columns: ["Component", "Privacy cost"],

@@ -305,7 +305,7 @@ print(json.dumps([answers[:, -1].tolist(), loaded.predict(rows).iloc[:, -1].toli
 	it("states its privacy in the file", () => {
 		expect(decodeOnnxModel(file).metadata!["althing.privacy"]).toMatch(
 			privacy ??
-				/job alone cost at most epsilon 8 at delta 0\.000001 per record\. This is not the model's total.* does not hide facts.* privacy unit is one record/,
+				/job alone cost at most epsilon 8 at delta 0\.000001 per record\. This is not the model's total.* does not hide facts.* guarantee protects one record/,
 		);
 	});
 
