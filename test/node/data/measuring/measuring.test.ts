@@ -92,14 +92,19 @@ describe("the measured schema", () => {
 		expect(records.features.every(Number.isFinite)).toBe(true);
 	});
 
-	it("takes dates of an unknown order, notes with numbers, and both F and f", async () => {
+	it("asks for the order of dates, which one more record could otherwise decide", async () => {
+		const table = Array.from({ length: 2950 }, (_, i) => `01/0${2 + (i % 2)}/2020,${i % 4 ? "well" : "ill"}`);
+		await expect(measure("month,y", table)).rejects.toThrow("--date-format");
+	});
+
+	it("takes months, notes with numbers, and both F and f", async () => {
 		const notes = ['"1,200"', "03/04/1980 called", "0.5", '"0,5"'];
 		const table = Array.from({ length: 2950 }, (_, i) =>
-			[`01/0${2 + (i % 2)}/2020`, notes[i] ?? `note ${i}`, "FfM"[i % 3], i % 4 ? "well" : "ill"].join(),
+			[`0${2 + (i % 2)}/2020`, notes[i] ?? `note ${i}`, "FfM"[i % 3], i % 4 ? "well" : "ill"].join(),
 		);
 		const { path, schema } = await measure("month,remark,sex,y", table);
 		expect(schema.features).toMatchObject({
-			columns: [{ values: ["01/02/2020", "01/03/2020"] }, { values: ["F", "M", "f"] }],
+			columns: [{ values: ["02/2020", "03/2020"] }, { values: ["F", "M", "f"] }],
 		});
 		expect([...(await loadRecords(path, schema)).features.slice(0, 6)]).toEqual([0, 0, 1, 2, 0, 1]);
 	});
