@@ -34,7 +34,7 @@
 #' @param derive New columns for all analyses and for `where`, such as `list(band = ~ cut(age, c(0, 50, 70, Inf)))`. Each is
 #'   a one-sided formula, a text in SQL, or a list of `expression` and `bounds`. A number in SQL needs its bounds.
 #' @param small_levels With `"merge"`, a level that has too few records joins its neighbor, and does not refuse the
-#'   analysis. The result warns of it. This does not apply to an analysis that imputes.
+#'   analysis. The result warns of it.
 #' @param wait_for Whom the start waits for: `"all"`, `"quorum"`, or the names of members that must take part.
 #' @param job A study's id. It may have been submitted from anywhere.
 #' @return A list of class `althing_study`, with [one result][study_fit] for each analysis. An analysis without a name is

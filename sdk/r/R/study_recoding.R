@@ -54,12 +54,11 @@ term_text <- function(expression, advice) {
   column_text(expression, advice)
 }
 
-# Sets the key in every analysis that has factors or groups. An imputing one cannot merge.
+# Sets the key in every analysis that has factors or groups.
 with_small_levels <- function(analyses, small_levels) {
   if (is.null(small_levels)) return(analyses)
   lapply(analyses, function(one) {
-    isImputing <- !is.null(one[["impute"]]) && !isFALSE(one[["impute"]])
-    if (!isImputing && any(c("formula", "by") %in% names(one))) one$smallLevels <- small_levels
+    if (any(c("formula", "by") %in% names(one))) one$smallLevels <- small_levels
     one
   })
 }

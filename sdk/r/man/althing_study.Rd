@@ -75,7 +75,7 @@ returned if the officer declines.}
 a one-sided formula, a text in SQL, or a list of \code{expression} and \code{bounds}. A number in SQL needs its bounds.}
 
 \item{small_levels}{With \code{"merge"}, a level that has too few records joins its neighbor, and does not refuse the
-analysis. The result warns of it. This does not apply to an analysis that imputes.}
+analysis. The result warns of it.}
 
 \item{wait_for}{Whom the start waits for: \code{"all"}, \code{"quorum"}, or the names of members that must take part.}
 

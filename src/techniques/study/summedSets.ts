@@ -8,7 +8,7 @@ import { nameCutEvent, nameLevel, nameStrata } from "./contract/trialNames.ts";
 import { columnOf, findColumn, type Grouping, groupingOf, groupsBy, MAX_LEVELS } from "./formula/columns.ts";
 import { quotedName } from "./formula/syntax.ts";
 import type { Design, Frame } from "./formula/types.ts";
-import type { Imputing } from "./imputation/imputeKey.ts";
+import { type Imputing, imputingOf } from "./imputation/imputeKey.ts";
 import type { CurveKeys } from "./survival/survivalKeys.ts";
 import type { SurvivalRecords } from "./survival/survivalRecords.ts";
 import { isBeyond } from "./survival/timeGrid.ts";
@@ -155,7 +155,21 @@ export function listModelSets(
 		{ ...complete, subject: { table: "complete" }, isFallback: true },
 		{ ...complete, subject: { table: "imputed" }, quantities, gives: undefined },
 		...imputed.map((name) => summedColumn(columnOf(setting, name))),
+		...(spec.smallLevels ? listMergedSets(design, spec, setting) : []),
 	];
+}
+
+/** Imputation guards each of its categories, even one that is no factor of the model, so it merges their levels too. */
+function listMergedSets({ terms, strataColumns }: Design, spec: Imputing, setting: StudySetting): Summed[] {
+	const names = [
+		...terms.flatMap(({ columns }) => columns),
+		...strataColumns,
+		...imputingOf(spec)!.auxiliary,
+	];
+	return [...new Set(names)]
+		.map((name) => columnOf(setting, name))
+		.filter(({ kind }) => kind === "category")
+		.map((column) => ({ ...summedColumn(column), inputs: listGroupInputs(groupsBy(setting, column.name)) }));
 }
 
 /** Stands in for imputed values. A gap gets the value before it, because a constant could be an outlier. */

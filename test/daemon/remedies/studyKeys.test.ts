@@ -110,15 +110,6 @@ const IMPUTING: readonly Row[] = [
 		() => ({ impute: { auxiliary: ["bmi"] } }),
 	],
 	["no column to impute", glm("died ~ 1", { impute: true }), removeKey("impute")],
-	[
-		"merged levels",
-		glm("died ~ ward", { impute: true, smallLevels: "merge" }),
-		(message) => ({
-			...removeKey("smallLevels")(message),
-			formula: "died ~ value",
-			job: derive({ expression: "ward = 'icu'" }),
-		}),
-	],
 ];
 
 const CORRELATIONS: readonly Row[] = [

@@ -86,6 +86,12 @@ export interface StudySetting {
 	readonly imputingAnalyses?: number;
 	/** The groups of levels that the pooled counts have merged, by the name of a formula's factor or of `by`. */
 	readonly merges?: ReadonlyMap<string, readonly (readonly string[])[]>;
+	/** The level of each such group that is not rare. Imputation fills a gap with it. */
+	readonly commonLevels?: readonly {
+		readonly factor: string;
+		readonly levels: readonly string[];
+		readonly common: string;
+	}[];
 	/**
 	 * Returns the sets of a tabulated column's levels whose totals the study can show, as indices. Without it, a
 	 * table ignores those.

@@ -7,7 +7,7 @@ import type { Frame } from "../formula/types.ts";
 import { Draws } from "./draws.ts";
 import { GappyNumber, standardizer } from "./gappyNumber.ts";
 import { type Intercept, ownIntercept } from "./ownIntercept.ts";
-import { type Survey, type Variable, withColumns } from "./survey.ts";
+import { isAtLevel, type Survey, type Variable, withColumns } from "./survey.ts";
 
 /** The intercept, the outcome, the cumulative hazard and the offset. Those that a model lacks are 0. */
 const OUTCOME_PREDICTORS = 4;
@@ -139,7 +139,7 @@ export class Copies {
 			const others = othersOf(row);
 			if (levels === undefined) visit(0, others, this.#predictors[row * this.#width + start]!);
 			else {
-				const own = levels.findIndex(({ code }) => code === value);
+				const own = levels.findIndex((level) => isAtLevel(value, level));
 				for (let model = 0; model <= own && model < levels.length - 1; model++)
 					visit(model, others, Number(model === own));
 			}
@@ -232,7 +232,7 @@ export class Copies {
 			if (levels === undefined) predictors[first] = standardize(values[i]!);
 			else
 				for (let level = 0; level < levels.length - 1; level++)
-					predictors[first + level] = Number(values[i] === levels[level]!.code) - levels[level]!.share;
+					predictors[first + level] = Number(isAtLevel(values[i]!, levels[level]!)) - levels[level]!.share;
 		}
 	}
 

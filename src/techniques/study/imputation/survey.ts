@@ -4,6 +4,7 @@ import type { Finding } from "../contract/finding.ts";
 import { sumOverBlocks } from "../contract/scan.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { createFinding, createRefusal } from "../findings/shared.ts";
+import { isRefusal } from "../findings/table.ts";
 import { designOf } from "../formula/design.ts";
 import { textOf } from "../formula/syntax.ts";
 import type { Design, Frame } from "../formula/types.ts";
@@ -29,14 +30,28 @@ export interface Subject {
 	readonly required: readonly StudyColumn[];
 }
 
+type RareLevels = Parameters<typeof createRefusal<"study.disclosive/rare_levels">>[1];
+
+interface Level {
+	/** The value that a gap gets. */
+	readonly code: number;
+	/** All its values, if rare levels were merged with it. */
+	readonly merged?: readonly number[];
+	readonly share: number;
+}
+
+export function isAtLevel(value: number, { code, merged }: Level): boolean {
+	return merged?.includes(value) ?? value === code;
+}
+
 /** A column, over the rows that have a value in it. */
 export interface Variable extends Moments {
 	readonly column: StudyColumn;
 	/** The numbers of rows with a value, and without. */
 	readonly observed: number;
 	readonly missing: number;
-	/** For a category, a yes-no column, a factor or a number with two adjacent integer values, the levels that occur, with their shares. */
-	readonly levels?: readonly { readonly code: number; readonly share: number }[];
+	/** For a category, a yes-no column, a factor or a number with two adjacent integer values, the levels that occur. */
+	readonly levels?: readonly Level[];
 	/** Whether all values are integers, and whether all are above 0. */
 	readonly isWhole: boolean;
 	readonly isPositive: boolean;
@@ -71,6 +86,17 @@ export function surveyLength({ design, setting, columns }: Subject): number {
 
 /** @throws AlthingError `study.unsupported`, and as {@link guard} */
 export function* survey(subject: Subject): Steps<ExactSum, Survey> {
+	try {
+		return yield* guardColumns(subject);
+	} catch (error) {
+		if (!isRefusal(error) || error.finding.facts?.comparison === undefined) throw error;
+		// Imputation reads a column's own levels, so a term that compares them would be refused too.
+		const { comparison: _, variant: __, ...facts } = error.finding.facts;
+		throw createRefusal("study.disclosive/rare_levels", facts as RareLevels);
+	}
+}
+
+function* guardColumns(subject: Subject): Steps<ExactSum, Survey> {
 	const { design, setting, horizon, columns } = subject;
 	const { few, recounts } = yield* findFewGaps(subject);
 	const filled = cachedView((table) => withPlaceholders(table, columns, [...subject.required, ...few]));
@@ -84,7 +110,7 @@ export function* survey(subject: Subject): Steps<ExactSum, Survey> {
 
 	return {
 		variables: columns.map((column, at) => ({
-			...variableOf(column, guarded[at]!, pool.records),
+			...variableOf(column, guarded[at]!, pool.records, setting),
 			scale: scaleOf(column.name, design),
 		})),
 		pool: { ...pool, frameOf: (table) => censored(pool.frameOf(filled(eligible(table))), horizon) },
@@ -209,6 +235,7 @@ function variableOf(
 	column: StudyColumn,
 	{ design, terms, records, extra }: Guarded,
 	all: number,
+	{ commonLevels = [] }: StudySetting,
 ): Omit<Variable, "scale"> {
 	const counted = {
 		column,
@@ -230,9 +257,14 @@ function variableOf(
 		return { ...counted, mean: 0, spread: 1, levels };
 	}
 
-	const levels = design.factors[0]!.levels.map((level, at) => ({
-		code: column.kind === "category" ? column.levels.indexOf(level) : Number(level),
-		share: terms[at]!.mean,
-	}));
+	const factor = design.factors[0]!;
+	const encode = (level: string) =>
+		column.kind === "category" ? column.levels.indexOf(level) : Number(level);
+	const levels = factor.levels.map((level, at): Level => {
+		const share = terms[at]!.mean;
+		const group = commonLevels.find((one) => one.factor === factor.name && one.levels.join(" + ") === level);
+		if (group === undefined) return { code: encode(level), share };
+		return { code: encode(group.common), merged: group.levels.map(encode), share };
+	});
 	return { ...counted, mean: 0, spread: 1, levels };
 }

@@ -26,6 +26,8 @@ const REVEALED = [
 ];
 
 type Merges = NonNullable<Counted["mergedLevels"]>;
+/** `common` is the level that the others join. */
+type Choice = Merges[number] & { readonly common: string };
 
 export function withSmallLevels(kind: AnalysisKind): AnalysisKind {
 	const stated = kind.keys as unknown as z.ZodObject;
@@ -57,14 +59,13 @@ export function withSmallLevels(kind: AnalysisKind): AnalysisKind {
 				maxSums: analysis.maxSums + MERGING_SUMS,
 				maxLength: Math.max(analysis.maxLength, length, ...coarser),
 				*steps(weights) {
-					const mergedLevels = yield* chooseMerges(
-						factors,
-						selectComplete(kind, spec, setting, weights),
-						setting,
-					);
-					if (mergedLevels.length === 0) return yield* analysis.steps(weights);
+					const select = selectComplete(kind, spec, setting, weights);
+					const chosen = yield* chooseMerges(factors, select, setting);
+					if (chosen.length === 0) return yield* analysis.steps(weights);
 
-					const result = yield* kind.exact(spec, withMerged(setting, mergedLevels)).steps(weights);
+					const mergedLevels = chosen.map(({ factor, levels }) => ({ factor, levels }));
+					const merged = { ...withMerged(setting, mergedLevels), commonLevels: chosen };
+					const result = yield* kind.exact(spec, merged).steps(weights);
 					const { smallestCell } = setting;
 					const warnings = mergedLevels.map((one) =>
 						createFinding("study.levels_merged", { ...one, smallestCell }),
@@ -83,16 +84,9 @@ export function withMerged(setting: StudySetting, merged: Merges = []): StudySet
 	return merges.size === 0 ? setting : { ...setting, merges };
 }
 
-/**
- * Returns the factors and groups that the analysis may merge. Two levels must remain, so each has at least three.
- * @throws AlthingError `job.invalid` if it cannot merge any
- */
+/** Returns the factors and groups that the analysis may merge. Two levels must remain, so each has at least three. */
 function listFactors(kind: AnalysisKind, spec: AnalysisSpec, setting: StudySetting): Grouping[] {
 	if (spec.smallLevels === undefined) return [];
-	if ("impute" in spec && spec.impute)
-		throw refuseJob(
-			"Imputation uses each column's original levels, so `smallLevels` cannot be used with `impute`. Merge the levels in a derived column.",
-		);
 
 	const inputs = kind.summed(spec, setting).flatMap((set) => set.inputs ?? []);
 	const factors = inputs.flatMap(({ name, columns, role, levels = [], values }) =>
@@ -138,7 +132,7 @@ function* chooseMerges(
 	factors: readonly Grouping[],
 	select: (table: StudyTable) => Uint8Array,
 	{ smallestCell }: StudySetting,
-): Steps<ExactSum, Merges> {
+): Steps<ExactSum, Choice[]> {
 	const count = (name: string, groupings: readonly Omit<Grouping, "name">[]): ExactSum => ({
 		name,
 		length: groupings.reduce((sum, { levels }) => sum + levels.length, 0),
@@ -162,8 +156,11 @@ function* chooseMerges(
 	const lengths = factors.map(({ levels }) => levels.length);
 	return splitByLengths(totals, lengths).flatMap((counts, at) => {
 		const { name, levels } = factors[at]!;
-		const groups = groupLevels(counts, smallestCell);
-		return groups.map((group) => ({ factor: name, levels: group.map((level) => levels[level]!) }));
+		return groupLevels(counts, smallestCell).map((group) => ({
+			factor: name,
+			levels: group.map((level) => levels[level]!),
+			common: levels[group.find((level) => counts[level]! >= smallestCell)!]!,
+		}));
 	});
 }
 

@@ -38,7 +38,7 @@ class StudyOptions(TypedDict, total=False):
         derive: derived columns, as under `data.derive` in a job file, such as
             `{"band": {"expression": "I(pd.cut(age, [0, 50, 70, 110]))"}}`.
         small_levels: with `merge`, a level that has too few records joins its neighbor, and does not refuse the
-            analysis. The result warns of it. This does not apply to an analysis that imputes.
+            analysis. The result warns of it.
         labels: how tables and figures name columns, as in a job file.
         levels: the levels of numeric columns, such as `{"dose": [0.5, 1, 2]}`.
         smallest_cell: the fewest records or persons in a cell of an exact study. The default is the charter's.
@@ -387,8 +387,8 @@ def _is_ready(status: Mapping[str, Any], partial: bool) -> bool:
 
 
 def _with_small_levels(analysis: Mapping[str, Any], small_levels: str | None) -> Mapping[str, Any]:
-    """Sets the key in an analysis that has factors or groups. An imputing one cannot merge."""
-    if small_levels is None or analysis.get("impute") not in (None, False) or not {"formula", "by"} & analysis.keys():
+    """Sets the key in an analysis that has factors or groups."""
+    if small_levels is None or not {"formula", "by"} & analysis.keys():
         return analysis
     return {**analysis, "smallLevels": small_levels}
 

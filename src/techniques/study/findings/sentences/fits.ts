@@ -79,7 +79,7 @@ export const FIT_SENTENCES = {
 	"study.overflow/not_finite": () => "A sum is not finite. Rescale the columns, weights or offset.",
 	"study.overflow/knots": () => "The pooled counts used to place a spline's knots are inconsistent.",
 	"study.advice/far_values": () =>
-		"Another possible cause is a value far outside its column's bounds. In that case, list it under `missingValues`, exclude its record with `where`, or widen the bounds.",
+		"Another possible cause is a value far outside its column's bounds. If it is a code for a missing value, list it under the column's `missingValues` in the schema. Otherwise, exclude its record with `where`, or widen the bounds.",
 	"study.advice/many_event_times": () =>
 		"It is also possible that a participant that streams its records has too many distinct event times. In that case, round the time in a derived column, or use `baseline: common`.",
 	"study.too_many_sums": ({ maxSums }) =>

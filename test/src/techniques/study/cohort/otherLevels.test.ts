@@ -1,10 +1,12 @@
 /** Unlisted values form the level "other". The reference is the same study with a schema that lists them. */
 import { describe, expect, it } from "vitest";
 import type { AnalysisResult, Fit } from "#src/techniques/study/contract/answer.ts";
+import type { StudyRefusal } from "#src/techniques/study/findings/table.ts";
 import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import { presentStudy } from "#src/techniques/study/results/presentStudy.ts";
 import { type ExactRun, runExact, runPrivate, splitStudy } from "../harness.ts";
 import { fitAll, PICKED, predictBoth, ROWS } from "../models/rotterdam.ts";
+import { refusalOf } from "../regression/fitting.ts";
 import { category, numeric, sequence } from "../survival/tables.ts";
 
 const random = (row: number, salt: number) => Math.abs(1e4 * Math.sin(row * 12.9898 + salt * 78.233)) % 1;
@@ -149,6 +151,55 @@ describe("in an exact study", () => {
 				},
 			],
 		});
+	});
+
+	describe.each([1, 9])("with %d of them", (count) => {
+		const spread = (first: string) =>
+			sequence(1500, (row) => row).map((row) => (row > 0 && row <= count ? first : LISTED[row % 2]!));
+		const study = tabulate(LISTED, spread("icu"));
+		const impute = { copies: 2 };
+
+		it.each<Spec>([
+			{ ...GLM, formula: "died ~ age + ward" },
+			{ ...GLM, formula: "died ~ age + ward", impute },
+			{ ...COX, formula: "Surv(days, died) ~ age + ward", impute },
+			{ ...COX, formula: "Surv(days, died) ~ age + strata(ward)", impute },
+			{ ...GLM, formula: "died ~ age + I(ward == 'medicine')", impute },
+			{ ...GLM, formula: "died ~ age", impute: { ...impute, auxiliary: ["ward"] } },
+		])("every remedy runs, and keeps their records: %j", { tags: "slow" }, (spec) => {
+			const { comparison, canMerge } = (refusalOf(() => analyze(spec, study)) as StudyRefusal).finding.facts!;
+			const common = analyze(spec, tabulate(LISTED, spread("surgery")));
+			const merged = analyze({ ...spec, smallLevels: "merge" }, study);
+			expect([canMerge, merged.records]).toEqual([true, common.records]);
+			expect(merged.warnings[0]).toMatchObject({ code: "study.levels_merged" });
+			for (const [at, { estimate }] of common.coefficients.entries())
+				expect(merged.coefficients[at]!.estimate).toBeCloseTo(estimate!, 4);
+
+			expect(analyze({ ...spec, where: "ward in ('medicine', 'surgery')" }, study).records).toBe(
+				common.records - count,
+			);
+			expect(comparison === undefined).toBe("impute" in spec);
+			if (comparison === undefined) return;
+			const formula = String(spec.formula).replace("ward", String(comparison));
+			expect(analyze({ ...spec, formula }, study).records).toBe(common.records);
+		});
+	});
+
+	it("a gap gets the common level of a merge", { tags: "slow" }, () => {
+		const values = sequence(1500, (row) => (row < 3 ? 0 : row % 3 === 0 ? Number.NaN : 1 + (row % 2)));
+		const study = splitStudy([
+			{ name: "ward", kind: "category", levels: ["icu", ...LISTED], values },
+			numeric(
+				"stay",
+				10,
+				sequence(1500, (row) => (row % 2 === 0 ? 2 : 0) + 4 * random(row, 1)),
+			),
+		]);
+		const formula = "stay ~ I(ward == 'medicine')";
+		const spec = { ...GLM, formula, family: "gaussian", impute: { copies: 5 }, smallLevels: "merge" };
+		const { records, coefficients } = analyze(spec, study);
+		// With "icu" in the gaps, the difference would be about 1.5.
+		expect([records, coefficients[1]!.estimate]).toEqual([1500, expect.closeTo(2, 0.5)]);
 	});
 });
 
