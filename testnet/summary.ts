@@ -327,7 +327,7 @@ export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter
 		),
 		...(outcome.incidents.returned.length === 0
 			? []
-			: [`  rejoined      ${outcome.incidents.returned.join(", ")}`]),
+			: [`  rejoined      ${[...new Set(outcome.incidents.returned)].join(", ")}`]),
 		"",
 	];
 	for (const line of lines) reporter.text(line);

@@ -23,7 +23,7 @@ function summary(epsilonSpent: number, exactResults: number): string {
 		],
 		perRound: { bytesSent: 1, bytesReceived: 1, naiveBytes: 40, cpuSeconds: undefined, seconds: 1 },
 		secondsToFirstRound: 1,
-		incidents: { takeovers: [], returned: [] },
+		incidents: { takeovers: [], returned: ["B", "C", "B"] },
 	};
 	saySummary(outcome as never, 1, createReporter(false, { write: (text) => written.push(text) }));
 	return written.join("");
@@ -42,4 +42,8 @@ it("calls a training with noise private", () => {
 
 it("tells apart two models of the same accuracy", () => {
 	expect(summary(4, 0)).toContain("0.750, log loss 0.300 federated; 0.950, log loss 0.300 pooled");
+});
+
+it("names a member that rejoined twice only once", () => {
+	expect(summary(4, 0)).toMatch(/rejoined +B, C\n/);
 });

@@ -23,7 +23,6 @@ const START_STOP = { kind: "cox", formula: "Surv(bmi, days, died) ~ sex" };
 const CLUSTERED = glm("bmi ~ age + cluster(site())", { correlation: "exchangeable" });
 
 const subgroups = (effect: string, by: string) => ({ subgroups: { effect, by: [by] } });
-const derive = (column: object) => ({ data: { set: "patients", derive: { value: column } } });
 
 const COMPARISONS: readonly Row[] = [
 	[

@@ -147,6 +147,8 @@ const trees = [
 	jobCase("trees/own noise", classes, merged(TREES, { privacy: own })),
 	jobCase("trees/organizations", classes, merged(TREES, { privacy: { unit: "client" } }), { steps: 2 }),
 	jobCase("trees/regression", numbers, TREES),
+	// The fewest rounds of which one moves the model to the label's mean.
+	jobCase("trees/recentring", numbers, merged(TREES, { training: { rounds: 20 } })),
 	jobCase("trees/streamed", streamed, TREES),
 	jobCase("trees/64 bits", classes, merged(TREES, wide)),
 	jobCase("trees/single site", classes, merged(TREES, alone), ALONE),

@@ -3,6 +3,7 @@
  * affects misclassified records most, so a rare outcome would be underpredicted. These rounds fit an offset
  * and a factor for the log-odds, by Newton steps on unclipped residuals.
  */
+import { clamp } from "#src/statistics/clamp.ts";
 import type { Table } from "../job/table.ts";
 import { NEWTON_FACTOR, type Step, type StepSize, weighted } from "../state/step.ts";
 import type { TreeState } from "../state/treeState.ts";
@@ -27,9 +28,14 @@ export function countLastRounds({ spec }: Table): number {
 	return Math.floor(SHARE * spec.training.rounds);
 }
 
-export function isCalibrating(table: Table, { steps, signalToNoise }: TreeState): boolean {
-	const isLast = steps >= table.spec.training.rounds - countLastRounds(table);
-	return table.task === "binary" && signalToNoise >= MIN_SIGNAL_TO_NOISE && isLast;
+export function isInLastRounds(table: Table, { steps }: TreeState): boolean {
+	return steps >= table.spec.training.rounds - countLastRounds(table);
+}
+
+export function isCalibrating(table: Table, state: TreeState): boolean {
+	return (
+		table.task === "binary" && state.signalToNoise >= MIN_SIGNAL_TO_NOISE && isInLastRounds(table, state)
+	);
 }
 
 export function calibrationStep(state: TreeState): Step {
@@ -38,7 +44,7 @@ export function calibrationStep(state: TreeState): Step {
 		histogramLength: CALIBRATION_SIZE.length,
 		add(sums, example) {
 			const { score, residual, curvature } = example;
-			const x = within(1, score / MAX_SCORE);
+			const x = clamp(score / MAX_SCORE, -1, 1);
 			const [r, h] = [RESIDUAL_UNIT * residual[0]!, CURVATURE_UNIT * curvature[0]!];
 			sums[0]! += weighted(example, r);
 			sums[1]! += weighted(example, r * x);
@@ -48,22 +54,19 @@ export function calibrationStep(state: TreeState): Step {
 		},
 		vector: (sums) => sums,
 		next([r = 0, rx = 0, h = 0, hx = 0, hxx = 0], deviation) {
-			const cross = within(Math.sqrt(Math.max(0, h) * Math.max(0, hxx)), hx);
+			const maxCross = Math.sqrt(Math.max(0, h) * Math.max(0, hxx));
+			const cross = clamp(hx, -maxCross, maxCross);
 			const [first, second] = [h, hxx].map((sum) => Math.max(0, sum) + DAMPING * deviation) as [
 				number,
 				number,
 			];
 			const step = (NEWTON_FACTOR * CURVATURE_UNIT) / RESIDUAL_UNIT / (first * second - cross * cross);
-			const offset = within(1, step * (second * r - cross * rx));
-			const factor = 1 + within(0.5, (step * (first * rx - cross * r)) / MAX_SCORE);
+			const offset = clamp(step * (second * r - cross * rx), -1, 1);
+			const factor = 1 + clamp((step * (first * rx - cross * r)) / MAX_SCORE, -0.5, 0.5);
 			return {
 				...state,
 				output: { centre: offset + factor * state.output.centre, spread: factor * state.output.spread },
 			};
 		},
 	};
-}
-
-export function within(bound: number, value: number): number {
-	return Math.max(-bound, Math.min(bound, value));
 }

@@ -2,17 +2,17 @@
  * Moves a differentially private regression to the label's mean in the last rounds. Boosting clips residuals
  * so tightly that it approaches the median, which is far lower for a label such as a cost.
  */
+import { clamp } from "#src/statistics/clamp.ts";
 import type { Table } from "../job/table.ts";
 import { NEWTON_FACTOR, type Step, weighted } from "../state/step.ts";
 import type { TreeState } from "../state/treeState.ts";
-import { countLastRounds, within } from "./calibration.ts";
+import { countLastRounds, isInLastRounds } from "./calibration.ts";
 
 /** The noise that all these rounds together add to the predictions, in spreads of the label. */
 const NOISE = 0.05;
 
-export function isRecentring(table: Table, { steps }: TreeState): boolean {
-	const { task, hasNoise, spec } = table;
-	return task === "regression" && hasNoise && steps >= spec.training.rounds - countLastRounds(table);
+export function isRecentring(table: Table, state: TreeState): boolean {
+	return table.task === "regression" && table.hasNoise && isInLastRounds(table, state);
 }
 
 export function recentringStep(table: Table, state: TreeState): Step {
@@ -25,7 +25,7 @@ export function recentringStep(table: Table, state: TreeState): Step {
 		edges: state.bins.map(({ edges }) => edges),
 		histogramLength: 1,
 		add(sums, example) {
-			sums[0]! += weighted(example, within(1, (NEWTON_FACTOR * example.residual[0]!) / bound));
+			sums[0]! += weighted(example, clamp((NEWTON_FACTOR * example.residual[0]!) / bound, -1, 1));
 		},
 		vector: (sums) => sums,
 		next([sum = 0], deviation) {

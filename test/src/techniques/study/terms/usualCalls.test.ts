@@ -108,6 +108,13 @@ describe("poly()", () => {
 		expectAsInR(known, 0.1),
 	);
 
+	test("has the joint test of the powers", () => {
+		const [orthogonal, raw] = ["poly(age, 3)", "poly(age, 3, raw = TRUE)"].map(
+			(term) => fitOf(gbsg2(), `cens ~ horTh + ${term}`).terms!.at(-1)!.test!.statistic,
+		);
+		expect(orthogonal).toBeCloseTo(raw!, 6);
+	});
+
 	test("has a basis that one record rarely changes", () => {
 		const basisWithout = (left: number) => {
 			const ofRow = (row: number) => (row === left ? Number.NaN : 20 + ((row * 37) % 61));
