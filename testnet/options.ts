@@ -40,6 +40,8 @@ export interface OwnDataOptions extends FormatFlags {
 	readonly mappings?: ReadonlyMap<string, string> | undefined;
 	readonly sheet?: string | undefined;
 	readonly headerLine?: number | undefined;
+	/** Whether numbers that look like codes for a missing value are real. */
+	readonly accept?: boolean | undefined;
 	readonly siteColumn?: string | undefined;
 	readonly label?: string | undefined;
 	/** False for `--no-person`. */
@@ -148,7 +150,7 @@ removed at the end, unless you pass both --keep and --directory:
                      JSON file of categorical columns, reference level first: { "stage": ["2", "1"] }
   --schema FILE      a public schema (default: the job's, or one inferred for rehearsal only)
   --mapping FILE     maps your column names, codes and units to the schema; pass one, or one per file
-  --sheet, --decimal, --date-format, --missing-values, --encoding, --layout, --header-line
+  --sheet, --decimal, --date-format, --missing-values, --encoding, --layout, --header-line, --accept
                      as for althing train
 
 Exit codes: 0 all checks passed, 1 failure, 2 usage error, 130 interrupted.`;
@@ -228,6 +230,7 @@ const OWN_DATA_FLAGS = {
 	encoding: { type: "string" },
 	layout: { type: "string", multiple: true },
 	"header-line": { type: "string" },
+	accept: { type: "boolean" },
 } as const;
 
 /** Validates the options of a run on a bundled dataset. */
@@ -282,7 +285,7 @@ function ownData(flags: Flags, more: readonly string[], nodes: number | undefine
 		...{ files, name, nodes, job, runsJob: !flags["no-job"], schema, siteColumn, label, key, ignore },
 		person: flags["no-person"] ? false : person,
 		...{ sheet, decimal, encoding, dateFormat: flags["date-format"], missingValues: flags["missing-values"] },
-		...{ out, clusters, headerLine, layout: flags.layout },
+		...{ out, clusters, headerLine, layout: flags.layout, accept: flags.accept },
 		mappings: mapping && new Map(files.map((file, at) => [file, mapping[at] ?? mapping[0]!])),
 		categoriesFile: flags["categories-file"],
 	};

@@ -19,7 +19,6 @@ import type { FeatureColumn } from "../../src/data/features/featureColumns.ts";
 import { REHEARSAL_SCHEMA } from "../../src/data/rehearsalSchema.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema.ts";
 import { shortList } from "../../src/data/shortList.ts";
-import { codeNotice } from "../../src/data/survey/likelyCodes.ts";
 import { type Notify, rowCount, type Table } from "./table.ts";
 
 /** The columns that are not features. */
@@ -70,7 +69,6 @@ export function declaredLook(name: string, cells: readonly string[], declared: r
 export function lookAt(name: string, files: readonly (readonly string[])[], notify: Notify): ColumnLook {
 	const look = lookAcross(name, files.map(countsOf));
 	if (look.hasStrays) notify(strayNotice(look, files));
-	if (look.likelyCode !== undefined) notify(codeNotice(name, look.likelyCode));
 	if (look.hasShortYears)
 		notify(
 			`Column "${name}" has two-digit years. They are read as years from ${lastCentury().join(" to ")}. For another range, pass a --schema with the column's bounds.`,

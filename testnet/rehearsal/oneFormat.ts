@@ -16,7 +16,6 @@ import { fileSchema, restated } from "../../src/data/mapping/fileSchema.ts";
 import { fileNamer, listAbsentColumns, type Mapping } from "../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { shortList } from "../../src/data/shortList.ts";
-import { codeNotice } from "../../src/data/survey/likelyCodes.ts";
 import { countsOf, unusable } from "./inferredSchema.ts";
 import type { Notify, Source, Table } from "./table.ts";
 
@@ -39,6 +38,7 @@ export async function inOneFormat(
 	{ path, sheet, stated, mapping, labelsFor }: Source,
 	wanted: readonly FeatureColumn[],
 	notify: Notify,
+	noteCodes: (name: string, codes: string | undefined) => void,
 ): Promise<Table> {
 	const absent = listAbsentColumns(mapping);
 	const columns = wanted.filter(({ name }) => !absent.includes(name));
@@ -76,11 +76,10 @@ export async function inOneFormat(
 		const codes = texts.map(codeOf(inFile, format)).map((code) => conversions[at]?.(code) ?? code);
 		requireReadable(path, inFile, codes);
 
-		// Without a schema, the inference has named such a code.
+		// Without a schema, the inference has found such a code.
 		if (labelsFor !== undefined && column.kind === "number") {
 			const present = countsOf(texts.filter((_, row) => !Number.isNaN(codes[row])));
-			const { likelyCode } = lookOf(inFile.name, present, format?.decimal);
-			if (likelyCode !== undefined) notify(codeNotice(inFile.name, likelyCode));
+			noteCodes(inFile.name, lookOf(inFile.name, present, format?.decimal).likelyCode);
 		}
 		return [column.name, codes.map((code, row) => spellCell(column, code, texts[row]!))] as const;
 	});

@@ -12,6 +12,7 @@ import {
 	recognizePerson,
 } from "../../node/data/describing/personChoice.ts";
 import { groupsRecords, isRepeatedId, suggestsPerson } from "../../node/data/describing/repeatedIds.ts";
+import { settleCodes } from "../../node/data/report.ts";
 import { durationNotice } from "../../node/data/sources/durationUnits.ts";
 import { readableColumns } from "../../src/data/derivation/compile.ts";
 import { inputColumns } from "../../src/data/derivation/modelInputs.ts";
@@ -229,13 +230,18 @@ async function readFiles(
 		return [look.name, settleCells(look, cells, notify)] as const;
 	});
 
+	const codes = new Map(looks.map(({ name, likelyCode }) => [name, likelyCode]));
 	const tables: Table[] = [];
 	for (const [at, path] of files.entries()) {
 		const cells = new Map([...read[at]!, ...settled.map(([name, ofFiles]) => [name, ofFiles[at]!] as const)]);
 		const unread = typed.filter(({ name }) => !found[at]!.durations.has(name));
-		const table = await inOneFormat(cells, found[at]!.source, unread, notify);
+		const table = await inOneFormat(cells, found[at]!.source, unread, notify, (name, own) =>
+			codes.set(name, own ?? codes.get(name)),
+		);
 		tables.push(withValuesIn(table, [label, siteColumn], path, notify));
 	}
+	const likelyCodes = [...codes].flatMap(([name, codes]) => (codes === undefined ? [] : { name, codes }));
+	for (const warning of settleCodes({ likelyCodes }, options)) notify(warning);
 
 	const schema = given
 		? sharedSchema(given)

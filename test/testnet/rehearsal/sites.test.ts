@@ -42,6 +42,18 @@ beforeAll(async () => {
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe("the user's records", () => {
+	it("stop at a code for missing values, until it is declared or accepted", async () => {
+		const ages = Array.from({ length: 40 }, (_, row) => `${row < 2 ? 999 : 20 + row},${row % 2}`);
+		const data = ["--data", await file("codes.csv", ["age,died", ...ages]), "--label", "died"];
+		await expect(read(...data)).rejects.toMatchObject({ code: "data.unlikely_values" });
+		const findLargest = async (...flags: string[]) =>
+			Math.max(
+				...(await read(...data, ...flags)).sites.flatMap(({ table }) => table.get("age")!.map(Number)),
+			);
+		expect(await findLargest("--missing-values", "age=999")).toBe(59);
+		expect(await findLargest("--accept")).toBe(999);
+	});
+
 	it("are split by their site column, and every omission is named", async () => {
 		const { sites, sizes, notices } = await read(
 			"--data",
@@ -359,8 +371,10 @@ describe("a given schema", () => {
 		expect((await readRows("1;0 3;1", "")).notices.join()).not.toMatch(/Left out|Columns left out/);
 	});
 
-	it("points out a code within the bounds", async () => {
-		const { notices } = await readRows("-99;0 -99;1 3;0 4;1", "");
-		expect(notices.join()).toContain("--missing-values mg=-99");
+	it("stops at a code within the bounds, until it is declared or accepted", async () => {
+		const rows = "-99;0 -99;1 3;0 4;1";
+		await expect(readRows(rows, "")).rejects.toThrow(/--missing-values mg=-99.*pass --accept/);
+		expect((await readRows(rows, "", "--missing-values mg=-99")).rows).toBe(";0 ;1 3;0 4;1");
+		expect((await readRows(rows, "", "--accept")).rows).toBe(rows);
 	});
 });
