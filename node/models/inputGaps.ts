@@ -8,7 +8,6 @@ import { listOpenCategories } from "../../src/data/features/codeNames.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { FarValues, settleDoubts } from "../../src/data/survey/farValues.ts";
-import { CodeSearch } from "../../src/data/survey/likelyCodes.ts";
 import type { PredictedRow, Predictions } from "../api/jobs/models.ts";
 import { type Cell, codeReader } from "./cells.ts";
 import type { JobModel } from "./jobModel.ts";
@@ -21,15 +20,15 @@ export class GapCounter {
 	readonly far: FarValues;
 	readonly #readers;
 	readonly #counter;
-	readonly #searches;
+	/** False for features such as pixels, among which 99 is an ordinary value. */
+	readonly #hasColumns;
 
 	constructor(schema: DatasetSchema) {
 		const { inputs } = featureComputation(schema);
 		this.#readers = inputs.map((column) => ({ name: column.name, read: codeReader(strictColumn(column)) }));
 		this.#counter = createGapCounter(schema);
 		this.far = new FarValues(inputs);
-		const numbers = "count" in schema.features ? [] : inputs.filter(({ kind }) => kind === "number");
-		this.#searches = numbers.map(({ name }) => ({ name, search: new CodeSearch() }));
+		this.#hasColumns = !("count" in schema.features);
 	}
 
 	/** @param rows that `inputCodesOf` accepts */
@@ -43,20 +42,12 @@ export class GapCounter {
 		const all = Uint32Array.from(rows.keys());
 		this.#counter.add(values, all);
 		this.far.add(values, all);
-		for (const { name, search } of this.#searches)
-			for (const value of values.get(name)!) if (Number.isFinite(value)) search.add(value);
 		return this;
 	}
 
 	/** Returns warnings about the far values and codes in a call's rows. @throws AlthingError `data.unlikely_values` */
 	checkRange(accept: boolean | undefined): string[] {
-		const doubts = this.far.listDoubts("Convert other units, and pass null for a missing value.");
-		for (const { name, search } of this.#searches) {
-			if (search.codes === undefined) continue;
-			const message = `Column "${name}" has ${search.codes} far from its other values. Pass null for a missing value.`;
-			doubts.push({ message, stops: true });
-		}
-		return settleDoubts(doubts, accept, "set accept to true");
+		return settleDoubts(this.far.listDoubts("call", this.#hasColumns), accept, "set accept to true");
 	}
 
 	/** The columns that have a gap, or undefined if none has. */

@@ -1,7 +1,8 @@
-/** Finds the numeric columns that lie far outside a model's range, as those in another unit do. */
+/** Finds the numeric columns that lie far outside a model's range, as those in another unit do, and the codes in them. */
 import { AlthingError } from "#crypto/error.ts";
 import type { Bounds, FeatureColumn } from "../features/featureColumns.ts";
 import { shortList } from "../shortList.ts";
+import { CodeSearch, codeNotice, isNines } from "./likelyCodes.ts";
 
 /** A value is far out if it exceeds a range by this share of its width, or is below half of a positive lower end. */
 const MARGIN = 0.25;
@@ -12,9 +13,13 @@ const MARGIN = 0.25;
 const SHARES = { bounds: 0.1, bulk: 0.5, time: 0.9 };
 /** Fewer may be extreme patients, unless they are all of several values. */
 const MIN_FAR_VALUES = 5;
+/** A single number such as 999 is taken for a code if it is this many times the upper end of the bulk. */
+const CODE_RATIO = 5;
 
-const CONVERT_IN_FILE =
-	"Convert other units in the file or with --mapping, and declare codes such as 999 with --missing-values.";
+const CONVERT = {
+	file: "Convert other units in the file or with --mapping, and declare codes such as 999 with --missing-values.",
+	call: "Convert other units, and pass null for a missing value.",
+};
 /** The fact `remedy` of an error that the user may overrule. Its message ends with it. */
 export const PASS_ACCEPT = "pass --accept";
 
@@ -26,9 +31,11 @@ export interface Doubt {
 
 export class FarValues {
 	readonly #checks;
+	readonly #codeChecks;
 
 	/** @param outcomes only compared with their bounds */
 	constructor(inputs: readonly FeatureColumn[], outcomes: readonly FeatureColumn[] = [], isSurvival = false) {
+		this.#codeChecks = inputs.flatMap((column) => (column.kind === "number" ? buildCodeCheck(column) : []));
 		this.#checks = [...inputs, ...outcomes].flatMap((column, at) => {
 			if (column.kind !== "number") return [];
 			const { name, bounds } = column;
@@ -50,6 +57,14 @@ export class FarValues {
 
 	/** @param values the codes of the columns by name */
 	add(values: ReadonlyMap<string, Float64Array>, rows: Uint32Array): void {
+		for (const { name, low, high, search, outside } of this.#codeChecks) {
+			const codes = values.get(name)!;
+			for (const row of rows) {
+				const code = codes[row]!;
+				if (Number.isFinite(code)) search.add(code);
+				if ((code < low || code > high) && isNines(code)) outside.add(code);
+			}
+		}
 		for (const check of this.#checks) {
 			const codes = values.get(check.name)!;
 			for (const row of rows) {
@@ -63,7 +78,18 @@ export class FarValues {
 		}
 	}
 
-	listDoubts(advice = CONVERT_IN_FILE): Doubt[] {
+	/** @param seeksRepeats whether a code within the range counts if several rows have it. A file's survey finds those */
+	listDoubts(source: keyof typeof CONVERT = "file", seeksRepeats = false): Doubt[] {
+		const ofCodes = this.#codeChecks.flatMap(({ name, search, outside }) => {
+			const repeated = new Set(search.codes?.split(",").map(Number));
+			const codes = [...(seeksRepeats ? outside.union(repeated) : outside.difference(repeated))].join();
+			if (codes === "") return [];
+			return { message: codeNotice(name, codes, source === "file" ? undefined : "null"), stops: true };
+		});
+		return [...this.#listRangeDoubts(CONVERT[source]), ...ofCodes];
+	}
+
+	#listRangeDoubts(advice: string): Doubt[] {
 		const failed = this.#checks.filter(({ far, all, share }) => far > 0 && far >= share * all);
 		const found = [...new Map(failed.map((check) => [check.name, check])).values()];
 		if (found.length === 0) return [];
@@ -75,6 +101,12 @@ export class FarValues {
 		);
 		return [{ message, stops }];
 	}
+}
+
+/** One code is enough for a wrong answer, because the model would take it for an extreme value. */
+function buildCodeCheck({ name, bounds, missing }: Extract<FeatureColumn, { kind: "number" }>) {
+	const high = Math.min(bounds[1], CODE_RATIO * (findBulk(bounds, missing)?.[1] ?? Infinity));
+	return { name, low: bounds[0], high, search: new CodeSearch(), outside: new Set<number>() };
 }
 
 function buildCheck(name: string, range: Bounds, share: number) {

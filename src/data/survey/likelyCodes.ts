@@ -7,6 +7,10 @@ const NINES = new Set(
 /** A positive code is more than this many times any other value. */
 const MIN_RATIO = 5;
 
+export function isNines(value: number): boolean {
+	return NINES.has(value);
+}
+
 export interface CodeSearchPart {
 	readonly least: number;
 	readonly largest: number;
@@ -48,6 +52,11 @@ export class CodeSearch {
 	}
 }
 
-export function codeNotice(name: string, codes: string): string {
-	return `Column "${name}" has ${codes.replaceAll(",", " and ")} far from its other values. If that stands for a missing value, pass ${formatOption("--missing-values", `${name}=${codes}`)}.`;
+/** @param remedy what to pass in place of the codes */
+export function codeNotice(
+	name: string,
+	codes: string,
+	remedy = formatOption("--missing-values", `${name}=${codes}`),
+): string {
+	return `Column "${name}" has ${codes.replaceAll(",", " and ")} far from its other values. If that stands for a missing value, pass ${remedy}.`;
 }

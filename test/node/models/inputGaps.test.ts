@@ -72,7 +72,7 @@ test("a code for missing values stops the rows of a call, until it is accepted",
 	const columns = [{ kind: "number" as const, name: "age", bounds: [0, 120] as [number, number] }];
 	const rows = Array.from({ length: 100 }, (_, row) => [row < 3 ? 999 : 20 + (row % 70)]);
 	const counter = new GapCounter({ ...SCHEMA, features: { scale: "unit", columns } }).add(rows);
-	expect(() => counter.checkRange(false)).toThrow(/"age" has 999 .*Pass null.*set accept to true/);
+	expect(() => counter.checkRange(false)).toThrow(/"age" has 999 .*pass null.*set accept to true/);
 	expect(counter.checkRange(true)).toHaveLength(1);
 });
 

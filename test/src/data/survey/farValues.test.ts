@@ -19,7 +19,7 @@ function judge(
 }
 
 const mix = (far: number, all: number, rest = 50) => [
-	...Array(far).fill(999),
+	...Array(far).fill(998),
 	...Array(all - far).fill(rest),
 ];
 
@@ -45,6 +45,19 @@ it.each([
 	[2, 2, "stops"],
 ])("%d far values among %d: it %s", (far, all, verdict) => {
 	expect(judge([0, 100], mix(far, all))).toBe(verdict);
+});
+
+it.each<[[number, number], number, number | undefined, string]>([
+	[[0, 120], 999, undefined, "stops"],
+	[[0, 120], -9, undefined, "stops"],
+	[[0, 998], 999, undefined, "stops"],
+	[[0, 999], 999, undefined, "passes"],
+	[[0, 120], 99, undefined, "passes"],
+	[[0, 1024], 999, 48, "stops"],
+	[[0, 4096], 999, 384, "passes"],
+])("with the bounds %j, a single %d (typically %s) %s", (bounds, code, typical, verdict) => {
+	const others = Array.from({ length: 99 }, (_, at) => (typical ?? 50) + at / 10);
+	expect(judge(bounds, [code, ...others], false, typical)).toBe(verdict);
 });
 
 it("does not count missing values as ordinary ones", () => {
