@@ -28,12 +28,14 @@ import { INITIAL_LOCAL_STATE } from "../../src/techniques/training/local/localSt
 import { planTraining } from "../../src/techniques/training/plan/plan.ts";
 import { networkOutputs } from "../../src/techniques/training/quality/networkOutputs.ts";
 import { centreOf, networkTally, publicCentre } from "../../src/techniques/training/quality/networkTally.ts";
+import { encodeGlobalState } from "../../src/techniques/training/release/globalState.ts";
+import { evaluated } from "../../src/techniques/training/workerTasks.ts";
 import { tableOf } from "../../src/techniques/trees/job/table.ts";
 import type { ResolvedTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 import { predict } from "../../src/techniques/trees/model/treeModel.ts";
 import { TreeParticipant } from "../../src/techniques/trees/rounds/treeParticipant.ts";
 import { planTrees } from "../../src/techniques/trees/rounds/treePlan.ts";
-import { applySum, Contributor } from "../../src/techniques/trees/rounds/treeRound.ts";
+import { Contributor } from "../../src/techniques/trees/rounds/treeRound.ts";
 import { decodeTreeState } from "../../src/techniques/trees/state/treeState.ts";
 import type { Records } from "./populations.ts";
 
@@ -47,6 +49,8 @@ export interface Training {
 	readonly schema: Records["schema"];
 	/** 0 for no noise. */
 	readonly epsilon: number;
+	/** Further keys of the job. */
+	readonly keys?: { readonly training: object; readonly privacy: object };
 	readonly sites: readonly SplitDataset[];
 	/** The source of the evaluations' noise, and of all noise of a tree model. */
 	readonly words: FillWords;
@@ -59,6 +63,8 @@ export interface TrainedModel {
 	predict(records: Records): Promise<Float64Array>;
 	/** Runs the job's final evaluation on one test set for each participant. */
 	evaluate(finalMetrics: FinalMetrics, testSets: readonly Dataset[]): Promise<RoundMetrics>;
+	/** Ends the job as a node does, on the training's own test sets. @throws AlthingError `training.constant_label` */
+	finish(): Promise<void>;
 	dispose(): Promise<void>;
 }
 
@@ -72,7 +78,7 @@ export async function trainModel(training: Training): Promise<TrainedModel> {
 }
 
 /** Returns the job that a file with only a model and an epsilon gives, without a learning curve. */
-function writeJob({ kind, schema, epsilon }: Training, finalMetrics: FinalMetrics): unknown {
+function writeJob({ kind, schema, epsilon, keys }: Training, finalMetrics: FinalMetrics): unknown {
 	const linear = schema.label.kind === "class" ? "softmax_regression" : "linear_regression";
 	const job = {
 		name: "metrics",
@@ -81,8 +87,11 @@ function writeJob({ kind, schema, epsilon }: Training, finalMetrics: FinalMetric
 			kind: kind === "linear" ? linear : kind,
 			...(kind === "multilayer_perceptron" && { hidden: [16] }),
 		},
-		training: { finalEvaluationShare: 1, finalMetrics },
-		privacy: epsilon === 0 ? { mechanism: "none" } : { epsilon, ...(schema.person && { unit: "person" }) },
+		training: { finalEvaluationShare: 1, finalMetrics, ...keys?.training },
+		privacy:
+			epsilon === 0
+				? { mechanism: "none" }
+				: { epsilon, ...keys?.privacy, ...(schema.person && { unit: "person" }) },
 	};
 	return resolveSpecification(asProposed(checkAnyJob(job)), schema);
 }
@@ -103,8 +112,9 @@ function trainTreeModel(training: Training, who: Participation): TrainedModel {
 	const trained = trainTrees(jobs.full.table.spec, sites, who, BEACON, words);
 	const state = decodeTreeState(trained.state);
 	const { factor, offset } = unitOf(training.schema) ?? { factor: 1, offset: 0 };
+	const centre = factor * state.output.centre + offset;
 	return {
-		centre: factor * state.output.centre + offset,
+		centre,
 		predict: async ({ raw }) => predict(trained.model, raw.features),
 		async evaluate(finalMetrics, testSets) {
 			const { table, plan } = jobs[finalMetrics];
@@ -113,8 +123,10 @@ function trainTreeModel(training: Training, who: Participation): TrainedModel {
 				const sums = new TreeParticipant(table, { train: heldOut, heldOut }).sums(round, state);
 				return new Contributor(table, plan).contribute(round, sums, words).vector;
 			});
-			return applySum(table, plan, state, { round, ...addVectors(plan.final!, vectors) }).metrics;
+			return releasedMetrics(plan.final!, addVectors(plan.final!, vectors), training.schema, centre);
 		},
+		// The simulation of the training has included the final evaluation.
+		finish: async () => {},
 		dispose: async () => {},
 	};
 }
@@ -154,6 +166,11 @@ async function trainNetworkModel(training: Training, who: Participation): Promis
 			const centre = publicCentre(spec, state);
 			const known = typeof centre === "number" ? centre : undefined;
 			return releasedMetrics(plan.final!, addVectors(plan.final!, vectors), schema, known);
+		},
+		async finish() {
+			const vectors: Uint32Array[] = [];
+			for (const { heldOut } of sites) vectors.push(await contribute("full", heldOut));
+			evaluated(jobs.full, encodeGlobalState(state), addVectors(jobs.full.plan.final!, vectors));
 		},
 		dispose: () => trainer.dispose(),
 	};

@@ -29,7 +29,7 @@ import type { Noised } from "../../privacy/kernel/opaque.ts";
 import { seal, unseal } from "../../privacy/kernel/sealing.ts";
 import { isFinalEvaluation } from "./evaluation/evaluationBudget.ts";
 import { finalContribution, tallyContribution } from "./evaluation/finalContribution.ts";
-import { isTallyRound, releasedMetrics } from "./evaluation/finalEvaluation.ts";
+import { isTallyRound, releasedMetrics, requireVaryingLabels } from "./evaluation/finalEvaluation.ts";
 import { isAdditive } from "./job/additiveChoice.ts";
 import { chooseBackend } from "./job/backendChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
@@ -386,7 +386,10 @@ function withHashes({ spec, plan }: Job, round: number, applied: AppliedSum): Ap
 	return { ...applied, hashes: { state: sha256(state), model: canonicalHash(spec, plan.model, parameters) } };
 }
 
-/** Returns the outcome of the final evaluation, which leaves the state unchanged. */
+/**
+ * Returns the outcome of the final evaluation, which leaves the state unchanged.
+ * @throws AlthingError `training.constant_label`
+ */
 export function evaluated(
 	{ spec, plan }: Job,
 	state: Uint8Array,
@@ -396,6 +399,7 @@ export function evaluated(
 	const centre = isValueTally && publicCentre(spec, decodeGlobalState(state, globalParameterCount(plan)));
 	// A centre that the network predicts may differ in its last bits between machines, and the metrics are certified.
 	const known = centre === false || centre instanceof Float32Array ? undefined : centre;
+	requireVaryingLabels(plan.final!, opened, spec.data.description, known !== undefined);
 	return { result: { state, metrics: releasedMetrics(plan.final!, opened, spec.data.description, known) } };
 }
 

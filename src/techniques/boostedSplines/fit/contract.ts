@@ -10,6 +10,8 @@ export interface FitSetting {
 	readonly task: BoostedSplinesModel["task"];
 	/** The number of classes if there are more than two, and otherwise 1. */
 	readonly outputs: number;
+	/** Names the label in an error. */
+	readonly labelName?: string;
 	/** The public bounds of a numeric label. */
 	readonly labelBounds?: Bounds;
 	/** The fewest records, or persons if the schema names them, that get a parameter of their own. */

@@ -3,6 +3,7 @@ import { AlthingError } from "#crypto/error.ts";
 import { columnsOf } from "#src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
+import { nameLabel } from "#src/techniques/training/job/constantLabel.ts";
 import type { FitSetting } from "../fit/contract.ts";
 import type { ResolvedSplineJob } from "./splineJob.ts";
 
@@ -11,7 +12,9 @@ export function buildFitSetting({
 	data,
 	smallestCell = DEFAULT_SMALLEST_CELL,
 }: ResolvedSplineJob): FitSetting {
-	return { columns: columnsOf(data.description.features), ...describeTask(data.description), smallestCell };
+	const { description } = data;
+	const columns = columnsOf(description.features);
+	return { columns, ...describeTask(description), labelName: nameLabel(description), smallestCell };
 }
 
 function describeTask({ name, label }: DatasetSchema): Pick<FitSetting, "task" | "outputs" | "labelBounds"> {

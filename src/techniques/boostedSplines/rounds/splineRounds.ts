@@ -134,8 +134,8 @@ export class SplineRounds {
 			const next = this.#openFit(site + 1).apply(fold, words);
 			return next.status === "running" ? next : { status: "fitted", final: next.final };
 		} catch (error) {
-			if (hasCode(error, "training.too_few_records") || hasCode(error, "training.constant_label"))
-				return { status: "failed", reason: "too_few_records" };
+			if (hasCode(error, "training.too_few_records")) return { status: "failed", reason: "too_few_records" };
+			if (hasCode(error, "training.constant_label")) return { status: "failed", reason: "constant" };
 			if (hasCode(error, "training.overflow")) return { status: "failed", reason: "overflow" };
 			throw error;
 		}

@@ -12,7 +12,7 @@ export interface Unmeasured {
 }
 
 /** Why there is no model without a site. With `small_site`, some participant is too small, and no site was left out. */
-export const FOLD_FAILURES = ["small_site", "too_few_records", "overflow"] as const;
+export const FOLD_FAILURES = ["small_site", "too_few_records", "constant", "overflow"] as const;
 export type FoldFailure = (typeof FOLD_FAILURES)[number];
 
 /** `complement` means that the row would let others derive a withheld one from the pooled figures. */

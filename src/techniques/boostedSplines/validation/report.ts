@@ -152,6 +152,7 @@ function describeWithheldRow(reason: WithheldRow, { smallestCell, units }: Wordi
 	return {
 		small_site: `a participant has fewer than ${smallestCell} ${units}`,
 		too_few_records: `the other sites have too few ${units} overall or with one of the outcomes, ${unpooled}`,
+		constant: `the other sites' labels, or all their features, do not vary, ${unpooled}`,
 		overflow: `the other sites' labels exceeded the range of a sum, ${unpooled}`,
 		policy: "its policy does not allow them",
 		small_cell: `it has too few ${units} overall or with one of the outcomes, given the minimum cell size of ${smallestCell}`,

@@ -5,7 +5,7 @@
 
 import { COUNT_UNIT, STATISTICS_NORM } from "../automatic/measuring.ts";
 import { KNOTS } from "../job/additiveChoice.ts";
-import { refuseConstant } from "../job/constantLabel.ts";
+import { nameLabel, refuseConstant } from "../job/constantLabel.ts";
 import { type AdditiveState, type PhaseRules, pooledNoise } from "./additiveState.ts";
 import { findLabelOuterShare } from "./quantiles.ts";
 import type { Terms } from "./terms.ts";
@@ -110,7 +110,7 @@ export const labelPhase: PhaseRules = {
 		const ofQuantiles = measureSpread(terms, state) / SPREAD_IN_SCALES;
 		const scale = Math.max(Math.sqrt(squares), ofQuantiles, ofFullest, reaches.at(-1)!);
 		if (scale <= reaches[FIRST_EQUAL_BIN]! && isConstant(terms, state, Math.sqrt(squares)))
-			throw refuseConstant((spec.data.description.label as { readonly column: string }).column);
+			throw refuseConstant(nameLabel(spec.data.description));
 
 		const tied = reaches.reduce(
 			(sum, reach, bin) => sum + (reach <= TIE * scale ? (pooled[1 + bin] ?? 0) : 0),

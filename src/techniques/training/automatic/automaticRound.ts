@@ -7,6 +7,7 @@ import type { Model } from "#src/learning/model.ts";
 import { applyGradient, type OptimizerState } from "#src/learning/optimizer.ts";
 import { valuesOf } from "#src/privacy/values.ts";
 import { MEASURING_ROUNDS, ROUNDS_PER_COVARIANCE, SCALING_ROUNDS } from "../job/automaticChoice.ts";
+import { nameLabel } from "../job/constantLabel.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { clientMomentumOf } from "../robustness/robustnessChoice.ts";
 import { type AutomaticState, isMeasuring } from "./automaticState.ts";
@@ -179,12 +180,17 @@ function afterMeasuring(
 	const next = { ...state, ...counts, noise };
 	const means = { values, noise: noise / STATISTICS_NORM };
 	return counts.measured <= SCALING_ROUNDS
-		? withDeviations(columns, next, means)
+		? withDeviations({ spec, columns }, next, means)
 		: withMoments(columns, next, means);
 }
 
-function withDeviations(columns: Columns, state: AutomaticState, means: Means): AutomaticState {
-	const scaling = rescaled(columns, state.scaling, means, SCALING_ROUNDS - state.measured);
+function withDeviations(
+	{ spec, columns }: Pick<AutomaticJob, "spec" | "columns">,
+	state: AutomaticState,
+	means: Means,
+): AutomaticState {
+	const label = nameLabel(spec.data.description);
+	const scaling = rescaled(columns, state.scaling, means, SCALING_ROUNDS - state.measured, label);
 	return { ...state, scaling, whitening: diagonalWhitening(columns, scaling) };
 }
 

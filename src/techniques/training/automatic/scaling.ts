@@ -81,8 +81,15 @@ interface Deviations {
 /**
  * Returns the scaling after a round of {@link deviationsOf}.
  * @param remaining the number of scaling rounds after this one
+ * @param label names it in an error
  */
-export function rescaled({ numeric }: Columns, before: Scaling, means: Means, remaining: number): Scaling {
+export function rescaled(
+	{ numeric }: Columns,
+	before: Scaling,
+	means: Means,
+	remaining: number,
+	label?: string,
+): Scaling {
 	const unit = Math.SQRT2 * before.radius;
 	const noise = unit * means.noise;
 	const hasLabel = numeric.some(({ input }) => input === undefined);
@@ -100,7 +107,8 @@ export function rescaled({ numeric }: Columns, before: Scaling, means: Means, re
 				? finalFactor((distance + before.distances[i]!) / 2, noise, minDistance)
 				: scaleFactor({ shift, distance, noise }, remaining);
 		// A label that looks constant even at about the finest scale has no spread that the noise does not hide.
-		if (input === undefined && factor === Infinity && scale < 10 * MIN_SCALE * reach) throw refuseConstant();
+		if (input === undefined && factor === Infinity && scale < 10 * MIN_SCALE * reach)
+			throw refuseConstant(label);
 		scales[i] = clamp(scale * factor, MIN_SCALE * reach, reach);
 		doubts[i] = doubt * (scale / scales[i]!) * (scale / scales[i]!);
 	}

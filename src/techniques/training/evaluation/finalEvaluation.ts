@@ -26,6 +26,7 @@ import type { DatasetSchema } from "#src/data/schema.ts";
 import type { RoundCharge } from "#src/jobs/charges.ts";
 import { knownShares, type Participation } from "#src/jobs/participation.ts";
 import { unitOf } from "#src/learning/formats/describedRecords.ts";
+import { hasEqualLabels } from "#src/learning/measures/quality/equalLabels.ts";
 import { type QualityShape, QualityTally } from "#src/learning/measures/quality/qualityTally.ts";
 import { type SurvivalGrid, SurvivalTally } from "#src/learning/survival/survivalTally.ts";
 import type { Evaluation } from "#src/learning/trainer.ts";
@@ -33,6 +34,7 @@ import { organizationCosts } from "#src/privacy/budget/units.ts";
 import { planNoiseShares, slackDelta } from "#src/privacy/noiseShares.ts";
 import { releaseEvent, releasesPerPerson, type SitesChoice } from "#src/privacy/planning/severalSites.ts";
 import { slackEpsilon } from "#src/privacy/slack.ts";
+import { nameLabel, refuseConstant } from "../job/constantLabel.ts";
 import { type EvaluationKeys, hasFullMetrics, isFinalEvaluation, MAXIMUM_ROOM } from "./evaluationBudget.ts";
 import { MAX_TEST_RECORDS, STEPS, WIDE_MARGIN } from "./exactEvaluation.ts";
 import { metricsOf, namedMean, type RoundMetrics } from "./metrics.ts";
@@ -293,6 +295,29 @@ function tallyReachAt(quality: QualityShape, scale: number): number {
 
 type Opened = { readonly sum: Uint32Array; readonly survivors: number };
 
+function readTally({ scale, sigmaLocal }: FinalEvaluationPlan, quality: QualityShape, opened: Opened) {
+	const tally = createTally(quality);
+	tally.sums.set(fromWide(opened.sum).map((sum) => sum / scale));
+	return { tally, noiseVariance: (opened.survivors * sigmaLocal * sigmaLocal) / (scale * scale) };
+}
+
+/**
+ * Ends a training of any family if the sum of its final evaluation shows only one label.
+ * @param isMeasured whether training has measured a numeric label, which shows more than the smaller test set can
+ * @throws AlthingError `training.constant_label`
+ */
+export function requireVaryingLabels(
+	plan: FinalEvaluationPlan,
+	opened: Opened,
+	description: DatasetSchema,
+	isMeasured: boolean,
+): void {
+	if (plan.quality === undefined || (plan.quality.classes === 0 && isMeasured)) return;
+	const { tally, noiseVariance } = readTally(plan, plan.quality, opened);
+	if (tally instanceof QualityTally && hasEqualLabels(tally, noiseVariance))
+		throw refuseConstant(`${nameLabel(description)} in the test set`);
+}
+
 /**
  * The final model's metrics, from the sum of all survivors' vectors. Each survivor added one share of the noise.
  * @param centre as for {@link qualityMetrics}, or the grid of a survival model's tally
@@ -303,14 +328,12 @@ export function releasedMetrics(
 	description: DatasetSchema,
 	centre?: number | SurvivalGrid,
 ): RoundMetrics {
-	const { quality, scale, sigmaLocal } = plan;
+	const { quality, sigmaLocal } = plan;
 	const unit = unitOf(description);
 	// A record scores 0 at a distance of 2 between scaled labels.
 	if (quality === undefined) return finalMetrics(plan, opened, unit && 2 * unit.factor);
 
-	const tally = createTally(quality);
-	tally.sums.set(fromWide(opened.sum).map((sum) => sum / scale));
-	const noiseVariance = (opened.survivors * sigmaLocal * sigmaLocal) / (scale * scale);
+	const { tally, noiseVariance } = readTally(plan, quality, opened);
 	const metrics =
 		tally instanceof SurvivalTally
 			? buildSurvivalMetrics(tally, centre as SurvivalGrid, noiseVariance, quality.isByPerson)

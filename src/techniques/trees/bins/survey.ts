@@ -5,7 +5,7 @@
  */
 
 import { sumOf } from "#src/statistics/sumOf.ts";
-import { refuseConstant } from "../../training/job/constantLabel.ts";
+import { nameLabel, refuseConstant } from "../../training/job/constantLabel.ts";
 import { type Column, edgesWithin, type OrderedColumn, type Table } from "../job/table.ts";
 import { type ColumnBins, edgesUpTo } from "../model/treeModel.ts";
 import { type Step, type StepSize, startsOf, weighted } from "../state/step.ts";
@@ -172,7 +172,8 @@ function findings(
 	const distribution = fitDistribution(label.bounds, survey[bins.length]!.probes);
 	const doubt = TAIL_DOUBT * binNoise;
 	const isDivided = distribution.shares.some((share) => Math.min(share, 1 - share) > doubt);
-	if (spreadOf(distribution, doubt) < (isDivided ? MIN_SPREAD : MIN_UNDIVIDED_SPREAD)) throw refuseConstant();
+	if (spreadOf(distribution, doubt) < (isDivided ? MIN_SPREAD : MIN_UNDIVIDED_SPREAD))
+		throw refuseConstant(nameLabel(table.spec.data.description));
 	const spread = spreadOf(distribution, SCALE_DOUBT * binNoise);
 	return { bins, output: { centre: quantileOf(distribution, 0.5), spread } };
 }

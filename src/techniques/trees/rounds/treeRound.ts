@@ -11,7 +11,11 @@ import { sumOfSquares } from "#src/statistics/sumOf.ts";
 import { isFinalEvaluation } from "../../training/evaluation/evaluationBudget.ts";
 import { WIDE_MARGIN } from "../../training/evaluation/exactEvaluation.ts";
 import { finalContribution, tallyContribution } from "../../training/evaluation/finalContribution.ts";
-import { qualityShapeOf, releasedMetrics } from "../../training/evaluation/finalEvaluation.ts";
+import {
+	qualityShapeOf,
+	releasedMetrics,
+	requireVaryingLabels,
+} from "../../training/evaluation/finalEvaluation.ts";
 import { LOSS_BOUND, metricsOf } from "../../training/evaluation/metrics.ts";
 import { noisedReport } from "../../training/local/noisedReport.ts";
 import { startQualitySum } from "../../training/quality/qualitySum.ts";
@@ -118,6 +122,7 @@ export function applySum(
 		const { description } = table.spec.data;
 		const unit = unitOf(description);
 		const centre = unit && unit.factor * state.output.centre + unit.offset;
+		requireVaryingLabels(plan.final!, { sum, survivors }, description, true);
 		const metrics = releasedMetrics(plan.final!, { sum, survivors }, description, centre);
 		return { state: encodeTreeState(state), metrics };
 	}

@@ -197,6 +197,15 @@ describe("a site that cannot be left out", () => {
 		expect(printAnswer(spec, run)).toContain("site0 are withheld: the other sites have too few records");
 	});
 
+	it("is reported if the others' labels are all equal", async () => {
+		const ofCosts = resolveValidation({ label: "cost" });
+		const sites = await loadSites(ofCosts, [300, 100, 100]);
+		for (const { labels } of sites.slice(1)) labels.fill(50);
+		const run = runJob(ofCosts, sites);
+		expect(listReasons(run)[0]).toBe("constant");
+		expect(printAnswer(ofCosts, run)).toContain("site0 are withheld: the other sites' labels");
+	});
+
 	it("leaves no pooled figures that are those of one site which withholds them", async () => {
 		const sites = await loadSites(spec, [300, 45]);
 		const run = runJob(spec, sites);

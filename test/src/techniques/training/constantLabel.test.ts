@@ -1,31 +1,71 @@
 /** A training that can learn only a constant fails. The additive model and boosted splines have their own cases. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { drawRecords, drawSample, type Population } from "#bench/metrics/populations.ts";
-import { type ModelKind, trainModel } from "#bench/metrics/trainedModels.ts";
+import { MODEL_KINDS, type Training, trainModel } from "#bench/metrics/trainedModels.ts";
 import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 
-async function train(kind: ModelKind, epsilon: number, drawLabel: Population["drawLabel"]): Promise<void> {
+type Model = Pick<Training, "kind" | "epsilon" | "keys">;
+
+/** Trains a model, and ends with its final evaluation. */
+async function train(
+	model: Model,
+	label: Population["label"],
+	drawLabel: Population["drawLabel"],
+	testRows = 300,
+): Promise<void> {
 	const random = seededRandomForTests(1);
 	const words = (target: Uint32Array) => target.set(target.map(() => random() * 2 ** 32));
-	const records = drawRecords({ name: "costs", label: [0, 20_000], drawLabel }, 3000, random);
+	const records = drawRecords({ name: "generated", label, drawLabel }, 10_000, random);
 	const draw = (rows: number) => drawSample(records, rows, random).dataset;
-	const sites = [0, 1, 2].map(() => ({ train: draw(600), heldOut: draw(100) }));
-	await (await trainModel({ kind, schema: records.schema, epsilon, sites, words })).dispose();
+	const sites = [0, 1, 2].map(() => ({ train: draw(1200), heldOut: draw(testRows) }));
+	const trained = await trainModel({ ...model, schema: records.schema, sites, words });
+	await trained.finish().finally(() => trained.dispose());
 }
 
-it.each<[ModelKind, number]>([
-	["boosted_trees", 0],
-	["boosted_trees", 2],
-	["linear", 0],
-	["linear", 8],
-])(
-	"%s at epsilon %d fails for equal labels, but not for narrow ones",
-	{ tags: "slow" },
-	async (kind, epsilon) => {
+const FAILURE = { code: "training.constant_label", message: expect.stringContaining('the label "label"') };
+const keys = {
+	training: { optimizer: "sgd", rounds: 100, serverLearningRate: 0.3, expectedBatch: 900 },
+	privacy: { samplingRate: 0.25 },
+};
+const HAND_TUNED = [0, 8].map((epsilon): Model => ({ kind: "multilayer_perceptron", epsilon, keys }));
+
+describe("a regression", { tags: "slow" }, () => {
+	it.each<Model>([
+		{ kind: "boosted_trees", epsilon: 0 },
+		{ kind: "boosted_trees", epsilon: 2 },
+		{ kind: "linear", epsilon: 0 },
+		{ kind: "linear", epsilon: 8 },
+	])("fails for equal labels, but not for narrow ones: $kind at epsilon $epsilon", async (model) => {
 		for (const label of [0, 700])
-			await expect(train(kind, epsilon, () => label)).rejects.toMatchObject({
-				code: "training.constant_label",
-			});
-		await train(kind, epsilon, ([first = 0]) => 120 + first);
-	},
-);
+			await expect(train(model, [0, 20_000], () => label)).rejects.toMatchObject(FAILURE);
+		await train(model, [0, 20_000], ([first = 0]) => 120 + first);
+	});
+
+	it.each(HAND_TUNED)(
+		"fails for equal labels, but not for rare others: a hand-tuned $kind at epsilon $epsilon",
+		async (model) => {
+			for (const label of [0, 70])
+				await expect(train(model, [0, 200], () => label)).rejects.toMatchObject(FAILURE);
+			await train(model, [0, 200], ([first = 0]) => 120 + 10 * first);
+			await train(model, [0, 200], ([first = 0]) => (first > 1.7 ? 100 : 0));
+		},
+	);
+});
+
+describe("a classifier", { tags: "slow" }, () => {
+	it.each<Model>([
+		...MODEL_KINDS.map((kind) => ({ kind, epsilon: 2 })),
+		{ kind: "linear", epsilon: 0 },
+		{ kind: "boosted_trees", epsilon: 0 },
+		...HAND_TUNED,
+	])("fails for one class, but not for a rare outcome: $kind at epsilon $epsilon", async (model) => {
+		await expect(train(model, 2, () => 0)).rejects.toMatchObject(FAILURE);
+		await expect(train(model, 3, () => 1)).rejects.toMatchObject(FAILURE);
+		await train(model, 2, ([first = 0]) => Number(first > 1.9));
+	});
+
+	it("is not judged by fewer than 100 test records", async () => {
+		await train({ kind: "boosted_trees", epsilon: 0 }, 2, () => 1, 33);
+		await expect(train({ kind: "boosted_trees", epsilon: 0 }, 2, () => 1, 34)).rejects.toMatchObject(FAILURE);
+	});
+});

@@ -33,7 +33,7 @@ export const censusStage: Stage<State> = {
 		const take = createCursor(totals);
 		const target = settleTarget(setting, state.target, take(countTargetSums(setting, state.target)));
 		const { curves, tables, inputs } = state.design;
-		if (curves.length + tables.length + inputs.length === 0) throw refuseConstant();
+		if (curves.length + tables.length + inputs.length === 0) throw refuseConstant("each feature");
 		const guarded = listGuarded(state);
 		const uncoded = listUncoded(state);
 		const folds = listFolds(state.size).map((fold) => {

@@ -82,7 +82,7 @@ export function sumTarget(site: SiteRows, target: Target): Float64Array {
 
 /** @throws AlthingError `training.too_few_records`, `training.constant_label` */
 export function settleTarget(
-	{ task, smallestCell, labelBounds = UNBOUNDED }: FitSetting,
+	{ task, smallestCell, labelName, labelBounds = UNBOUNDED }: FitSetting,
 	target: Target,
 	totals: Float64Array,
 ): Target {
@@ -91,7 +91,7 @@ export function settleTarget(
 		const rows = Math.max(1, totals[0]!);
 		const mean = limitSize(totals[1]! / rows, 1);
 		const variance = Math.min(1, totals[2]! / rows - mean * mean);
-		if (!(variance > MIN_VARIANCE)) throw refuseConstant();
+		if (!(variance > MIN_VARIANCE)) throw refuseConstant(labelName);
 		// Estimated bounds, or another organization's, can be too narrow. The model then follows the labels.
 		const settleBound = (side: 0 | 1) =>
 			snapWeight(totals[3 + side]!) < smallestCell ? labelBounds[side] : UNBOUNDED[side];
