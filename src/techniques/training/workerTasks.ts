@@ -391,7 +391,7 @@ function withHashes({ spec, plan }: Job, round: number, applied: AppliedSum): Ap
  * @throws AlthingError `training.constant_label`
  */
 export function evaluated(
-	{ spec, plan }: Job,
+	{ spec, plan }: Pick<Job, "spec" | "plan">,
 	state: Uint8Array,
 	opened: Pick<OpenedSum, "sum" | "survivors">,
 ): LocalOutcome<AppliedSum> {
