@@ -12,14 +12,10 @@ import { outdatedMembers } from "./upgrades.ts";
 /** How a job file does without a member. */
 export const CHANGE_WAIT_FOR = "name the other members in waitFor";
 
-/**
- * Without the key, a query or a study waits for the members that are still deciding, because none can join it later. So
- * does every job without noise, because a member first tries it on its own records, which can take longer than the job.
- */
+/** Without the key, a query or a study waits for the members that are still deciding, because none can join it later. */
 export function waitForOf(spec: Specification): JobAgreementOptions["waitFor"] {
-	const { fixedSet, isQuery, sums, promise } = traitsOf(spec);
-	const awaitsConnected = fixedSet || promise === undefined || (isQuery && sums !== "none");
-	return spec.waitFor ?? (awaitsConnected ? "connected" : "quorum");
+	const { fixedSet, isQuery, sums } = traitsOf(spec);
+	return spec.waitFor ?? (fixedSet || (isQuery && sums !== "none") ? "connected" : "quorum");
 }
 
 /** Writes the charter's defaults into a new job that states none of its own. */

@@ -168,12 +168,8 @@ export function awaitedDecisions(job: JobRuntime, answers: Known["answers"]): re
 	return awaited.filter((peer) => !answers.has(peer));
 }
 
-function whyAwaited({ spec }: JobRuntime): string {
-	const { waitFor } = spec;
-	if (waitFor === undefined)
-		return traitsOf(spec).joinable
-			? "a job without noise waits for every connected member"
-			: "no organization can join this job later";
+function whyAwaited({ spec: { waitFor } }: JobRuntime): string {
+	if (waitFor === undefined) return "no organization can join this job later";
 	return waitFor === "all" ? "the job waits for every member" : "the job cannot start without them";
 }
 

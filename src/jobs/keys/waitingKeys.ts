@@ -26,7 +26,7 @@ export const waitingKeys = {
 	waitFor: waitFor
 		.optional()
 		.describe(
-			"Which members the job waits for before it starts. `all` waits until every member has accepted or refused, even one that is offline. A list names members that must take part. `quorum` starts five seconds after enough members have accepted. The default is the charter's `jobDefaults.waitFor`. Without that rule, a query, a study or a job without noise waits for the connected members, and other jobs for a quorum.",
+			"Which members the job waits for before it starts. `all` waits until every member has accepted or refused, even one that is offline. A list names members that must take part. `quorum` starts five seconds after enough members have accepted. The default is the charter's `jobDefaults.waitFor`. Without that rule, a query or a study waits for the connected members, and other jobs for a quorum.",
 		),
 	expires: z
 		.union([lifetime, z.iso.date(), z.iso.datetime({ offset: true }).max(40)], {

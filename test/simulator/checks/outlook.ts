@@ -150,7 +150,7 @@ function canStart(witness: Witness, job: OpenJob, spec: SignedJob): boolean {
 
 	const isAwaited = (peer: string) => {
 		if (spec.waitFor !== undefined) return spec.waitFor !== "quorum";
-		if (spec.technique !== "query" && !hasFixedSet(spec) && spec.privacy?.mechanism !== "none") return false;
+		if (spec.technique !== "query" && !hasFixedSet(spec)) return false;
 		const site = traffic.findOwner(peer);
 		const outages = site && !isUp(site) ? world.listHolding(site, "kill", "stop", "powerCut", "pause") : [];
 		return !outages.some(({ atMs }) => atMs + NOTICED_MS < beganAtMs);

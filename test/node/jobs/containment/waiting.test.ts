@@ -57,21 +57,6 @@ it("says whom it waits for, and starts with the last approval", async () => {
 	await site.checkUntil(job, { state: "completed" });
 }, 60_000);
 
-it("waits for a member whose local trial outlasts the others' answers", async () => {
-	const members = await startMembers(4);
-	for (const member of members) await member.start({ gatherMs: 0 });
-	const [site, last] = [members[0], members[3]!];
-	const trial = Promise.withResolvers<boolean>();
-	vi.spyOn(last.jobs.trials, "holds").mockReturnValue(trial.promise);
-
-	const job = await site.submit("job");
-	await vi.waitUntil(() => site.jobs.find(job).agreement.responses.length === 3, 20_000);
-	await site.checkUntil(job, { state: "proposed", awaited: ["Site 3"] });
-	trial.resolve(false);
-	await site.until(job, "completed");
-	expect(site.jobs.find(job).participants).toHaveLength(4);
-}, 60_000);
-
 it("is rejected everywhere if a named member refuses", async () => {
 	const { site, last, job } = await proposed({ waitFor: ["Site 3"] });
 	await last.jobs.reject({ job, reason: "no consent" });

@@ -12,7 +12,7 @@ export interface SignedJob {
 	readonly technique: string;
 	readonly data: { readonly set: string };
 	readonly waitFor?: string | readonly string[];
-	readonly privacy?: Privacy & { readonly mechanism?: string };
+	readonly privacy?: Privacy;
 	readonly query?: { readonly privacy?: Privacy };
 	readonly model?: { readonly kind: string };
 	readonly training?: { readonly rounds: number; readonly finalEvaluationShare?: number };
