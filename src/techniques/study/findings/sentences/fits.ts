@@ -48,13 +48,15 @@ export const FIT_SENTENCES = {
 	"study.withheld/zero_variance": () => "Its variance is estimated as zero.",
 	"study.imprecise": () =>
 		"Rounding may have moved the estimates or their standard errors by more than 1e-5 standard errors. The fit is almost perfect, or the weights or outcomes are extreme.",
-	"study.rounded_fit": ({ other, job, smallestCell, isSplit }) => {
+	"study.rounded_fit": ({ other, job, smallestCell, isSplit, columns }) => {
 		const source = job ? `analysis ${other} of job ${job.slice(0, 12)}` : `analysis ${other}`;
 		const rounded = "This fit is rounded, by about as much as one record changes it, and has no likelihood.";
 		if (other === undefined && job)
 			return `${rounded} This node cannot read job ${job.slice(0, 12)}, an earlier study that may have nearly the same records. Another participant's node may show exact estimates.`;
 		if (other === undefined)
 			return `${rounded} It would give its number of events, and another analysis has nearly the same records. For exact estimates, give both the same records, with a \`where\` such as \`bmi is not null\`.`;
+		if (columns !== undefined)
+			return `${rounded} It differs from ${source} by only a few records in a level, cut-off or total of \`${columns}\`, and their values would follow by subtraction. Estimates are exact if both have the same records and define that variable alike.`;
 		const remedy = smallestCell
 			? `leave out at least ${smallestCell} more records, or whole persons if the schema names them, with a \`where\`. Next time, run the analysis with fewer records first`
 			: `fit it to the records of ${isSplit ? "the subgroups" : "that analysis"}, with a \`where\` such as \`bmi is not null\``;

@@ -66,6 +66,12 @@ it.each([
 	expect(await listRounded([model(one), model(other)])).toEqual([false, false]);
 });
 
+it("names the column in which a rounded fit differs", async () => {
+	const analyses = [model("pressure ~ I(rank >= 140)"), model("pressure ~ I(rank > 140)")];
+	const [, later] = await showInTurn([{ analyses }]);
+	expect(later!.warnings.at(-1)!.message).toContain("level, cut-off or total of `rank`");
+});
+
 describe("derived columns of different names", () => {
 	const splitAt = (limit: number) => TABLE.rank!.map((rank) => Number(Number(rank) >= limit));
 	const showBoth = (analysis: (name: string) => object, table?: Table, limit = 141) =>
