@@ -27,6 +27,21 @@ export function startVariances({ groups }: Layout): Float64Array {
 	return Float64Array.from(groups, ({ kind }) => START_VARIANCES[kind]);
 }
 
+/**
+ * Limits the variances of single values to the median of the pilots'. The pilots end the fit, and a lane that lags behind
+ * them would leave part of a curve in those values' scores, which a rare value does not get.
+ */
+export function limitCodeVariances(
+	{ groups }: Layout,
+	variances: Float64Array,
+	pilots: readonly Float64Array[],
+): Float64Array {
+	return variances.map((variance, g) => {
+		const theirs = Float64Array.from(pilots, (one) => one[g]!).sort();
+		return groups[g]!.kind === "code" ? Math.min(variance, theirs[theirs.length >> 1] ?? variance) : variance;
+	});
+}
+
 /** Returns the penalty of each coefficient. The intercept has none. */
 export function listPenalties(layout: Layout, variances: Float64Array, dispersion: number): Float64Array {
 	const penalties = new Float64Array(layout.coefficients);

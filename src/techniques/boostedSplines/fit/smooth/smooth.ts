@@ -10,6 +10,7 @@ import { CellRows } from "./cellRows.ts";
 import { Curvature } from "./curvature.ts";
 import { descend, type Evaluation } from "./descent.ts";
 import { countProducts, gatherCells, type Layout, layOut, readBaseline, scoreCells } from "./layout.ts";
+import { limitCodeVariances } from "./priors.ts";
 
 type State = StateAt<"smooth">;
 
@@ -35,7 +36,13 @@ export const smoothStage: Stage<State> = {
 	advance(setting, state, totals) {
 		const layout = layOut(state);
 		const take = createCursor(totals);
-		const descents = state.lanes.map((lane) => descend(layout, lane, readLane(setting, layout, lane, take)));
+		const descents = state.lanes.map((lane) => {
+			const pilots = state.lanes
+				.filter((one) => isPilot(one) && one.loss === lane.loss)
+				.map((one) => one.variances);
+			const variances = isPilot(lane) ? lane.variances : limitCodeVariances(layout, lane.variances, pilots);
+			return descend(layout, { ...lane, variances }, readLane(setting, layout, lane, take));
+		});
 		const pass = state.pass + 1;
 		const tolerance = TOLERANCE.total + TOLERANCE.perRow * state.size.rows;
 		// The final lane sees the test set, so it must not decide where a pilot stops.
