@@ -10,7 +10,7 @@ export interface ModelTerms {
 	readonly predictor?: { readonly columns: readonly Expression[]; readonly offset?: Expression };
 	/** In an exact fit without imputation: the numeric columns whose means follow from those of the terms. */
 	readonly means?: readonly ColumnMean[];
-	/** Only in the certified answer of such a fit. The gate compares and removes them. */
+	/** Only in the certified answer of an exact fit. The gate compares and removes them. */
 	readonly termTotals?: readonly TermTotal[];
 }
 

@@ -16,9 +16,11 @@ export interface EventTotal {
 }
 
 /** The records of one group, level or site. */
-interface GroupCount {
+export interface GroupCount {
 	/** The column whose level `group` is, or `site()`. */
 	readonly by: string | undefined;
+	/** The registered columns that `by` is computed from. The gate adds them. */
+	readonly sources?: string;
 	readonly group: string;
 	readonly records: number;
 	/** These are events of the first column in {@link PrintedCounts.events}. */
@@ -34,7 +36,7 @@ export interface CellCounts {
 		/** Whether a group's values are hidden, and so are those of all groups together. */
 		readonly hidesGroup?: boolean;
 	}[];
-	/** The count of each level of `column` within each group. Any level may be another analysis's event. */
+	/** Within each group, the count of each level of `column`, which may be another analysis's event, or of its numbers. */
 	readonly levels: readonly {
 		readonly by: string | undefined;
 		readonly group: string;
@@ -51,6 +53,8 @@ export interface CellCounts {
 export interface Averaged {
 	readonly records: number;
 	readonly means?: readonly ColumnMean[] | undefined;
+	/** The records behind each group's mean, if a table's column lacks some values. */
+	readonly parts?: readonly GroupCount[];
 }
 
 /** The counts that a reader could subtract from another analysis's, apart from the fields of `Counted`. */

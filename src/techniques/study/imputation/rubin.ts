@@ -12,8 +12,8 @@ const MIN_MISSING_SHARE = 1e-4;
 export function pooledTable(
 	fits: readonly Fit[],
 	completeDegrees: number,
-): Pick<Fit, "coefficients" | "covariance"> {
-	const { coefficients, ratio } = fits[0]!;
+): Pick<Fit, "coefficients" | "covariance" | "termTotals"> {
+	const { coefficients, ratio, termTotals } = fits[0]!;
 	const copies = fits.length;
 	const meanOf = (numberIn: (fit: Fit) => number) =>
 		fits.reduce((sum, fit) => sum + numberIn(fit), 0) / copies;
@@ -40,6 +40,12 @@ export function pooledTable(
 			};
 		}),
 		covariance: total.map((row) => row.map((entry) => (Number.isFinite(entry) ? entry : null))),
+		// Those of imputed variables differ between the copies, and would be close to any other fit's by chance.
+		...(termTotals && {
+			termTotals: termTotals.filter(({ total }, at) =>
+				fits.every((fit) => fit.termTotals?.[at]?.total === total),
+			),
+		}),
 	};
 }
 

@@ -3,7 +3,7 @@
 import { caseless, normalText } from "#src/data/features/text.ts";
 import type { CohortFlow } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import type { PrintedCounts, Range } from "../contract/printedCounts.ts";
+import type { GroupCount, Range } from "../contract/printedCounts.ts";
 import { exactly, plus } from "./ranges.ts";
 import { boundOnExcluded, isFew, isFewDropped, type Rules } from "./smallCells.ts";
 
@@ -49,15 +49,21 @@ export function listConditionColumns(conditions: readonly string[]): string[] {
 	return conditions.map((one) => /^(?:not )?("[^"]*"|`[^`]*`|[^\s<>=!]*)/.exec(one)![1]!);
 }
 
-/** Whether a subgroup may be one group of another analysis, apart from a few records. */
-export function mayBeGroup(
+/** Returns the groups of another analysis that a subgroup may be, apart from a few records. */
+export function listNearGroups<Group extends GroupCount>(
 	part: Total,
-	{ by, group, records }: PrintedCounts["groups"][number],
+	groups: readonly Group[],
 	rules: Rules,
-): boolean {
-	if (by === undefined || !isFew(Math.abs(records - part.records), rules)) return false;
-	const limits: Limit[] = [[`${rules.derivation} ${by}`, "=", group]];
-	return listConditionColumns(part.conditions).includes(by) && mayOverlap(part, { ...part, limits });
+): Group[] {
+	const columns = listConditionColumns(part.conditions);
+	const sources = columns.map((name) => rules.nameSources!([name]));
+	const alike = groups.filter(({ by, group, sources: own }) => {
+		const limits: Limit[] = [[`${rules.derivation} ${by}`, "=", group]];
+		return (columns.includes(by!) || sources.includes(own!)) && mayOverlap(part, { ...part, limits });
+	});
+	// Balanced groups have close sizes, so a subgroup that is one of them is not compared with the others.
+	if (alike.some(({ records }) => records === part.records)) return [];
+	return alike.filter(({ records }) => isFew(Math.abs(records - part.records), rules));
 }
 
 /** One person can have any number of records, and may keep some of them in both sets. */

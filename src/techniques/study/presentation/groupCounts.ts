@@ -3,31 +3,48 @@
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AnalysisResult, Curve, CurveAnalysis } from "../contract/answer.ts";
 import type { EventTotal, PrintedCounts, Rules } from "../contract/printedCounts.ts";
+import { findColumn } from "../formula/columns.ts";
 
 export interface KeyedCount {
 	readonly key: string;
 	readonly count: number;
+	/** Present if it counts the events or values of these columns, and not all records. */
+	readonly column?: string;
 }
 
-function keyed(count: number | undefined, ...key: (string | undefined)[]): KeyedCount[] {
-	return count ? [{ key: JSON.stringify(key), count }] : [];
+function keyed(count: number | undefined, key: (string | undefined)[], column?: string): KeyedCount[] {
+	return count ? [{ key: JSON.stringify(key), count, ...(column && { column }) }] : [];
 }
 
 /** Returns the persons, and the records of each group, site or level. */
 export function groupSizes({ persons }: AnalysisResult, { groups }: PrintedCounts): KeyedCount[] {
 	return [
-		...keyed(persons, "persons"),
-		...groups.flatMap(({ by, group, records }) => keyed(records, by, group)),
+		...keyed(persons, ["persons"]),
+		...groups.flatMap(({ by, group, records }) => keyed(records, [by, group])),
 	];
 }
 
 /** Returns the groups under a key that any other division of the same records by the same columns shares. */
-export function listDivisions({ groups }: PrintedCounts, all: number, { nameSources }: Rules): KeyedCount[] {
-	return groups.flatMap(({ by, records }) => (by ? keyed(records, `${all} by`, nameSources!([by])) : []));
+export function listDivisions({ groups }: PrintedCounts, all: number): KeyedCount[] {
+	return groups.flatMap(({ by, sources, records }) => (by ? keyed(records, [`${all} by`, sources]) : []));
 }
 
-/** Two definitions of an event are compared, whatever the derived columns are called. */
-export function nameEventSources(counts: PrintedCounts, { nameSources }: Rules): PrintedCounts {
+/** Returns the columns of a grouping, which may be a term such as `I(age >= 65)`. */
+export function listTermColumns(term: string, { setting }: Rules): string[] {
+	const words = term.match(/`[^`]+`|[\p{L}\p{N}_.]+/gu) ?? [];
+	const columns = words.flatMap((word) => findColumn(setting, word.replaceAll("`", ""))?.name ?? []);
+	return columns.length === 0 || findColumn(setting, term) ? [term] : columns;
+}
+
+/** Whether one variable is computed from all the columns of the other, as a composite outcome is from a component's. */
+export function shareSources(one: string, other: string): boolean {
+	const [fewer, more] = [one, other].map((names) => names.split(", ")).sort((a, b) => a.length - b.length);
+	return fewer!.every((name) => more!.includes(name));
+}
+
+/** Two definitions of an event or a grouping are compared, whatever the derived columns are called. */
+export function nameCountSources(counts: PrintedCounts, rules: Rules): PrintedCounts {
+	const { nameSources } = rules;
 	const rename = <One extends { column: string }>(one: One) => ({
 		...one,
 		column: nameSources!([one.column]),
@@ -35,6 +52,10 @@ export function nameEventSources(counts: PrintedCounts, { nameSources }: Rules):
 	const { events, cells } = counts;
 	return {
 		...counts,
+		groups: counts.groups.map((one) => ({
+			...one,
+			sources: nameSources!(listTermColumns(one.by ?? "", rules)),
+		})),
 		events: events.map(rename),
 		...(cells && { cells: { ...cells, levels: cells.levels.map(rename) } }),
 	};
@@ -43,8 +64,8 @@ export function nameEventSources(counts: PrintedCounts, { nameSources }: Rules):
 /** Returns the events of each group or site. A table of columns does not know which level is the event, so it gives all. */
 export function groupEvents({ groups, events: totals, cells }: PrintedCounts): KeyedCount[] {
 	return [
-		...groups.flatMap(({ by, group, events }) => keyed(events, by, group, totals[0]?.column)),
-		...(cells?.levels ?? []).flatMap(({ by, group, column, count }) => keyed(count, by, group, column)),
+		...groups.flatMap(({ by, group, events }) => keyed(events, [by, group], totals[0]?.column)),
+		...(cells?.levels ?? []).flatMap(({ by, group, column, count }) => keyed(count, [by, group], column)),
 	];
 }
 

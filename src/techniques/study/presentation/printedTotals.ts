@@ -4,9 +4,23 @@
  */
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import type { Bounds, CellCounts, EventTotal, PrintedCounts, Range } from "../contract/printedCounts.ts";
-import { flowTotals, mayBeGroup, mayDifferByFewPersons, mayOverlap, type Total } from "./flowTotals.ts";
-import { groupEvents, groupSizes, type KeyedCount, listDivisions, listModelEvents } from "./groupCounts.ts";
+import type {
+	Bounds,
+	CellCounts,
+	EventTotal,
+	GroupCount,
+	PrintedCounts,
+	Range,
+} from "../contract/printedCounts.ts";
+import { flowTotals, listNearGroups, mayDifferByFewPersons, mayOverlap, type Total } from "./flowTotals.ts";
+import {
+	groupEvents,
+	groupSizes,
+	type KeyedCount,
+	listDivisions,
+	listModelEvents,
+	shareSources,
+} from "./groupCounts.ts";
 import { exactly, findMiddle, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
 import { listRemainders } from "./remainders.ts";
 import { roundPart } from "./sizes.ts";
@@ -38,7 +52,11 @@ interface Printed {
 	readonly totals: { total: Total; shown: Shown }[];
 	readonly present: (CellCounts["present"][number] & { total: Total })[];
 	readonly events: (EventTotal & { total: Total })[];
-	readonly groups: { total: Total; counts: Partial<Record<string, readonly KeyedCount[]>> }[];
+	readonly groups: {
+		total: Total;
+		groups: readonly GroupCount[] | undefined;
+		counts: Partial<Record<string, readonly KeyedCount[]>>;
+	}[];
 }
 
 export interface BoundedTotals {
@@ -117,7 +135,7 @@ class PrintedTotals {
 		this.#totals.push(...totals.map((total, at) => ({ total, shown: shown[at]! })));
 
 		const [total, analyzed] = [totals.at(-1)!, shown.at(-1)!];
-		const divisions = listDivisions(counts, total.records, this.#rules);
+		const divisions = listDivisions(counts, total.records);
 		const sizes = [...groupSizes(result, counts), ...divisions];
 		const isRedivided = this.#tellsGroup(divisions, total);
 		const isRounded =
@@ -129,7 +147,7 @@ class PrintedTotals {
 					this.#tellsEvents(counts.events, total) ||
 					this.#tellsSubgroup(counts, total) ||
 					this.#tellsGroup(groupEvents(counts), total)));
-		if (!isRounded) this.#addGroups(sizes, total);
+		if (!isRounded) this.#addGroups(sizes, total, counts.groups);
 		if (!isRounded && cells) this.#addTable(counts, cells, total);
 
 		const events = cells ? undefined : this.#addEvents(counts, total, isRedivided);
@@ -159,38 +177,39 @@ class PrintedTotals {
 		};
 	}
 
-	#addGroups(counts: readonly KeyedCount[], total: Total): void {
-		this.#groups.push({ total, counts: Object.groupBy(counts, ({ key }) => key) });
+	#addGroups(counts: readonly KeyedCount[], total: Total, groups?: readonly GroupCount[]): void {
+		this.#groups.push({ total, groups, counts: Object.groupBy(counts, ({ key }) => key) });
 	}
 
 	/** Whether a group's count is close to the same group's in another analysis. */
 	#tellsGroup(counts: readonly KeyedCount[], own: Total): boolean {
-		const others = this.#groups.filter(({ total }) => mayOverlap(total, own));
-		return counts.some(({ key, count }) => {
-			const printed = others.flatMap((one) => one.counts[key] ?? []).map((one) => one.count);
-			return rangeBeside(count, printed, this.#rules.setting.smallestCell) !== undefined;
-		});
+		const { smallestCell } = this.#rules.setting;
+		return counts.some((one) => rangeBeside(one.count, this.#listAlike(one, own), smallestCell));
 	}
 
-	/** Whether a group has nearly the records of a subgroup whose events were printed earlier. */
-	#tellsSubgroup({ groups, events }: PrintedCounts, own: Total): boolean {
-		return this.#events
-			.filter(({ total, column }) => mayOverlap(total, own) && events.some((one) => one.column === column))
-			.some(({ total }) => groups.some((group) => mayBeGroup(total, group, this.#rules)));
-	}
-
-	/** Returns the printed events of the groups that have nearly the records of a subgroup. */
-	#listGroupEvents(own: Total, column: string): { count: number; total: Pick<Total, "records"> }[] {
-		const printed = this.#groups
+	/** Whether a group has nearly the records of a subgroup whose events or cells were printed earlier. */
+	#tellsSubgroup({ groups, events, cells }: PrintedCounts, own: Total): boolean {
+		const same = this.#events.filter(({ column }) => events.some((one) => one.column === column));
+		return [...same, ...(cells ? this.#present : [])]
 			.filter(({ total }) => mayOverlap(total, own))
-			.flatMap(({ counts }) => Object.values(counts).flatMap((some) => some ?? []));
-		return printed.flatMap(({ key, count: records }) => {
-			const [by, group, counted] = JSON.parse(key);
-			if (counted !== undefined || !mayBeGroup(own, { by, group: String(group), records }, this.#rules))
-				return [];
-			const events = printed.filter((one) => one.key === JSON.stringify([by, group, column]));
-			return events.map(({ count }) => ({ count, total: { records } }));
-		});
+			.some(({ total }) => listNearGroups(total, groups, this.#rules).length > 0);
+	}
+
+	/** Returns the printed groups that have nearly the records of a subgroup. */
+	#listNearGroups(own: Total): GroupCount[] {
+		const printed = this.#groups.filter(({ total }) => mayOverlap(total, own));
+		return listNearGroups(
+			own,
+			printed.flatMap(({ groups = [] }) => groups),
+			this.#rules,
+		);
+	}
+
+	/** Returns the printed counts of the same group, and of the same columns or their components. */
+	#listAlike({ key, column = "" }: Omit<KeyedCount, "count">, own: Total): number[] {
+		return this.#groups
+			.flatMap(({ total, counts }) => (mayOverlap(total, own) ? (counts[key] ?? []) : []))
+			.flatMap((one) => (shareSources(one.column ?? "", column) ? one.count : []));
 	}
 
 	#addTable(counts: PrintedCounts, cells: CellCounts, total: Total): void {
@@ -234,7 +253,7 @@ class PrintedTotals {
 	/** Whether a level of a Table 1 is close to events that were printed earlier. */
 	#tellsEvents(levels: readonly EventTotal[], own: Total): boolean {
 		return this.#events.some(({ total, column, level, count }) => {
-			const counts = levels.flatMap((one) => (one.column === column ? one.count : []));
+			const counts = levels.flatMap((one) => (shareSources(one.column, column) ? one.count : []));
 			return (
 				level === undefined &&
 				mayOverlap(total, own) &&
@@ -306,7 +325,12 @@ class PrintedTotals {
 		const range =
 			rangeBeside(records, this.#exactBeside(own), smallestCell) ??
 			rangeBeside(records, counts, smallestCell) ??
-			rangeBeside(records, remainders, smallestCell);
+			rangeBeside(records, remainders, smallestCell) ??
+			rangeBeside(
+				records,
+				this.#listNearGroups(own).map((one) => one.records),
+				smallestCell,
+			);
 		if (range) return inexact(range);
 		return this.#mayBeNear(own, exact) ? coarse : exactly(records);
 	}
@@ -326,7 +350,7 @@ class PrintedTotals {
 			shownEvents({ records: own.records, events: count }, this.#rules),
 		);
 		const [range] = events.flatMap(({ column, level, count }) => {
-			const same = this.#events.filter((one) => one.column === column);
+			const same = this.#events.filter((one) => shareSources(one.column, column));
 			const others = same.filter(({ total }) => mayOverlap(total, own));
 			const remainders = listRemainders(
 				own,
@@ -335,9 +359,14 @@ class PrintedTotals {
 				total: { records: read(({ total }) => total.records) },
 				count: read((one) => one.count),
 			}));
+			const ofGroups = this.#listNearGroups(own).flatMap(({ by, group, records }) =>
+				this.#listAlike({ key: JSON.stringify([by, group]), column }, own).map((count) => ({
+					count,
+					total: { records },
+				})),
+			);
 			const bound =
-				this.#boundEvents(count, own, others) ??
-				this.#boundEvents(count, own, [...remainders, ...this.#listGroupEvents(own, column)]);
+				this.#boundEvents(count, own, others) ?? this.#boundEvents(count, own, [...remainders, ...ofGroups]);
 			return bound ?? (this.#mayBeNear(own, others) ? UNBOUNDED : []);
 		});
 		if (range) return events.length === 1 ? range : UNBOUNDED;

@@ -1,7 +1,7 @@
 /** Lists the totals of a model's variables that its estimates may give away, so that the gate can compare them. It takes no sums. */
 
 import { sumOf } from "#src/statistics/sumOf.ts";
-import type { TermTotal } from "../contract/modelTerms.ts";
+import type { Expression, TermTotal } from "../contract/modelTerms.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
 import type { Bounds } from "../formula/types.ts";
@@ -14,7 +14,10 @@ export function listTermTotals({ design, terms: moments, response, records }: Gu
 	const mainEffects = terms.filter(({ label }) => label !== "" && !label.includes(":"));
 	const ofTerms = [...Map.groupBy(mainEffects, ({ label }) => label).values()].flatMap((own) => {
 		const first = own[0]!;
-		if (!first.isIndicator) return own.length === 1 ? totalNumber(first.columns, first, records) : [];
+		if (!first.isIndicator)
+			return own.length === 1
+				? unscale(totalNumber(first.columns, first, records), first.expression, records)
+				: [];
 		const factor = design.factors[first.levels[0]?.factor ?? -1];
 		const names = [...own.map(({ levels }) => levels[0]?.level), 0].map(
 			(level) => factor && `${factor.name}=${factor.levels[level!]}`,
@@ -26,6 +29,18 @@ export function listTermTotals({ design, terms: moments, response, records }: Gu
 	const columns = namesIn(parseFormula(design.formula).response).map(({ name }) => name);
 	if (design.response.levels) return [...ofTerms, ...countLevels(columns, [response], records)];
 	return [...ofTerms, totalNumber(columns, { ...design.response, ...response }, records)];
+}
+
+/** Undoes a change of unit or origin, so that `pmin(age, 90) / 10` is compared with `age`. */
+function unscale(own: TermTotal, expression: Expression, records: number): TermTotal {
+	if (typeof expression !== "object" || !("call" in expression)) return own;
+	const [inner, constant] = expression.of;
+	if (typeof constant !== "number" || constant === 0) return own;
+	const lines = { "+": [1, constant], "-": [1, -constant], "*": [constant, 0], "/": [1 / constant, 0] };
+	const [slope, shift] = lines[expression.call as keyof typeof lines] ?? [];
+	if (slope === undefined) return own;
+	const [total, reach] = [(own.total - shift! * records) / slope, own.reach! / Math.abs(slope)];
+	return unscale({ ...own, total, reach }, inner!, records);
 }
 
 /** The reference level has the remaining records. */

@@ -6,7 +6,7 @@ import type { CellCounts, Rules } from "../contract/printedCounts.ts";
 import { kindOf } from "../job/analyses.ts";
 import { recallSetting } from "../job/storedSetting.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
-import { nameEventSources } from "../presentation/groupCounts.ts";
+import { nameCountSources } from "../presentation/groupCounts.ts";
 import { type BoundedTotals, boundTotals } from "../presentation/printedTotals.ts";
 import { restoreSetting } from "../recoding/computedColumns.ts";
 import { digestOf } from "../trial/digest.ts";
@@ -50,7 +50,7 @@ export function compareAnalyses(
 		if ("refused" in result) return [];
 		const spec = job.analyses[at]!;
 		const rules = { ...common, setting: restoreSetting(setting, spec, result) };
-		const counts = nameEventSources(kindOf(result).smallCells.listCounts(result, rules), rules);
+		const counts = nameCountSources(kindOf(result).smallCells.listCounts(result, rules), rules);
 		const candidates = listCandidates(result, spec, counts, rules);
 		const key = digestOf([spec, job.smallestCell, result.flow, counts, candidates]);
 		const first = earlier.find((one) => one.key === key);

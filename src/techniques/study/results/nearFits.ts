@@ -1,4 +1,6 @@
 /** Finds the results from which another could be subtracted, leaving the values of a few records. */
+
+import type { ComparedFit } from "../comparisons/result.ts";
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { TermTotal } from "../contract/modelTerms.ts";
@@ -12,6 +14,7 @@ import {
 	mayOverlap,
 	type Total,
 } from "../presentation/flowTotals.ts";
+import { listTermColumns, shareSources } from "../presentation/groupCounts.ts";
 import { listRemainders } from "../presentation/remainders.ts";
 import { isFew } from "../presentation/smallCells.ts";
 import { totalNumber } from "../regression/termTotals.ts";
@@ -23,8 +26,10 @@ export interface Candidate extends Averaged {
 	readonly givesTotals: boolean;
 	/** Whether its covariance and estimates give the number of events, as in a logistic model of categories. */
 	readonly givesEvents?: boolean;
-	/** Equal for models of the same columns on the same scale, however they are written. A table has none. */
+	/** The columns of a model's outcome, however it is written. A table has none. */
 	readonly outcome?: string;
+	/** Equal for models with the same kind of ratio and the same weights. */
+	readonly scale?: string;
 	readonly events?: number | undefined;
 	/** The columns for each of whose levels it gives the totals, or a fit of their own. */
 	readonly factors?: readonly string[];
@@ -72,29 +77,45 @@ export function listCandidates(
 	const groups = counts.groups.filter(({ by }) => "by" in result && by === result.by);
 	const fit = findFit(result);
 	if (fit === undefined)
-		return (counts.averaged ?? []).map((one) => {
-			const totals = nameTotals(listTableTotals(one, groups), rules);
+		return (counts.averaged ?? []).map(({ parts = [], ...one }) => {
+			const totals = nameTotals(listTableTotals(one, one.means ? parts : groups, rules), rules);
 			return { ...one, total, totals, asLevels, givesTotals: true };
 		});
 
 	const { records, means, ratio, formula, termTotals = [] } = fit;
 	const columns = namesIn(parseFormula(formula).response).map(({ name }) => name);
-	const outcome = [ratio, spec.weights, rules.nameSources!(columns)].join();
+	const [outcome, scale] = [rules.nameSources!(columns), [ratio, spec.weights].join()];
 	const givesEvents = ratio === "odds" && means?.length === 0;
 	const [events, factors] = [counts.events[0]?.count, listFactors(fit)];
-	const variables = { factors, totals: nameTotals(termTotals, rules), asLevels };
+	const subgroups = (fit as ComparedFit).subgroups?.by.map(({ term, column }) => column ?? term) ?? [];
+	const levels = listGroupTotals(
+		counts.groups.filter(({ by }) => subgroups.includes(by!)),
+		rules,
+	);
+	const variables = { scale, factors, totals: nameTotals([...termTotals, ...levels], rules), asLevels };
 	return [
 		{ records, means, total, outcome, events, ...variables, givesEvents, givesTotals: givesTotals(fit) },
 	];
 }
 
-/** Returns the sums of a table's numeric column, or else the sizes of the groups for which it gives means. */
-function listTableTotals({ records, means }: Averaged, groups: PrintedCounts["groups"]): TermTotal[] {
-	if (means)
-		return means.map(({ column, mean, standardDeviation: spread = 0 }) =>
-			totalNumber([column], { mean, spread, bounds: [-Infinity, Infinity] }, records),
-		);
-	return groups.map(({ by, group, records: total }) => ({ columns: [by!], level: `${by}=${group}`, total }));
+/** Returns the sums of a table's numeric column, and the sizes of the groups for which it gives means. */
+function listTableTotals(
+	{ records, means = [] }: Averaged,
+	groups: PrintedCounts["groups"],
+	rules: Rules,
+): TermTotal[] {
+	const sums = means.map(({ column, mean, standardDeviation: spread = 0 }) =>
+		totalNumber([column], { mean, spread, bounds: [-Infinity, Infinity] }, records),
+	);
+	return [...sums, ...listGroupTotals(groups, rules)];
+}
+
+function listGroupTotals(groups: PrintedCounts["groups"], rules: Rules): TermTotal[] {
+	return groups.map(({ by, group, records }) => ({
+		columns: listTermColumns(by!, rules),
+		level: `${by}=${group}`,
+		total: records,
+	}));
 }
 
 function listFactors(fit: Fit & { readonly family?: string }): string[] {
@@ -164,7 +185,11 @@ export function findFit(result: object): (Fit & { readonly family?: string }) | 
 function canSubtract(one: Candidate, other: Candidate): boolean {
 	// Tables with near sizes are rounded because of those, column by column.
 	if (!one.outcome && !other.outcome) return one.records === other.records;
-	return (one.givesTotals && other.givesTotals) || one.outcome === other.outcome;
+	return (one.givesTotals && other.givesTotals) || shareOutcome(one, other);
+}
+
+function shareOutcome(one: Candidate, other: Candidate): boolean {
+	return one.scale === other.scale && shareSources(one.outcome ?? "", other.outcome ?? "");
 }
 
 /** Whether a subgroup is a level of another fit, and only one of the two needs a column that a few records lack. */
@@ -181,6 +206,7 @@ function findNearVariable(one: Candidate, other: Candidate, { setting }: Rules):
 	if (!mayOverlap(one.total, other.total)) return undefined;
 	const { records, persons = records } = one.total;
 	const few = (setting.smallestCell * records) / persons;
+	if (isMeanOfOtherColumn(one, other) || isMeanOfOtherColumn(other, one)) return undefined;
 	if (one.records === other.records) return findNearTotal(one.totals ?? [], other.totals ?? [], few);
 
 	// Among many dropped records, only those of one level can be told apart, and only by equations for that level.
@@ -189,13 +215,18 @@ function findNearVariable(one: Candidate, other: Candidate, { setting }: Rules):
 	return findNearTotal([...listLevels(one), ...(one.asLevels ?? [])], listLevels(other), few);
 }
 
+/** Whether `one` is a numeric row of a table, and `other` has no total of that column. */
+function isMeanOfOtherColumn({ outcome, means, totals }: Candidate, other: Candidate): boolean {
+	return !outcome && Boolean(means) && !other.totals?.some(({ sources }) => sources === totals?.[0]?.sources);
+}
+
 function differByFew(one: Candidate, other: Candidate, rules: Rules): boolean {
 	if (!mayOverlap(one.total, other.total)) return false;
 	if (mayDifferByFewPersons(one.total, other.total, rules)) return true;
 	if (isNearLevel(one, other) || isNearLevel(other, one)) return true;
 	if (one.records !== other.records) return isFew(Math.abs(one.records - other.records), rules);
 	// Another horizon changes only the events.
-	if (one.outcome === other.outcome && isFew(Math.abs(one.events! - other.events!), rules)) return true;
+	if (shareOutcome(one, other) && isFew(Math.abs(one.events! - other.events!), rules)) return true;
 
 	// Each of the two may lack other records, but equally many.
 	return (other.means ?? []).some(({ column, mean, standardDeviation = mean }) =>

@@ -4,6 +4,7 @@
  */
 import type { TermTotal } from "../contract/modelTerms.ts";
 import type { Rules } from "../contract/printedCounts.ts";
+import { shareSources } from "../presentation/groupCounts.ts";
 
 /** The share of one record's reach by which two sums over the same records may differ. */
 const SAME_TOTAL = 1e-6;
@@ -28,7 +29,9 @@ export function findNearTotal(
 ): string | undefined {
 	return totals.find((own) => {
 		const alike = others.filter(
-			({ sources, reach }) => sources === own.sources && typeof reach === typeof own.reach,
+			({ sources, reach }) =>
+				typeof reach === typeof own.reach &&
+				(reach === undefined ? shareSources(sources, own.sources) : sources === own.sources),
 		);
 		// Balanced groups have close sizes, so a level that both results name is compared only with itself.
 		const same = alike.filter(({ level }) => level !== undefined && level === own.level);

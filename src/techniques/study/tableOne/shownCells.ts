@@ -2,7 +2,7 @@
 
 import type { NumberSummary, TableOne, TableOneRow } from "../contract/answer.ts";
 import type { SmallCells } from "../contract/presentation.ts";
-import type { CellCounts, EventTotal, PrintedCounts } from "../contract/printedCounts.ts";
+import type { Averaged, CellCounts, EventTotal, PrintedCounts } from "../contract/printedCounts.ts";
 import { createFinding } from "../findings/shared.ts";
 import { fewRecords } from "../presentation/flowTotals.ts";
 import { decimalsOf } from "../presentation/numbers.ts";
@@ -81,8 +81,9 @@ function listCounts(table: TableOne, rules: Rules): PrintedCounts {
 		...groups.map(({ group, records }) => ({ column: by!, level: group, count: records })),
 	];
 	const categories = rows.filter((row) => row.kind === "category");
-	const levels = groups.flatMap(({ group }, at) =>
-		categories.flatMap((row) =>
+	const numbers = rows.filter((row) => row.kind !== "withheld" && row.kind !== "category");
+	const levels = groups.flatMap(({ group }, at) => [
+		...categories.flatMap((row) =>
 			row.groups[at]!.levels.map(({ count, withMissing }) => ({
 				by,
 				group,
@@ -90,15 +91,10 @@ function listCounts(table: TableOne, rules: Rules): PrintedCounts {
 				count: count ?? withMissing?.count,
 			})),
 		),
-	);
-	const numbers = rows.flatMap((row) => {
-		if (row.kind === "withheld" || row.kind === "category" || !row.overall.count) return [];
-		const { count, mean, standardDeviation } = row.overall;
-		const means = [{ column: row.column, mean: mean!, standardDeviation: standardDeviation! }];
-		return { records: count, means };
-	});
+		...numbers.map((row) => ({ by, group, column: row.column, count: row.groups[at]!.count ?? undefined })),
+	]);
 	return {
-		averaged: [{ records }, ...numbers],
+		averaged: [{ records }, ...numbers.flatMap((row) => listAveraged(row, table))],
 		groups: totals.map(({ column, level, count }) => ({ by: column, group: level, records: count })),
 		events: totals,
 		cells: {
@@ -110,6 +106,22 @@ function listCounts(table: TableOne, rules: Rules): PrintedCounts {
 			),
 		},
 	};
+}
+
+/** Returns the overall mean, or if that is rounded, those of the groups whose counts differ from their sizes. */
+function listAveraged(
+	{ column, overall, groups: summaries }: NumberRow,
+	{ by, groups }: TableOne,
+): Averaged[] {
+	const lacking = summaries.flatMap((one, at) =>
+		one.count && one.missing ? { ...one, parts: [{ by, group: groups[at]!.group, records: one.count }] } : [],
+	);
+	const exact = overall.count ? [{ ...overall, parts: lacking.flatMap(({ parts }) => parts) }] : lacking;
+	return exact.map(({ count, mean, standardDeviation, parts }) => ({
+		records: count!,
+		means: [{ column, mean: mean!, standardDeviation: standardDeviation! }],
+		parts,
+	}));
 }
 
 /** Returns, for each column, what a Table 1 shows of the number of records that have a value. */
