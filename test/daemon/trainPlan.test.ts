@@ -146,7 +146,7 @@ describe("one plan hash", () => {
 
 	it.skipIf(!HAS_PANDAS)("comes from Python", { ...TEST, tags: "python" }, async () => {
 		const script = `
-import os, pandas, althing_node as althing
+import functools, os, unittest, pandas, althing_node as althing
 node = althing.connect()
 shared = althing.train_model(node, "visits", epsilon=2, federation=True, wait=False)
 node.job.abort(job=shared["job"])
@@ -154,6 +154,14 @@ frame = pandas.read_csv(os.environ["SOURCE"])
 asked = dict(file="python.csv", label="ill", epsilon=2, bounds={"age": (0, 110)}, categories={"ill": ["no", "yes", 'a, "b"']})
 own = althing.train_model(node, frame, **asked)
 assert own["model"]["epsilon"] == 2
+unclear = frame.assign(age=frame.age + 0.03, patient_id=frame.index, person_id=frame.index, ill=frame.ill.map({"no": "east", "yes": "far west"}))
+answer = functools.partial(althing.train_model, node, unclear, **{**asked, "file": "unclear.csv", "categories": {"ill": ["east", "far west"]}, "rounds": 2})
+refused = functools.partial(unittest.TestCase().assertRaisesRegex, althing.AlthingError)
+with refused('pass person="patient_id". To protect single rows, pass person=False.'):
+    answer()
+with refused('Add event="east" or event="far west".'):
+    answer(person="patient_id", ignore="person_id")
+assert answer(person="patient_id", ignore="person_id", event="east")["plan"]["schema"]["label"]["classes"][1] == "east"
 try:
     althing.train_model(node, frame.head(300), **asked)
 except althing.AlthingError as error:
@@ -174,6 +182,13 @@ train <- function(frame) althing_train_model(node, frame, file = "r.csv", label 
   bounds = list(age = c(0, 110)), categories = list(ill = c("no", "yes", 'a, "b"')))
 own <- train(frame)
 stopifnot(own$model$epsilon == 2)
+unclear <- transform(frame, age = age + 0.03, patient_id = paste0("r", seq_along(ill)), person_id = paste0("s", seq_along(ill)), ill = ifelse(ill == "no", "east", "far west"))
+answer <- function(...) tryCatch(althing_train_model(node, unclear, file = "r-unclear.csv", label = "ill", epsilon = 2,
+  rounds = 2, bounds = list(age = c(0, 110)), categories = list(ill = c("east", "far west")), ...),
+  data.choose_unit = conditionMessage, train.unclear_event = conditionMessage)
+stopifnot(grepl('pass person = "patient_id". To protect single rows, pass person = FALSE.', answer()),
+  grepl('Add event = "east" or event = "far west".', answer(person = "patient_id", ignore = "person_id")),
+  answer(person = "patient_id", ignore = "person_id", event = "east")$plan$schema$label$classes[[2]] == "east")
 cat(shared$plan$hash, own$plan$hash, tryCatch(train(head(frame, 300)), althing_error = function(error) error$code))`;
 		await expectHashesFrom("r", 7.3, "Rscript", [await written("train.R", script)]);
 	});

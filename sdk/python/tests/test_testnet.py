@@ -12,6 +12,7 @@ class Advice(unittest.TestCase):
         restated = 'Pass person="id". To protect single rows, pass person=False. In a schema, write `person: id`.'
         self.assertEqual(_with_arguments(both), restated)
         self.assertEqual(_with_arguments("Pass --person 'Ann'\\''s id'."), 'Pass person="Ann\'s id".')
+        self.assertEqual(_with_arguments("Pass --accept or --accept-keys."), "Pass accept=True or --accept-keys.")
         self.assertEqual(_with_arguments("Then pass --site-column."), "Then pass `site_column`.")
 
     def test_converts_a_column_instead_of_stating_its_format(self):

@@ -31,7 +31,7 @@ althing_approve_training <- function(node, job, data = NULL, file, accept_mappin
   fit <- do.call(node$data$match, given[!names(given) %in% REGISTRATION_KEYS])
   show_lines(vapply(fit$mismatches, describe_mismatch, ""))
 
-  named <- do.call(node$job$file, c(given, list(acceptMapping = accept_mapping, strict = TRUE)))
+  named <- restating_choices(do.call(node$job$file, c(given, list(acceptMapping = accept_mapping, strict = TRUE))))
   report_delivery(named)
   node$job$approve(job = status$id)
   invisible(c(list(job = status$id), unclass(named)))

@@ -135,11 +135,8 @@ events_named <- function(lines, name) {
 
 # Restates a message's advice in the arguments of the function, because a session cannot pass flags.
 with_arguments <- function(message) {
-  message <- gsub("'\\''", "'", message, fixed = TRUE)
-  message <- sub("--person[ =]'?(.+?)'?\\.(?= To protect single|$)", "person = \"\\1\".", message, perl = TRUE)
-  message <- gsub("--no-person", "person = FALSE", message, fixed = TRUE)
-  message <- gsub("--nodes N", "nodes = N", gsub("--site-column", "`site_column`", message))
-  message <- gsub("--(nodes|label|person|ignore|schema|mapping)\\b", "`\\1`", message)
+  message <- gsub("--nodes N", "nodes = N", gsub("--site-column", "`site_column`", restate_choices(message)))
+  message <- gsub("--(nodes|label|ignore|schema|mapping)\\b", "`\\1`", message)
   if (!grepl("--(decimal|date-format|missing-values)\\b", message)) {
     return(message)
   }

@@ -62,7 +62,7 @@ althing_train_model <- function(node, data = NULL, epsilon = NULL, label = NULL,
     bounds = as_declarations(bounds), categories = as_declarations(categories, "\""), ignore = as_texts(ignore),
     name = if (namesDataset) name, ...
   ))
-  progress <- start_training(node, data, file, asked, described, confirm)
+  progress <- restating_choices(start_training(node, data, file, asked, described, confirm))
   report_delivery(progress[["delivered"]])
 
   started <- c(unclass(progress[["started"]]), list(spent = progress$spent))

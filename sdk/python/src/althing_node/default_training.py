@@ -6,6 +6,7 @@ import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
+from .advice import restating_choices
 from .errors import AlthingError, printable, warn
 from .follow import follow
 from .job_states import ENDED
@@ -130,7 +131,8 @@ def train_model(
         name=name if names_dataset else None,
         **reading,
     )
-    progress = _start(node, data, file, asked, described, confirm)
+    with restating_choices():
+        progress = _start(node, data, file, asked, described, confirm)
     report_delivery(progress.get("delivered", {}))
 
     if "proposed" in progress:

@@ -15,6 +15,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Literal, cast
 
+from .advice import restate_choices
 from .cells import MISSING_WORDS
 from .connection import Node, connect
 from .errors import AlthingError, printable
@@ -186,9 +187,7 @@ class _Process:
 
 def _with_arguments(message: str) -> str:
     """Restates a message's advice in the arguments of `start_testnet`, because a notebook cannot pass flags."""
-    message = re.sub(r"--person[ =]'?(.+?)'?\.(?= To protect single|$)", r'person="\1".', message.replace("'\\''", "'"))
-    message = message.replace("--no-person", "person=False")
-    message = re.sub(r"--(site-column|nodes|label|person|ignore|schema|mapping)\b( N\b)?", _argument, message)
+    message = re.sub(r"--(site-column|nodes|label|ignore|schema|mapping)\b( N\b)?", _argument, restate_choices(message))
     if re.search(r"--(decimal|date-format|missing-values)\b", message):
         return f"{message} In a data frame, convert the column instead, with pandas' to_numeric or to_datetime."
     return message

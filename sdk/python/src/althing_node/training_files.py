@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from .advice import restating_choices
 from .errors import AlthingError, printable, warn
 from .frame_files import write_frame
 from .job_states import ENDED
@@ -64,7 +65,8 @@ def approve_training(
     for mismatch in fit["mismatches"]:
         print(printable(_describe_mismatch(mismatch)), flush=True)
 
-    named = node.call("job.file", **given, acceptMapping=accept_mapping, strict=True)
+    with restating_choices():
+        named = node.call("job.file", **given, acceptMapping=accept_mapping, strict=True)
     report_delivery(named)
     node.job.approve(job=status["id"])
     return {"job": status["id"], **named}
