@@ -72,7 +72,7 @@ it.each([
 	[["--flare", ".", "--run-config", "a=1"], /--run-config requires --flower/],
 	[["--python", "py"], /requires --flower or --flare/],
 	[["--flower", ".", "--epsilon", "1"], /adds no noise/],
-	[["--epsilon", "24.1"], /only up to epsilon 24/],
+	[["--epsilon", "24.1"], /only for budgets up to epsilon 24/],
 	[["--flower", ".", "--", "x"], /--run-config/],
 	[["--flower", ".", "--out", "."], /exists/],
 	[["--flower", ".", "--person", "id"], /--person requires/],
