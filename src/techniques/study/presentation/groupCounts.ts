@@ -2,7 +2,8 @@
 
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AnalysisResult, Curve, CurveAnalysis } from "../contract/answer.ts";
-import type { EventTotal, PrintedCounts, Rules } from "../contract/printedCounts.ts";
+import { distinctBy } from "../contract/lists.ts";
+import type { EventTotal, GroupCount, PrintedCounts, Rules } from "../contract/printedCounts.ts";
 import { findColumn } from "../formula/columns.ts";
 
 export interface KeyedCount {
@@ -29,11 +30,48 @@ export function listDivisions({ groups }: PrintedCounts, all: number): KeyedCoun
 	return groups.flatMap(({ by, sources, records }) => (by ? keyed(records, [`${all} by`, sources]) : []));
 }
 
+/** Returns the groups that a table or its curves describe one by one. */
+export function listOwnGroups(result: AnalysisResult, { groups }: PrintedCounts): GroupCount[] {
+	const own = groups.filter(({ by }) => "by" in result && by === result.by);
+	return distinctBy(own, ({ group }) => group);
+}
+
+/**
+ * Whether the sizes of some groups are nearly those of one of the other divisions, and equal to those of none. Unrelated
+ * columns can be as close by chance, but so is the assigned treatment to the received one.
+ * @param few the number of records that count as too few
+ */
+export function isNearDivision(
+	sizes: readonly number[],
+	others: readonly (readonly number[])[],
+	few: number,
+): boolean {
+	const sort = (counts: readonly number[]) => counts.toSorted((a, b) => a - b);
+	const own = sort(sizes);
+	const gaps = others
+		.filter(({ length }) => length === own.length)
+		.map((other) => Math.max(0, ...sort(other).map((size, at) => Math.abs(size - own[at]!))));
+	const least = Math.min(...gaps);
+	return least > 0 && least < few;
+}
+
+/** Whether two rows of one table divide the records by the same columns, and nearly alike. */
+export function hasNearRows({ groups }: PrintedCounts, smallestCell: number): boolean {
+	const rows = [...Map.groupBy(groups, ({ by }) => by).values()];
+	const listSizes = (row: readonly GroupCount[]) => row.map(({ records }) => records);
+	return rows.some((row) => {
+		const others = rows.filter((other) => other !== row && other[0]!.sources === row[0]!.sources);
+		return isNearDivision(listSizes(row), others.map(listSizes), smallestCell);
+	});
+}
+
 /** Returns the columns of a grouping, which may be a term such as `I(age >= 65)`. */
 export function listTermColumns(term: string, { setting }: Rules): string[] {
 	const words = term.match(/`[^`]+`|[\p{L}\p{N}_.]+/gu) ?? [];
 	const columns = words.flatMap((word) => findColumn(setting, word.replaceAll("`", ""))?.name ?? []);
-	return columns.length === 0 || findColumn(setting, term) ? [term] : columns;
+	// The setting also lists the terms that a table computes.
+	const isColumn = findColumn(setting, term) !== undefined && !/^\w+\(/.test(term);
+	return columns.length === 0 || isColumn ? [term] : columns;
 }
 
 /** Whether one variable is computed from all the columns of the other, as a composite outcome is from a component's. */

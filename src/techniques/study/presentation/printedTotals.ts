@@ -16,9 +16,12 @@ import { flowTotals, listNearGroups, mayDifferByFewPersons, mayOverlap, type Tot
 import {
 	groupEvents,
 	groupSizes,
+	hasNearRows,
+	isNearDivision,
 	type KeyedCount,
 	listDivisions,
 	listModelEvents,
+	listOwnGroups,
 	shareSources,
 } from "./groupCounts.ts";
 import { exactly, findMiddle, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
@@ -54,7 +57,9 @@ interface Printed {
 	readonly events: (EventTotal & { total: Total })[];
 	readonly groups: {
 		total: Total;
-		groups: readonly GroupCount[] | undefined;
+		groups?: readonly GroupCount[];
+		/** Those of the groups that the analysis describes one by one. */
+		ownSizes?: readonly number[];
 		counts: Partial<Record<string, readonly KeyedCount[]>>;
 	}[];
 }
@@ -137,17 +142,20 @@ class PrintedTotals {
 		const [total, analyzed] = [totals.at(-1)!, shown.at(-1)!];
 		const divisions = listDivisions(counts, total.records);
 		const sizes = [...groupSizes(result, counts), ...divisions];
-		const isRedivided = this.#tellsGroup(divisions, total);
+		const ownSizes = listOwnGroups(result, counts).map(({ records }) => records);
+		const isRedivided = this.#tellsGroup(divisions, total) || this.#tellsDivision(ownSizes, total);
 		const isRounded =
 			analyzed.unknown !== undefined ||
 			isUnknown ||
+			isRedivided ||
 			this.#tellsGroup(sizes, total) ||
 			(cells !== undefined &&
-				(this.#tellsMissing(cells, total) ||
+				(hasNearRows(counts, this.#rules.setting.smallestCell) ||
+					this.#tellsMissing(cells, total) ||
 					this.#tellsEvents(counts.events, total) ||
 					this.#tellsSubgroup(counts, total) ||
 					this.#tellsGroup(groupEvents(counts), total)));
-		if (!isRounded) this.#addGroups(sizes, total, counts.groups);
+		if (!isRounded) this.#addGroups(sizes, total, { groups: counts.groups, ownSizes });
 		if (!isRounded && cells) this.#addTable(counts, cells, total);
 
 		const events = cells ? undefined : this.#addEvents(counts, total, isRedivided);
@@ -177,8 +185,19 @@ class PrintedTotals {
 		};
 	}
 
-	#addGroups(counts: readonly KeyedCount[], total: Total, groups?: readonly GroupCount[]): void {
-		this.#groups.push({ total, groups, counts: Object.groupBy(counts, ({ key }) => key) });
+	#addGroups(
+		counts: readonly KeyedCount[],
+		total: Total,
+		sizes?: Pick<Printed["groups"][number], "groups" | "ownSizes">,
+	): void {
+		this.#groups.push({ total, ...sizes, counts: Object.groupBy(counts, ({ key }) => key) });
+	}
+
+	/** Whether another analysis has divided the same records into nearly these groups, by any column. */
+	#tellsDivision(sizes: readonly number[], own: Total): boolean {
+		const same = this.#groups.filter(({ total }) => total.records === own.records && mayOverlap(total, own));
+		const others = same.map(({ ownSizes = [] }) => ownSizes);
+		return isNearDivision(sizes, others, this.#rules.setting.smallestCell);
 	}
 
 	/** Whether a group's count is close to the same group's in another analysis. */

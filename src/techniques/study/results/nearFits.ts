@@ -14,12 +14,12 @@ import {
 	mayOverlap,
 	type Total,
 } from "../presentation/flowTotals.ts";
-import { listTermColumns, shareSources } from "../presentation/groupCounts.ts";
+import { listOwnGroups, listTermColumns, shareSources } from "../presentation/groupCounts.ts";
 import { listRemainders } from "../presentation/remainders.ts";
 import { isFew } from "../presentation/smallCells.ts";
 import { totalNumber } from "../regression/termTotals.ts";
 import { givesTotals } from "../summedSets.ts";
-import { findNearTotal, type NamedTotal, nameTotals } from "./nearTotals.ts";
+import { findNearTotal, findReplacedFactor, type NamedTotal, nameTotals } from "./nearTotals.ts";
 
 export interface Candidate extends Averaged {
 	readonly total: Total;
@@ -74,7 +74,7 @@ export function listCandidates(
 		listConditionColumns(total.conditions).map((column) => ({ columns: [column], total: total.records })),
 		rules,
 	);
-	const groups = counts.groups.filter(({ by }) => "by" in result && by === result.by);
+	const groups = listOwnGroups(result, counts);
 	const fit = findFit(result);
 	if (fit === undefined)
 		return (counts.averaged ?? []).map(({ parts = [], ...one }) => {
@@ -207,7 +207,9 @@ function findNearVariable(one: Candidate, other: Candidate, { setting }: Rules):
 	const { records, persons = records } = one.total;
 	const few = (setting.smallestCell * records) / persons;
 	if (isMeanOfOtherColumn(one, other) || isMeanOfOtherColumn(other, one)) return undefined;
-	if (one.records === other.records) return findNearTotal(one.totals ?? [], other.totals ?? [], few);
+	const [own, others] = [one.totals ?? [], other.totals ?? []];
+	if (one.records === other.records)
+		return findNearTotal(own, others, few) ?? findReplacedFactor(own, others, few);
 
 	// Among many dropped records, only those of one level can be told apart, and only by equations for that level.
 	const listLevels = ({ totals = [], factors, givesTotals }: Candidate) =>

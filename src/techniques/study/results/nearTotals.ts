@@ -2,9 +2,10 @@
  * Compares two results variable by variable. Two cut-offs for one column, a capped and a plain outcome, or a level that
  * loses one of many dropped records all leave totals that differ by a few records, whatever the results' sizes are.
  */
+import { distinctBy } from "../contract/lists.ts";
 import type { TermTotal } from "../contract/modelTerms.ts";
 import type { Rules } from "../contract/printedCounts.ts";
-import { shareSources } from "../presentation/groupCounts.ts";
+import { isNearDivision, shareSources } from "../presentation/groupCounts.ts";
 
 /** The share of one record's reach by which two sums over the same records may differ. */
 const SAME_TOTAL = 1e-6;
@@ -41,4 +42,25 @@ export function findNearTotal(
 		const least = Math.min(...gaps);
 		return least > SAME_TOTAL && least < few;
 	})?.sources;
+}
+
+/** Returns the sources of a factor that only one result has, and whose levels nearly match those of one that only the other has. */
+export function findReplacedFactor(
+	totals: readonly NamedTotal[],
+	others: readonly NamedTotal[],
+	few: number,
+): string | undefined {
+	const listUnshared = (own: readonly NamedTotal[], its: readonly NamedTotal[]) => {
+		const levels = own.filter(
+			({ reach, sources }) => reach === undefined && !its.some((one) => one.sources === sources),
+		);
+		return [...Map.groupBy(levels, ({ sources }) => sources).values()];
+	};
+	const listSizes = (levels: readonly NamedTotal[]) =>
+		distinctBy(levels, (one) => one.level ?? one).map(({ total }) => total);
+	const replaced = listUnshared(others, totals).map(listSizes);
+	const near = listUnshared(totals, others).find((levels) =>
+		isNearDivision(listSizes(levels), replaced, few),
+	);
+	return near?.[0]?.sources;
 }

@@ -56,7 +56,7 @@ export const FIT_SENTENCES = {
 		if (other === undefined)
 			return `${rounded} It would give its number of events, and another analysis has nearly the same records. For exact estimates, give both the same records, with a \`where\` such as \`bmi is not null\`.`;
 		if (columns !== undefined)
-			return `${rounded} It differs from ${source} by only a few records in a level, cut-off or total of \`${columns}\`, and their values would follow by subtraction. Estimates are exact if both have the same records and define that variable alike.`;
+			return `${rounded} A count or total of \`${columns}\` differs from one of ${source} by only a few records, whose values could follow by subtraction. Of two such fits, only the one that is shown first is exact.`;
 		const remedy = smallestCell
 			? `leave out at least ${smallestCell} more records, or whole persons if the schema names them, with a \`where\`. Next time, run the analysis with fewer records first`
 			: `fit it to the records of ${isSplit ? "the subgroups" : "that analysis"}, with a \`where\` such as \`bmi is not null\``;

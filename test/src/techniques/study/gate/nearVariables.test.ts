@@ -69,7 +69,7 @@ it.each([
 it("names the column in which a rounded fit differs", async () => {
 	const analyses = [model("pressure ~ I(rank >= 140)"), model("pressure ~ I(rank > 140)")];
 	const [, later] = await showInTurn([{ analyses }]);
-	expect(later!.warnings.at(-1)!.message).toContain("level, cut-off or total of `rank`");
+	expect(later!.warnings.at(-1)!.message).toContain("count or total of `rank`");
 });
 
 describe("derived columns of different names", () => {
@@ -111,6 +111,46 @@ describe("derived columns of different names", () => {
 	it("change nothing if ten patients lie between the cut-offs", async () => {
 		expect((await showBoth(curve, TABLE, 150)).map(({ bounds }) => bounds)).toEqual([{}, {}]);
 	});
+});
+
+describe("the assigned and the received treatment", () => {
+	const crossOver = (count: number): Table => {
+		const rows = ROWS.filter((row) => COHORT.arm![row] === "control").slice(0, count);
+		return {
+			...TABLE,
+			received: COHORT.arm!.map((arm, row) => (arm === "drug" || rows.includes(row) ? "yes" : "no")),
+		};
+	};
+	const showBy = (analysis: (by: string) => object, count: number) =>
+		showInTurn(
+			["arm", "received"].map((by) => ({ analyses: [analysis(by)] })),
+			crossOver(count),
+		);
+
+	it.each([
+		[0, false],
+		[1, true],
+		[30, false],
+	])("with %i crossovers round the later table, model and curve: %s", async (count, isNear) => {
+		const [, table] = await showBy((by) => ({ kind: "table_one", by, columns: ["age", "grade"] }), count);
+		expect([isRounded(table!), table!.bounds!.size !== undefined]).toEqual([isNear, isNear]);
+		const [, fit] = await showBy((by) => model(`pressure ~ ${by}`), count);
+		expect(isRounded(fit!)).toBe(isNear);
+		const [, curve] = await showBy(
+			(by) => ({ kind: "kaplan_meier", time: "days", event: "died", by }),
+			count,
+		);
+		expect((curve as KaplanMeier).curves[0]!.events === null).toBe(isNear);
+	});
+});
+
+it.each([
+	[141, "360"],
+	[150, undefined],
+])("rounds a Table 1 with rows for the cut-offs 140 and %i to the size %s", async (limit, size) => {
+	const columns = ["I(rank >= 140)", `I(rank >= ${limit})`];
+	const [table] = await showInTurn([{ analyses: [{ kind: "table_one", by: "arm", columns }] }]);
+	expect(table!.bounds!.size).toBe(size);
 });
 
 describe("a level that loses one patient", () => {

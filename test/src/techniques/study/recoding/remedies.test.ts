@@ -30,7 +30,7 @@ describe("the line that ends a refusal runs", { tags: "slow" }, () => {
 			cox("age * ward", { reference: { ward: "main" } }),
 			{ formula: "Surv(days, died) ~ age" },
 		],
-		["rare_levels", glm("died ~ age + route", { impute: true }), { formula: "died ~ age" }],
+		["rare_levels", glm("died ~ age + route", { impute: true }), MERGE],
 		["curve_groups", curves("route"), MERGE],
 		["curve_groups", curves("ward"), {}],
 		["table_group", table("route"), MERGE],
