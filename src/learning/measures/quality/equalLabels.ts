@@ -1,14 +1,11 @@
 /** Tells from a quality tally whether all test records have one label, as far as its noise shows. */
 import { sumOf } from "#src/statistics/sumOf.ts";
-import { classQualityOf } from "./classQuality.ts";
 import { SIZE_KNOTS } from "./knots.ts";
 import { type QualityTally, SIZE_SUMS } from "./qualityTally.ts";
 import { findHighestKnot } from "./sizeSums.ts";
 
-/** Fewer records may lack a second label by chance. */
-const MIN_RECORDS = 100;
-/** The same in standard deviations of the noise on the count of the other records. */
-const MIN_RECORD_DEVIATIONS = 25;
+/** A failure loses the model and the budget, so the tally must rule out that this share of the labels differs. */
+const RARE_SHARE = 0.005;
 /** A count within this many standard deviations of its noise may be 0. */
 const HIDDEN = 3;
 /** At least the step to which a record's terms are rounded. */
@@ -25,14 +22,7 @@ function hasOneClass(tally: QualityTally, noiseVariance: number): boolean {
 	const sizes = parts.map(({ sums }) => sumOf(sums));
 	const variance = parts[0]!.sums.length * parts[0]!.noiseVariance;
 	const common = sizes.indexOf(Math.max(...sizes));
-	if (!areOthersHidden(sizes[common]!, sizes.toSpliced(common, 1), variance)) return false;
-	if (noiseVariance === 0) return true;
-
-	// The noise can hide a rare class that the far larger training set has shown. The model then expects some of it.
-	const predicted = classQualityOf(tally, noiseVariance)?.meanPredicted.value;
-	if (predicted === undefined) return false;
-	const expected = sizes[common]! * (isBinary && common === 0 ? predicted : 1 - predicted);
-	return expected <= (HIDDEN * Math.sqrt(variance * (sizes.length - 1))) / 2;
+	return areOthersHidden(sizes[common]!, sizes.toSpliced(common, 1), variance);
 }
 
 /** Equal labels lie between the same two knots, with the same weight v on the upper one. */
@@ -66,8 +56,9 @@ function hasOneValue(tally: QualityTally, noiseVariance: number): boolean {
 /** @param variance of the noise on each count */
 function areOthersHidden(common: number, others: readonly number[], variance: number): boolean {
 	const deviation = Math.sqrt(variance * others.length);
+	const rare = RARE_SHARE * Math.max(0, common);
 	return (
-		common >= Math.max(MIN_RECORDS, MIN_RECORD_DEVIATIONS * deviation) &&
+		rare - sumOf(others) > HIDDEN * Math.sqrt(rare + variance * others.length) &&
 		sumOf(others) <= HIDDEN * deviation + ROUNDING &&
 		Math.max(...others) <= (HIDDEN + 1) * Math.sqrt(variance) + ROUNDING
 	);

@@ -11,7 +11,7 @@ async function train(
 	model: Model,
 	label: Population["label"],
 	drawLabel: Population["drawLabel"],
-	testRows = 300,
+	testRows = 5000,
 ): Promise<void> {
 	const random = seededRandomForTests(1);
 	const words = (target: Uint32Array) => target.set(target.map(() => random() * 2 ** 32));
@@ -64,8 +64,23 @@ describe("a classifier", { tags: "slow" }, () => {
 		await train(model, 2, ([first = 0]) => Number(first > 1.9));
 	});
 
-	it("is not judged by fewer than 100 test records", async () => {
-		await train({ kind: "boosted_trees", epsilon: 0 }, 2, () => 1, 33);
-		await expect(train({ kind: "boosted_trees", epsilon: 0 }, 2, () => 1, 34)).rejects.toMatchObject(FAILURE);
+	it.each([
+		[0, 34],
+		[0.5, 1500],
+		[1, 750],
+		[2, 500],
+	])(
+		"keeps a rare class that the noise or chance hides: epsilon %d, %d test rows a site",
+		async (epsilon, rows) => {
+			for (const kind of ["boosted_trees", "linear"] as const)
+				await train({ kind, epsilon }, 2, ([first = 0]) => Number(first > 2.5), rows);
+		},
+	);
+
+	it("is not judged by 1,800 test records or fewer", async () => {
+		await train({ kind: "boosted_trees", epsilon: 0 }, 2, () => 1, 599);
+		await expect(train({ kind: "boosted_trees", epsilon: 0 }, 2, () => 1, 601)).rejects.toMatchObject(
+			FAILURE,
+		);
 	});
 });
