@@ -80,9 +80,15 @@ export class FarValues {
 
 	/** @param seeksRepeats whether a code within the range counts if several rows have it. A file's survey finds those */
 	listDoubts(source: keyof typeof CONVERT = "file", seeksRepeats = false): Doubt[] {
-		const ofCodes = this.#codeChecks.flatMap(({ name, search, outside }) => {
+		const ofCodes = this.#codeChecks.flatMap(({ name, low, high, search, outside }) => {
+			// An age of 99 beside one of 94 is part of the column's tail.
+			const isInTail = (code: number) =>
+				code > high
+					? search.largest > Math.max(high, code / (1 + MARGIN))
+					: search.least < Math.min(low, code / (1 + MARGIN));
+			const single = new Set(outside.values().filter((code) => !isInTail(code)));
 			const repeated = new Set(search.codes?.split(",").map(Number));
-			const codes = [...(seeksRepeats ? outside.union(repeated) : outside.difference(repeated))].join();
+			const codes = [...(seeksRepeats ? single.union(repeated) : single.difference(repeated))].join();
 			if (codes === "") return [];
 			return { message: codeNotice(name, codes, source === "file" ? undefined : "null"), stops: true };
 		});

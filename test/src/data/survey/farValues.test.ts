@@ -60,6 +60,22 @@ it.each<[[number, number], number, number | undefined, string]>([
 	expect(judge(bounds, [code, ...others], false, typical)).toBe(verdict);
 });
 
+it.each<[[number, number], number[], string]>([
+	[[18, 90], [99, 94], "passes"],
+	[[18, 90], [99, 102], "passes"],
+	[[18, 90], [99, 90], "stops"],
+	[[0, 800], [999, 1400], "passes"],
+	[[0, 120], [999, 130], "stops"],
+	[[0, 120], [999, 9999], "stops"],
+	[[-5, 100], [-9, -8], "passes"],
+	[[-5, 100], [-99, -8], "stops"],
+])(
+	"with the bounds %j, a number of nines is no code if the column's tail reaches it: %j %s",
+	(bounds, tail, verdict) => {
+		expect(judge(bounds, [...tail, ...spread(40, 60)])).toBe(verdict);
+	},
+);
+
 it("does not count missing values as ordinary ones", () => {
 	expect(judge([0, 100], mix(5, 1000, Number.NaN))).toBe("stops");
 });
