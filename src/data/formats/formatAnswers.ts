@@ -146,7 +146,9 @@ function asStated(question: Question, convention: Convention): Answer {
 			return { format: 0, findings: [{ kind: "mixed", records }] };
 	}
 	const records = against[stated]!;
-	const isRefuted = !hasTextsAmongNumbers(question) && against.some(({ count }) => count < records.count);
+	const hasNotes = question.column.as === undefined && evidence.texts > evidence.values;
+	const isRefuted =
+		!hasNotes && !hasTextsAmongNumbers(question) && against.some(({ count }) => count < records.count);
 	return { format: stated, findings: isRefuted ? [{ kind: "not as stated", records }] : [] };
 }
 

@@ -240,6 +240,16 @@ describe("a column without a schema", () => {
 		expect((await read(undefined, [["0.5", "2.5", ..."abcd"]])).values[0]![0]).toBe(0.5);
 	});
 
+	it("is read in the stated order of dates, although a column of notes has one in another", async () => {
+		const cells = [
+			["4/3/1980", "12/25/1980", "12/26/1980"],
+			["25/12/1980", "seen", "called"],
+		];
+		await expect(read(undefined, cells)).rejects.toThrow("--date-format");
+		const { values } = await read(undefined, cells, { stated: { dateFormat: "mdy" } });
+		expect([values[0]![0], values[1]]).toEqual([3745, [TEXT, TEXT, TEXT]]);
+	});
+
 	it("keeps its numbers beside as many texts", async () => {
 		expect((await read(undefined, [["0,5", "2,5", "a", "b"]])).values).toEqual([[0.5, 2.5, TEXT, TEXT]]);
 		expect((await read(undefined, [["0.5", "2.5", "a", "b"]])).values).toEqual([[0.5, 2.5, TEXT, TEXT]]);
