@@ -154,6 +154,22 @@ describe.each(["evaluating", "predicting"])("%s", { tags: "slow" }, (command) =>
 	});
 });
 
+it("evaluates a mapped file once its single code is declared as advised", { tags: "slow" }, async () => {
+	const rows = drawStays().map((row, at) => (at === 7 ? row.with(2, 999) : row));
+	const path = await write(rows, "id,height,kg,cost,state");
+	const mapping = { weight: { column: "kg" } };
+	await expect(evaluate(path, { mapping })).rejects.toThrow("pass --missing-values weight=999.");
+	const formats = { weight: { missingValues: ["999"] } };
+	expect(await evaluate(path, { mapping, formats })).toMatchObject({ records: 200 });
+});
+
+it("predicts a file once its single code is declared as advised", { tags: "slow" }, async () => {
+	const path = await write(drawStays().map((row, at) => (at === 7 ? row.with(2, 999) : row)));
+	await expect(predict(path)).rejects.toThrow("pass --missing-values weight=999.");
+	const stated = { formats: { weight: { missingValues: ["999"] } } };
+	expect(JSON.stringify(await predict(path, { stated }))).not.toContain("far from");
+});
+
 it("evaluates converted units, and only judges the selected rows", { tags: "slow" }, async () => {
 	const inMeters = drawStays().map((row) => row.with(1, Number(row[1]) / 100));
 	const mapping = { height: { factor: 100 } };
