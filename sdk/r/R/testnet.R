@@ -20,6 +20,7 @@ MISSING_WORDS <- c("na", "n/a", "#n/a", "#nv", "nan", "null", "none", "nil", "(n
 #' @param command The shell command that starts the command line. Defaults to `ALTHING_COMMAND`, or the installed `althing`.
 #' @param mapping The file that relates the frames' names, codes and units to the schema.
 #' @param clusters Columns of groups within sites, such as hospitals. A random split keeps each group whole.
+#' @param accept Confirms that values such as 999 are real, and no codes for missing values.
 #' @return The first site's node, as from [althing_connect()]. Its attribute `directories` has each site's data directory.
 #' @examples
 #' \dontrun{
@@ -28,7 +29,8 @@ MISSING_WORDS <- c("na", "n/a", "#n/a", "#nv", "nan", "null", "none", "nil", "(n
 #' }
 #' @export
 althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL, name = NULL, person = NULL,
-                            ignore = NULL, schema = NULL, command = NULL, mapping = NULL, clusters = NULL) {
+                            ignore = NULL, schema = NULL, command = NULL, mapping = NULL, clusters = NULL,
+                            accept = FALSE) {
   # The nodes have their own copies by the time that this folder is removed.
   folder <- tempfile("althing-frames-")
   dir.create(folder, mode = "0700")
@@ -42,6 +44,7 @@ althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL
   )
   flags <- unlist(Map(function(flag, values) sprintf("--%s=%s", flag, as.character(values)), names(given), given))
   if (isFALSE(person)) flags <- c(flags, "--no-person")
+  if (isTRUE(accept)) flags <- c(flags, "--accept")
 
   output <- tempfile("althing-output-")
   file.create(output)

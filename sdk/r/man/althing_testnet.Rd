@@ -15,7 +15,8 @@ althing_testnet(
   schema = NULL,
   command = NULL,
   mapping = NULL,
-  clusters = NULL
+  clusters = NULL,
+  accept = FALSE
 )
 }
 \arguments{
@@ -42,6 +43,8 @@ become numbers in the schema's unit, or else in days.}
 \item{mapping}{The file that relates the frames' names, codes and units to the schema.}
 
 \item{clusters}{Columns of groups within sites, such as hospitals. A random split keeps each group whole.}
+
+\item{accept}{Confirms that values such as 999 are real, and no codes for missing values.}
 }
 \value{
 The first site's node, as from \code{\link[=althing_connect]{althing_connect()}}. Its attribute \code{directories} has each site's data directory.

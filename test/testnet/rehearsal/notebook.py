@@ -18,7 +18,14 @@ try:
 except althing.AlthingError as error:
     assert (error.code, 'no column "hospital"' in str(error)) == ("usage.invalid", True), error
 
-federation = althing.start_testnet(frame, site_column="site")
+frame["score"] = numpy.where(frame.index < 6, 999, frame.index % 40)
+try:
+    althing.start_testnet(frame, site_column="site")
+    raise AssertionError("A code for missing values was accepted.")
+except althing.AlthingError as error:
+    assert (error.code, "pass accept=True" in str(error)) == ("data.unlikely_values", True), error
+
+federation = althing.start_testnet(frame, site_column="site", accept=True)
 assert list(federation.sites) == ["a", "b", "c"]
 fit = federation.glm("weight ~ age", data="records", family="gaussian")
 numpy.testing.assert_allclose(fit.params["age"], numpy.polyfit(frame.age, frame.weight, 1)[0], rtol=1e-5)

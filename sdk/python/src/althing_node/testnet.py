@@ -70,6 +70,7 @@ def start_testnet(
     ignore: Sequence[str] = (),
     schema: str | os.PathLike[str] | None = None,
     mapping: str | os.PathLike[str] | None = None,
+    accept: bool = False,
     command: str | Sequence[str] | None = None,
 ) -> LocalFederation:
     """Starts one node for each site, with its share of the records. Every node approves every job.
@@ -88,6 +89,7 @@ def start_testnet(
         ignore: columns to leave out.
         schema: the file of a public schema. Without it, one is inferred for rehearsal only.
         mapping: the file that relates the frames' names, codes and units to the schema.
+        accept: confirms that values such as 999 are real, and no codes for missing values.
         command: starts the command line. Defaults to `ALTHING_COMMAND`, or the installed `althing`.
 
     Raises:
@@ -104,6 +106,7 @@ def start_testnet(
     }
     flags = [f"--{flag}={value}" for flag, value in given.items() if value is not None]
     flags += ["--no-person"] if person is False else []
+    flags += ["--accept"] if accept else []
     flags += [f"--ignore={column}" for column in ([ignore] if isinstance(ignore, str) else ignore)]
     flags += [f"--cluster={column}" for column in ([clusters] if isinstance(clusters, str) else clusters)]
     program = command or find_command() or "althing"
