@@ -25,8 +25,10 @@ def measure(parts: Sequence[str], command: Sequence[str]) -> Iterator[Table]:
             yield f"Profile of a clipped step: {workload.model}, {workload.precision}", profile
 
     if "sensitivity" in parts:
-        workloads = [*timed, *list_workloads("lora-ragged")]
-        yield "What one record changes, over the charged bound", list(map(measure_sensitivity, workloads))
+        texts = list_workloads("lora-padded", "lora-ragged")
+        rows = [measure_sensitivity(one, has_persons=False) for one in (*timed, *texts)]
+        rows += [measure_sensitivity(one, has_persons=True) for one in timed]
+        yield "What one record or person changes, over the charged bound", rows
 
     if "rounds" in parts:
         plain_ms = {workload: time_step(prepare_plain(workload)) for workload in timed}

@@ -5,9 +5,10 @@ import warnings
 
 import numpy
 import torch
+from althing_node.persons import Persons
 from althing_node.torch.training import TorchModel
 from torch.utils.data import TensorDataset
-from workloads import BATCH, NO_LABEL, Row, Workload, compute_losses, pad_to_longest
+from workloads import BATCH, NO_LABEL, TOKENS, Row, Workload, compute_losses, pad_to_longest
 
 # So small that every record is clipped.
 CHARGED_NORM = 0.01
@@ -17,8 +18,10 @@ LOSS_BOUND = 8.0
 # One more record fills a batch or starts another, and one fewer leaves a single record.
 SAMPLE_SIZES = sorted({2, 3, BATCH // 8 + 2, 2 * BATCH // 5, BATCH - 1, BATCH, BATCH + 1, 2 * BATCH, 4 * BATCH})
 ORDINARY_RECORDS = 4 * BATCH + 16
-# The indices of three more records. Texts have no outliers or NaN, so all three are then merely the longest texts.
+# The indices of three more records. Texts have no outliers or NaN, so all three then merely have an unusual length.
 SILENT, OUTLIER, FAILING = range(ORDINARY_RECORDS, ORDINARY_RECORDS + 3)
+# Persons with one row, with several that share a pass, and with so many that they are computed alone.
+ROWS_PER_PERSON = [1] * 30 + [3] * 30 + [7] * 3 + [17]
 
 
 def generate_records(workload: Workload) -> TensorDataset:
@@ -28,23 +31,34 @@ def generate_records(workload: Workload) -> TensorDataset:
     if inputs.is_floating_point():
         inputs[OUTLIER] *= 1000
         inputs[FAILING] = math.nan
+    elif workload.model == "lora":
+        inputs[SILENT:, TOKENS // 2 :] = 0
     else:
         inputs[SILENT:].clamp_(min=1)
     return records
 
 
-def measure_sensitivity(workload: Workload) -> Row:
-    """Removes records from random samples and adds others, with dropout off.
+def group_rows() -> Persons:
+    """Returns persons for the ordinary records. Each unusual record is a person of its own."""
+    ids = numpy.arange(ORDINARY_RECORDS).repeat(numpy.resize(ROWS_PER_PERSON, ORDINARY_RECORDS))[:ORDINARY_RECORDS]
+    return Persons([*ids, SILENT, OUTLIER, FAILING], FAILING + 1)
+
+
+def measure_sensitivity(workload: Workload, has_persons: bool) -> Row:
+    """Removes records or persons from random samples and adds others, with dropout off.
 
     The silent record has no gradient and no loss. Whatever it changes is therefore the rounding of the other records.
     """
     collate = pad_to_longest if workload.model == "lora-ragged" else None
+    persons = group_rows() if has_persons else None
+    owners = numpy.arange(FAILING + 1) if persons is None else persons.owners
+    row = {**workload.describe(), "unit": "person" if has_persons else "record"}
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
         model, records = workload.build_model(), generate_records(workload)
-        trainer = TorchModel(model, records, compute_losses, batch=BATCH, collate=collate)
+        trainer = TorchModel(model, records, compute_losses, persons=persons, batch=BATCH, collate=collate)
     if trainer.unclipped is not None:
-        return {**workload.describe(), "records": "refused"}
+        return {**row, "records": "refused"}
     trainer.steady(True)
 
     def sum_clipped(sample: numpy.ndarray) -> torch.Tensor:
@@ -55,10 +69,11 @@ def measure_sensitivity(workload: Workload) -> Row:
     moves, by_silent, by_chance, of_losses = [], [], [], []
     # Records that are computed one by one share no batch, and large samples of them take minutes.
     for size in SAMPLE_SIZES[: 3 if is_alone else None]:
-        sample = generator.choice(ORDINARY_RECORDS, size, replace=False)
-        with_silent = numpy.insert(sample, 0, SILENT)
-        neighbors = [numpy.delete(sample, index) for index in {0, size // 4, size // 2, size - 1}]
-        neighbors += [numpy.insert(sample, size // 3, added) for added in (OUTLIER, FAILING)]
+        sample = numpy.unique(owners[generator.choice(ORDINARY_RECORDS, size, replace=False)])
+        count = len(sample)
+        with_silent = numpy.insert(sample, 0, owners[SILENT])
+        neighbors = [numpy.delete(sample, index) for index in {0, count // 4, count // 2, count - 1}]
+        neighbors += [numpy.insert(sample, count // 3, owners[added]) for added in (OUTLIER, FAILING)]
 
         whole = sum_clipped(sample)
         moves += [float((sum_clipped(one) - whole).norm()) for one in neighbors]
@@ -67,7 +82,7 @@ def measure_sensitivity(workload: Workload) -> Row:
         before, after = (trainer.evaluate(one, LOSS_BOUND)[0] for one in (sample, with_silent))
         of_losses.append(abs(after - before) / LOSS_BOUND)
     return {
-        **workload.describe(),
+        **row,
         "records": "one by one" if is_alone else "in batches",
         "pairs": len(moves),
         "largest move": f"{max(moves):.6f}",

@@ -84,7 +84,8 @@ def pad_to_longest(items: list[Any]) -> tuple[Tensor, Tensor]:
 @dataclass(frozen=True)
 class Workload:
     model: str
-    """`resnet`, `lora`, or `lora-ragged`, whose batches are padded to their longest text."""
+    """`resnet` or `lora`. Texts differ in length in `lora-padded`, where they are padded to one length, and in
+    `lora-ragged`, where a collator pads each batch to its longest text."""
     precision: str
     """`default`, which has TF32 convolutions on a GPU, or `bfloat16` autocast."""
 
@@ -104,7 +105,7 @@ class Workload:
             waves = torch.sin(torch.arange(SIDE_PIXELS, device=DEVICE) * (1 + labels[:, None, None, None]) / 8)
             return TensorDataset(torch.randn(count, 3, SIDE_PIXELS, SIDE_PIXELS, device=DEVICE) + waves, labels)
         texts = torch.randint(1, 3000, (count, TOKENS), device=DEVICE) + 3000 * labels[:, None]
-        if self.model == "lora-ragged":
+        if self.model != "lora":
             lengths = torch.randint(TOKENS // 8, 3 * TOKENS // 4, (count, 1), device=DEVICE)
             texts *= torch.arange(TOKENS, device=DEVICE) < lengths
         return TensorDataset(texts, labels)

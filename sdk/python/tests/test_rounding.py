@@ -14,6 +14,7 @@ from test_clipping import Module, classes
 try:
     import torch
     from althing_node.torch.batches import Batches
+    from althing_node.torch.kernels import mask_attention
     from althing_node.torch.training import TorchModel
     from torch import nn
     from torch.utils.data import TensorDataset
@@ -42,6 +43,17 @@ def generate_records():
     labels = (inputs[:, 0] > 0).long()
     labels[SILENT] = NO_LABEL
     return TensorDataset(inputs, labels)
+
+
+def pretend_device(device):
+    """Inside, a new trainer chooses its batches as on this device."""
+
+    def build_batches(records, collate, actual):
+        batches, other = Batches(records, collate, actual), Batches(records, collate, torch.device(device))
+        batches.max_length, batches.is_on_gpu = other.max_length, other.is_on_gpu
+        return batches
+
+    return mock.patch("althing_node.torch.training.Batches", build_batches)
 
 
 @unittest.skipIf(torch is None, "PyTorch is not installed")
@@ -113,6 +125,17 @@ class TestRounding(unittest.TestCase):
         trainer = TorchModel(build_model(), records, classes, persons=persons, batch=BATCH)
         self.assert_batched(trainer)
         self.assert_others_unchanged(trainer, added=persons.owners[SILENT], counts=(1, 5, BATCH // 2, BATCH))
+
+    def test_persons_whose_rows_do_not_divide_the_batch(self):
+        def by_place(values):
+            return torch.arange(len(values))[:, None] * (len(values) % BATCH == BATCH - 1)
+
+        persons = Persons([row // 3 for row in range(RECORDS)], RECORDS)
+        records = generate_records()
+        records.tensors[1][-4:] = NO_LABEL
+        trainer = TorchModel(build_model(by_place), records, classes, persons=persons, batch=BATCH)
+        self.assert_batched(trainer)
+        self.assert_others_unchanged(trainer, added=persons.owners[-2], counts=(4, 5, 11))
 
     def test_a_batch_that_does_not_fit_in_memory_is_halved_once_for_all(self):
         def limited(model, batch):
@@ -194,25 +217,81 @@ class TestRounding(unittest.TestCase):
         with torch.autocast("cpu", torch.bfloat16, cache_enabled=False):
             self.assert_others_unchanged(TorchModel(nn.Linear(4, 2), generate_records(), classes, batch=BATCH))
 
-    def test_records_share_no_batch_on_a_gpu_unless_losses_have_no_bound(self):
+    def measure_lengths(self, device, collate=None, model=None):
+        """Returns the batch lengths of a clipped sum, a bounded evaluation and an unbounded one."""
+
         def counted(model, batch):
-            lengths.add(len(batch[1]))
+            lengths.append(len(batch[1]))
             return classes(model, batch)
 
-        def build_batches(records, collate, device):
-            batches = Batches(records, collate, device)
-            batches.max_length = Batches(records, collate, torch.device("cuda")).max_length
-            return batches
-
-        lengths = set()
-        with mock.patch("althing_node.torch.training.Batches", build_batches):
-            trainer = TorchModel(build_model(), generate_records(), counted, batch=BATCH)
-        self.assertRegex(str(self.caught[0].message), "GPU.*one by one")
-        lengths.clear()
+        lengths = []
+        with pretend_device(device):
+            trainer = TorchModel(model or build_model(), generate_records(), counted, batch=257, collate=collate)
         self.assert_others_unchanged(trainer)
-        self.assertEqual(lengths, {1})
-        trainer.evaluate(numpy.arange(BATCH), numpy.inf)
-        self.assertEqual(lengths, {1, BATCH})
+        lengths.clear()
+        trainer.clipped_sum(numpy.arange(2), NORM)
+        for bound in (8.0, numpy.inf):
+            trainer.evaluate(numpy.arange(2), bound)
+        return lengths
+
+    def test_a_gpu_fills_longer_batches(self):
+        self.assertEqual(self.measure_lengths("cpu"), [64, 64, 2])
+        self.assertEqual(self.measure_lengths("cuda"), [256, 64, 2])
+        self.assertEqual(self.caught, [])
+
+    def test_a_gpu_whose_last_places_round_differently(self):
+        def by_place(values):
+            return (torch.arange(len(values))[:, None] >= len(values) - 2) * (len(values) in (64, 256))
+
+        self.assertEqual(self.measure_lengths("cuda", model=build_model(by_place, error=0.01))[:2], [1, 1])
+        self.assertRegex(str(self.caught[0].message), "one by one.*allow_tf32")
+
+    def test_an_evaluation_on_a_gpu_halves_a_length_at_which_any_bit_depends_on_the_place(self):
+        def by_place(values):
+            return (torch.arange(len(values))[:, None] >= 43) * (len(values) == 64)
+
+        self.assertEqual(self.measure_lengths("cuda", model=build_model(by_place, error=2e-5)), [256, 32, 2])
+
+    def test_random_losses_share_no_batch_on_a_gpu(self):
+        model = Module(lambda model, values: model.head(values + torch.randn_like(values)), head=nn.Linear(4, 2))
+        with pretend_device("cuda"):
+            TorchModel(model, generate_records(), classes)
+        self.assertRegex(str(self.caught[0].message), "one by one")
+
+    def test_records_share_no_batch_on_a_gpu_with_a_collator_or_of_another_maker(self):
+        alone = [1, 1, 1, 1, 2]
+        self.assertEqual(self.measure_lengths("cuda", torch.utils.data.default_collate), alone)
+        self.assertRegex(str(self.caught[0].message), "GPU.*one by one.*no `collate`")
+        self.assertEqual(self.measure_lengths("mps"), alone)
+        with mock.patch("torch.version.hip", "7.0"):
+            self.assertEqual(self.measure_lengths("cuda"), alone)
+
+    def test_a_model_that_drops_the_mask_of_a_batch_without_padding(self):
+        attend = nn.functional.scaled_dot_product_attention
+
+        def round_by_mask(query, key, value, attn_mask=None, *others, **named):
+            return attend(query, key, value, attn_mask, *others, **named) + (0.01 if attn_mask is None else 0)
+
+        def forward(model, values):
+            hidden, mask = model.body(values.view(-1, 1, 4, 1)), (values != 0).view(-1, 1, 1, 4)
+            mixed = nn.functional.scaled_dot_product_attention(hidden, hidden, hidden, None if mask.all() else mask)
+            return model.head(mixed.mean((1, 2)))
+
+        records = generate_records()
+        records.tensors[0][SILENT, 2:] = 0
+        model = Module(forward, body=nn.Linear(1, 8), head=nn.Linear(8, 2))
+        with mock.patch("torch.nn.functional.scaled_dot_product_attention", round_by_mask):
+            trainer = TorchModel(model, records, classes, batch=BATCH)
+            self.assert_batched(trainer)
+            self.assert_others_unchanged(trainer)
+
+    def test_the_added_mask_changes_no_attention(self):
+        query, key, value = torch.randn(2, 4, 3, 8), torch.randn(2, 2, 5, 8), torch.randn(2, 2, 5, 8)
+        for is_causal in (False, True):
+            named = {"is_causal": is_causal, "scale": 0.5, "enable_gqa": True}
+            with mask_attention():
+                masked = nn.functional.scaled_dot_product_attention(query, key, value, **named)
+            torch.testing.assert_close(masked, nn.functional.scaled_dot_product_attention(query, key, value, **named))
 
     def test_a_grouped_convolution_under_autocast_needs_no_copies(self):
         def forward(model, values):

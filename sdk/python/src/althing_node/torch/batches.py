@@ -24,6 +24,8 @@ T = TypeVar("T")
 FILLER = -1
 # A CPU gains little from longer batches, and pays for each filler.
 MAX_LENGTH = 64
+# The longest batches whose rounding has been measured on a GPU.
+MAX_GPU_LENGTH = 256
 
 
 class Batches:
@@ -41,8 +43,8 @@ class Batches:
         # No item by item where one look takes all.
         self._is_whole = type(records) is TensorDataset and collate is None
         self.may_pad = collate is not None
-        # A GPU's rounding can also depend on a record's place, and filled batches have not been verified against that.
-        self.max_length = MAX_LENGTH if device.type == "cpu" else 1
+        self.is_on_gpu = device.type != "cpu"
+        self.max_length = _limit_length(device, self.may_pad)
         """The length up to which batches are filled."""
         self._is_steady = False
         self._held: HeldGenerators | None = None
@@ -125,6 +127,14 @@ class Batches:
                 return of_length(part, size if fills and len(part) > 1 else len(part))
 
             yield from (failed or self.failed).bisect(chosen, of_part)
+
+
+def _limit_length(device: torch.device, may_pad: bool) -> int:
+    if device.type == "cpu":
+        return MAX_LENGTH
+    # With a collator, one long record can change the shape of the batch, and so the kernels of all other records.
+    # The rounding of other makers' GPUs has not been measured.
+    return MAX_GPU_LENGTH if device.type == "cuda" and not torch.version.hip and not may_pad else 1
 
 
 RowSums = Callable[[numpy.ndarray, Any], Sequence["torch.Tensor | None"]]

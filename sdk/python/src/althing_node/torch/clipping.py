@@ -78,7 +78,11 @@ class ClippedSum:
                 if self._most > 1:
                     self._find_out(tried[:TRIED], records)
                 elif size > 1:
-                    warnings.warn("On a GPU, DP-SGD processes records one by one, which is slow. In a batch, they could change each other's rounding.", stacklevel=2)
+                    warnings.warn(
+                        "On this GPU, DP-SGD processes records one by one, which is slow. Batches need an NVIDIA GPU and no "
+                        "`collate`: have the dataset return tensors that are padded to one fixed size.",
+                        stacklevel=2,
+                    )
 
     def add(self, records: numpy.ndarray, size: int, groups: Sequence[int], limits: Sequence[float], totals: Sequence[Tensor]) -> int:
         """Adds the records' clipped gradients to `totals`.
@@ -314,7 +318,8 @@ class ClippedSum:
             with self._in_mode(training=True):
                 self._sum_directions([mixed], counted)
             if not is_steady:
-                return True
+                # The rounding of random losses cannot be tested.
+                return not self._batches.is_on_gpu
             with self._in_mode(training=False):
                 together = self._sum_directions([mixed], counted)
                 apart = self._sum_directions([[item] * length for item in items[:length]], repeats)
@@ -407,7 +412,8 @@ class ClippedSum:
         self._most = 1
         warnings.warn(
             "DP-SGD processes this model's records one by one, which is slow. In a batch, they might influence each "
-            "other, or their gradients cannot be separated. If records differ in size, pad them all to one fixed size.",
+            "other, or their gradients cannot be separated. If records differ in size, pad them all to one fixed size."
+            + (" For convolutions, try `torch.backends.cudnn.allow_tf32 = False`." if self._batches.is_on_gpu else ""),
             stacklevel=2,
         )
 

@@ -12,7 +12,8 @@ from ..isolation import computable
 from ..uncapped import EvaluationSums
 from .batches import FILLER, MAX_LENGTH, Batches, PersonBatches
 from .clipping import TRIED, Losses, one_loss_each
-from .independence import REPEATED, choose_length, differing, is_independent, is_independent_in_samples, off_zero, rounding_of
+from .independence import REPEATED, choose_length, differing, is_independent, is_independent_in_samples, off_zero, require_even_rounding, rounding_of
+from .kernels import mask_attention
 from .state import ModelState
 
 Correct = Callable[[nn.Module, Any], Tensor]
@@ -42,6 +43,7 @@ class Evaluation:
         self._correct = correct
         # Repeated records would change the losses of a model that mixes them.
         self._most, self._fills = size if needs_batches else 1, not needs_batches
+        self._most_bounded = self._most
         self._has_hits = False
         state = ModelState(model, written)
 
@@ -65,8 +67,7 @@ class Evaluation:
             """What `correct` measures, as in the node's scoreKind.ts."""
             if tried and not needs_batches and size > 1:
                 with off_zero([one for one in model.parameters() if one.requires_grad]):
-                    self._most = self._choose_length(batches.items(tried), records, min(size, MAX_LENGTH), ModelState(model, written))
-        self._most_bounded = min(self._most, batches.max_length) if self._fills else self._most
+                    self._choose_lengths(batches.items(tried), records, min(size, MAX_LENGTH), ModelState(model, written))
 
     def sums(self, records: numpy.ndarray, bound: float, size: int) -> tuple[float, float]:
         """Sums of the losses, each in [0, bound], and of the shares of correct answers. A failing record adds zero to both."""
@@ -135,8 +136,9 @@ class Evaluation:
             TypeError: `correct` has several values for each record of a batch. Their mean would depend on padding.
         """
         try:
-            losses = one_loss_each(self._losses, self._model, batch, records).cpu().double()
-            shares = torch.zeros(records) if self._correct is None else torch.as_tensor(self._correct(self._model, batch))
+            with mask_attention():
+                losses = one_loss_each(self._losses, self._model, batch, records).cpu().double()
+                shares = torch.zeros(records) if self._correct is None else torch.as_tensor(self._correct(self._model, batch))
         finally:
             state.restore()
         if records > 1 and shares.numel() != records:
@@ -145,7 +147,7 @@ class Evaluation:
         shares = shares.cpu().double().nan_to_num(0).clamp(least_share, 1).reshape(records, -1).mean(1).nan_to_num(0)
         return torch.stack([losses, shares])
 
-    def _choose_length(self, items: list[Any], count: int, size: int, state: ModelState) -> int:
+    def _choose_lengths(self, items: list[Any], count: int, size: int, state: ModelState) -> None:
         def measure(batch: Any, records: int) -> Tensor:
             return self._figures(batch, records, state)
 
@@ -158,7 +160,10 @@ class Evaluation:
                 and is_independent_in_samples(measure, self._batches, count, rounding_of(self._model))
             )
 
-        return choose_length(size, is_safe)
+        self._most = choose_length(size, is_safe)
+        self._most_bounded = min(self._most, self._batches.max_length)
+        if self._batches.is_on_gpu:
+            self._most_bounded = choose_length(self._most_bounded, lambda length: require_even_rounding(measure, self._batches, items, length))
 
 
 def _right_classes(model: nn.Module, batch: Any) -> Tensor:

@@ -17,8 +17,8 @@ from torch import Tensor
 Sum = Callable[[Tensor], Tensor]
 """From a factor for each record to the sum of their gradients, in the parameter's order."""
 
-# Values that are converted to double precision at once.
-AT_ONCE = 2**20
+# Values that are converted to double precision at once: few enough for a CPU's cache, and enough to keep a GPU busy.
+AT_ONCE, AT_ONCE_ON_GPU = 2**20, 2**26
 # A gradient is a sum of terms, one for each step. Its norm counts as at least this share of their summed norms: huge terms
 # that cancel each other would otherwise enter the float32 sum unscaled, and round away the other records.
 MIN_NORM_SHARE = 2.0**-8
@@ -76,22 +76,29 @@ def settle(parts: Sequence[Gradients]) -> tuple[Tensor, Sum]:
 
 
 def folded(part: Gradients, count: int) -> Gradients:
-    """The sums of the gradients of every `count` consecutive records, whose steps become the steps of one record."""
+    """The sums of the gradients of every `count` consecutive records, whose steps become the steps of one record.
+
+    A remainder of fewer records is left out.
+    """
+
+    def group(values: Tensor) -> Tensor:
+        return values[: len(values) // count * count].unflatten(0, (-1, count))
 
     def fold(values: Tensor) -> Tensor:
-        return values.unflatten(0, (-1, count)).flatten(1, 2)
+        return group(values).flatten(1, 2)
 
     if isinstance(part, Outer):
         return Outer(fold(part.left), fold(part.right))
     if isinstance(part, Rows):
         return Rows(fold(part.numbers), fold(part.values), part.count)
-    return Whole(wide(part.values).unflatten(0, (-1, count)).sum(1))
+    return Whole(group(wide(part.values)).sum(1))
 
 
 def _widened(part: Gradients) -> Gradients:
     """From half precision to float32: where sums are rounded to so few digits, a record moves them by more than its part."""
+    # Its factors are large, and may never need a wide copy.
     if isinstance(part, Outer):
-        return Outer(wide(part.left), wide(part.right))
+        return part
     return Rows(part.numbers, wide(part.values), part.count) if isinstance(part, Rows) else Whole(wide(part.values))
 
 
@@ -123,7 +130,11 @@ def _along_steps(tensors: Sequence[Tensor]) -> Tensor:
 
 def _written_out(part: Gradients) -> Tensor:
     if isinstance(part, Outer):
-        return part.left.transpose(1, 2) @ part.right
+        left, right = part.left.transpose(1, 2), part.right
+        # A GPU multiplies half precision many times as fast, and can add the products in float32.
+        if left.is_cuda and left.dtype == right.dtype and left.element_size() == 2 and torch.__version__ >= "2.8":
+            return torch.bmm(left, right, out_dtype=torch.float32)
+        return wide(left) @ wide(right)
     if isinstance(part, Rows):
         records, _, columns = part.values.shape
         places = part.numbers + part.count * torch.arange(records, device=part.numbers.device)[:, None]
@@ -134,7 +145,7 @@ def _written_out(part: Gradients) -> Tensor:
 
 def _exact(values: Tensor) -> Tensor:
     """In the highest precision that their device has."""
-    return values if values.device.type == "mps" else values.double()
+    return wide(values) if values.device.type == "mps" else values.double()
 
 
 def _bounded(squares: Tensor, terms: Tensor, operations: int) -> Tensor:
@@ -152,9 +163,15 @@ def _bounded(squares: Tensor, terms: Tensor, operations: int) -> Tensor:
     return torch.stack([torch.maximum(norms, MIN_NORM_SHARE * terms), norms]).square()
 
 
+def _split(values: Tensor, axis: int) -> Sequence[Tensor]:
+    """Into parts that are converted to double precision at once."""
+    at_once = AT_ONCE_ON_GPU if values.is_cuda else AT_ONCE
+    return values.split(max(1, at_once * values.shape[axis] // max(1, values.numel())), axis)
+
+
 def _gram(values: Tensor) -> Tensor:
     """Products of each record's steps with each other, [records, steps, steps]."""
-    parts = map(_exact, values.split(max(1, AT_ONCE // max(1, values[0].numel()))))
+    parts = map(_exact, _split(values, 0))
     return torch.cat([part @ part.transpose(1, 2) for part in parts])
 
 
@@ -167,8 +184,7 @@ def _of_whole(values: Tensor) -> tuple[Tensor, Sum]:
     # Autocast may have written them in half precision.
     values = wide(values).reshape(len(values), -1)
     # In float32, the norm of millions of values can come out too small by a percent.
-    parts = values.split(max(1, AT_ONCE // len(values)), 1)
-    squares = torch.stack([torch.linalg.vector_norm(_exact(part), dim=1).square() for part in parts]).sum(0)
+    squares = torch.stack([torch.linalg.vector_norm(_exact(part), dim=1).square() for part in _split(values, 1)]).sum(0)
     return squares.expand(2, -1), lambda factors: factors @ values
 
 
@@ -179,7 +195,7 @@ def _of_outer(outer: Outer) -> tuple[Tensor, Sum]:
 
 
 def _ghost_of_outer(outer: Outer) -> tuple[Tensor, Tensor, Sum]:
-    left, right = outer.left, outer.right
+    left, right = wide(outer.left), wide(outer.right)
 
     def summed(factors: Tensor) -> Tensor:
         weights = factors[:, None, None]

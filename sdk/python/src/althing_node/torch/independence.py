@@ -40,6 +40,10 @@ class RecordsMix(TypeError):
     """Records' gradients depend on each other, or cannot be computed separately, so no privacy guarantee would hold."""
 
 
+class PlaceMatters(Exception):
+    """At this length of a batch, a record's rounding depends on its place or on the other records."""
+
+
 def differing(one: Tensor, other: Tensor, tolerance: float) -> int:
     """Returns the number of records (last axis) with a measurement that differs by more than a relative tolerance."""
     close = torch.isclose(one.double(), other.double(), tolerance, tolerance / 10, equal_nan=True)
@@ -126,6 +130,23 @@ def is_independent_in_samples(measure: Measure, batches: Batches, records: int, 
         with contextlib.suppress(Exception):
             if not unless_exit(lambda part: agrees(part, seed), sample):
                 return False
+    return True
+
+
+def require_even_rounding(measure: Measure, batches: Batches, items: Sequence[Any], length: int) -> bool:
+    """Returns true if at every place of a mixed batch, a record has the figures of the first place among its own copies.
+
+    For some shapes, cuDNN adds up the last records in another order. TF32 and half precision amplify the difference.
+
+    Raises:
+        PlaceMatters: it does not, so `choose_length` tries another length.
+    """
+    alone = torch.cat([measure(batches.join([item] * length), length)[:, :1] for item in items], 1)
+    for first in range(0, len(items), length):
+        order = [(first + place) % len(items) for place in range(length)]
+        together = measure(batches.join([items[index] for index in order]), length)
+        if not same(together, alone[:, order]):
+            raise PlaceMatters()
     return True
 
 

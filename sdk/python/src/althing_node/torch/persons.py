@@ -44,8 +44,8 @@ class ClippedMeans(ClippedSum):
         within = 0
 
         def together(part: numpy.ndarray) -> tuple[numpy.ndarray, Tensor, list[tuple[int, Tensor]]]:
-            filled = numpy.resize(part, size // self._person_batches.persons.counts_of(part)[0])
-            return part, *self._clip_settled(self._folded_means(filled), len(filled), len(part), groups, limits)
+            count = int(self._person_batches.persons.counts_of(part)[0])
+            return part, *self._clip_settled(self._folded_means(part, count, size), size // count, len(part), groups, limits)
 
         def apart(part: numpy.ndarray) -> tuple[Tensor, list[tuple[int, Tensor]]]:
             norms, sums = self._clip_settled(self._mean_alone(part, size), 1, 1, groups, limits)
@@ -70,14 +70,15 @@ class ClippedMeans(ClippedSum):
                 add_to(totals, sums)
         return within
 
-    def _folded_means(self, persons: numpy.ndarray) -> Settled:
-        """The mean gradients of persons with equally many rows, from one pass."""
-        rows = self._person_batches.persons.rows_of(persons)
+    def _folded_means(self, persons: numpy.ndarray, count: int, size: int) -> Settled:
+        """The mean gradients of persons with `count` rows each, from one pass that is filled to `size` rows."""
+        # Also where `count` does not divide it: only this length has been tested for rounding that depends on a row's place.
+        rows = numpy.resize(self._person_batches.persons.rows_of(persons), size)
         try:
             found = self._watched(self._person_batches.rows.of(rows), len(rows))[1]
         finally:
             self._state.restore()
-        return {place: _settled_means(found.pop(place), len(rows) // len(persons)) for place in list(found)}
+        return {place: _settled_means(found.pop(place), count) for place in list(found)}
 
     def _mean_alone(self, person: numpy.ndarray, size: int) -> Settled:
         """The mean gradient of a single person, from ordinary backward passes over at most `size` rows."""
@@ -100,6 +101,6 @@ def _settled_means(parts: Sequence[tuple[int | None, Gradients]], count: int) ->
         return settled_parts(parts)
     (with_floor, without_floor), summed = settled_parts([(first, folded(part, count)) for first, part in parts])
     # Huge rows that cancel leave only rounding errors, which depend on the batch. The floor has such a person computed alone.
-    terms = settled_parts(parts)[0][1].sqrt().view(-1, count).sum(1)
+    terms = settled_parts(parts)[0][1, : len(with_floor) * count].sqrt().view(-1, count).sum(1)
     squares = torch.stack([torch.maximum(with_floor, (MIN_NORM_SHARE * terms).square()), without_floor])
     return squares / count**2, lambda factors: summed(factors / count)

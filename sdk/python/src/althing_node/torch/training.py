@@ -97,7 +97,7 @@ def train(
         metrics: more metrics by name, for jobs that list them in `training.metrics`. `metric(model, batch)` is given a
             batch of one item and returns its value. Several values, or those of a person's items, are averaged.
         batch: the number of records to process together, unless the job sets it. Larger batches use more memory.
-            Private steps fill every batch to this size, up to 64, and on a GPU compute records one by one. With 1,
+            Private steps fill every batch to this size, up to 64 on a CPU and 256 on a GPU. With 1,
             records cannot influence each other through the batch, whatever the model does.
         collate: turns a list of items into a batch, like a `DataLoader`'s `collate_fn`.
         pretrained: the modules with pretrained weights, such as `[model.layer4]`. Jobs that leave the learning rate
