@@ -34,7 +34,8 @@ export interface Descent {
 	finish(factor: number): Float64Array;
 }
 
-export function descend(layout: Layout, lane: SmoothLane, here: Evaluation): Descent {
+/** @param limited the variances for the next step. The last step is judged by those with which it was taken */
+export function descend(layout: Layout, lane: SmoothLane, here: Evaluation, limited: Float64Array): Descent {
 	const { coefficients, accepted } = lane;
 	const outputs = coefficients.length / layout.coefficients;
 	const weigh = (penalties: Float64Array, vector: Float64Array) =>
@@ -73,7 +74,7 @@ export function descend(layout: Layout, lane: SmoothLane, here: Evaluation): Des
 		return { point, inverse, decrement: Math.abs(dot(gradient, direction)) / here.dispersion };
 	};
 
-	let { variances } = lane;
+	let variances = limited;
 	let proposal = propose(variances, 1);
 	// An inexact first step is too short, and would make every variance look small.
 	const updates = Number(isExact || history.length > 0);

@@ -41,7 +41,7 @@ export const smoothStage: Stage<State> = {
 				.filter((one) => isPilot(one) && one.loss === lane.loss)
 				.map((one) => one.variances);
 			const variances = isPilot(lane) ? lane.variances : limitCodeVariances(layout, lane.variances, pilots);
-			return descend(layout, { ...lane, variances }, readLane(setting, layout, lane, take));
+			return descend(layout, lane, readLane(setting, layout, lane, take), variances);
 		});
 		const pass = state.pass + 1;
 		const tolerance = TOLERANCE.total + TOLERANCE.perRow * state.size.rows;

@@ -1,5 +1,6 @@
 /** A measurement with `codes` follows its curve, unless its single values have effects of their own. */
 import { expect, it } from "vitest";
+import { sumOf } from "#src/statistics/sumOf.ts";
 import { predict } from "#src/techniques/boostedSplines/model/model.ts";
 import { createSetting, fitSites, generateRows, NUMBER, type Random } from "./fitting.ts";
 
@@ -29,3 +30,23 @@ it("keeps real effects, and gives a rare value the curve's score", () => {
 	expect(predict(model, rare)).toEqual(predict({ ...model, tables: [] }, rare));
 	expect(predict(model, [440])[0]).toBeCloseTo(8, 0);
 });
+
+it.each([1, 2, 3])(
+	"learns the curves of a small table whose pilots drop the single values (seed %d)",
+	(seed) => {
+		const drawRow = (random: Random) => {
+			const [ward, age, dose] = [random.below(25), Math.round(60 + 10 * random.normal()), random.normal()];
+			const mean = 0.5 * Math.sin(1.7 * ward * ward) + 0.04 * (age - 60) + Math.sin(dose);
+			return { codes: [ward, age, dose], label: mean + random.normal() };
+		};
+		const whole = { ...NUMBER, codes: true } as typeof NUMBER;
+		const model = fitSites(createSetting("regression", [whole, whole, NUMBER]), [
+			generateRows(600, drawRow, seed),
+		]).final;
+		const errors = generateRows(2000, drawRow, 99).map(
+			({ codes, label }) => (predict(model, codes)[0]! - label) ** 2,
+		);
+		// The noise alone gives 1, and a constant 1.7.
+		expect(sumOf(errors) / errors.length).toBeLessThan(1.2);
+	},
+);
