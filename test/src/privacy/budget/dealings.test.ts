@@ -183,6 +183,25 @@ describe("a charge that has moved with its records", () => {
 		expect(spentIn("organization")).toBeCloseTo(stated(trained, evaluated), 9);
 	});
 
+	it.each([0, 1, 2])("counts once in a parent that is renewed after %d of two moves", (moves) => {
+		charge("train", trained);
+		const accounts = ["second", "third"];
+		for (const account of accounts.slice(0, moves)) moveTo(account);
+		change({ type: "renew", account: "organization" });
+		for (const account of accounts.slice(moves)) moveTo(account);
+		charge("train", evaluated);
+
+		const restored = [
+			BudgetLedger.fromEntries(entries),
+			BudgetLedger.fromState(structuredClone(ledger.state)),
+		];
+		const inPeriod = moves === 2 ? stated(evaluated) : stated(trained, evaluated);
+		for (const from of [ledger, ...restored]) {
+			expect(spentIn("organization", from)).toBeCloseTo(inPeriod, 9);
+			expect(from.totals.lifetimeEpsilon("organization")).toBeCloseTo(stated(trained, evaluated), 9);
+		}
+	});
+
 	it("is not refused by a parent that has room for it only once, and a check leaves it counted", () => {
 		const costly = gaussian(0.7);
 		charge("train", costly);
