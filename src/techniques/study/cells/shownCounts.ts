@@ -22,11 +22,10 @@ export function listGroupCounts(result: GroupedEvents<EventGroup>): PrintedCount
  * events of all, because a group that is shown could be subtracted from another analysis's wider group.
  */
 export function findHiddenCounts(result: GroupedEvents<EventGroup>, rules: Rules) {
-	const { setting, size, hiddenColumns = [], hiddenMissing = [] } = rules;
+	const { setting, size, hiddenColumns = [] } = rules;
 	const { response, group } = readCellFormula(result.formula, "");
 	const isHidden = (node: typeof group) =>
-		node !== undefined &&
-		columnsIn(node, setting).some((name) => hiddenColumns.includes(name) || hiddenMissing.includes(name));
+		node !== undefined && columnsIn(node, setting).some((name) => hiddenColumns.includes(name));
 
 	const hidesRecords = size !== undefined || isHidden(group);
 	const hidesTotal = hidesRecords || shownEvents(result, rules) === null || isHidden(response);

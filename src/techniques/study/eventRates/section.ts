@@ -21,6 +21,9 @@ function joinGroups({ records, events, personTime, rate }: EventRates): ShownGro
 	};
 }
 
+const HIDDEN_RATES =
+	"For rounded rate ratios, fit a `glm` with `family: poisson` and the logarithm of the person-time as its `offset`.";
+
 export const eventRatesCells: SmallCells<EventRates> = {
 	listCounts: listGroupCounts,
 	hideFields(result, rules) {
@@ -91,6 +94,7 @@ export const eventRatesPresentation: KindPresentation<AnalysisSpec, EventRates> 
 			notes: [
 				"The intervals assume that events are independent. If they cluster within records, a quasi-Poisson or negative binomial model gives wider ones.",
 				...hiddenNotes(rows, context),
+				...(result.personTime === null ? [HIDDEN_RATES] : []),
 			],
 		};
 	},

@@ -206,10 +206,10 @@ class PrintedTotals {
 		return counts.some((one) => rangeBeside(one.count, this.#listAlike(one, own), smallestCell));
 	}
 
-	/** Whether a group has nearly the records of a subgroup whose events or cells were printed earlier. */
+	/** Whether a group has nearly the records of a subgroup whose events were printed earlier, or for a table, whose size was. */
 	#tellsSubgroup({ groups, events, cells }: PrintedCounts, own: Total): boolean {
 		const same = this.#events.filter(({ column }) => events.some((one) => one.column === column));
-		return [...same, ...(cells ? this.#present : [])]
+		return [...same, ...(cells ? this.#totals.filter(({ shown }) => !shown.unknown) : [])]
 			.filter(({ total }) => mayOverlap(total, own))
 			.some(({ total }) => listNearGroups(total, groups, this.#rules).length > 0);
 	}

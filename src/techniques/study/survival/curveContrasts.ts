@@ -14,6 +14,9 @@ import { findKnownCells } from "./groupedCurves.ts";
 import { totalsAtRisk } from "./jackknife.ts";
 import { isBeyond, type TimeGrid } from "./timeGrid.ts";
 
+/** Sums of rounded risks are off by less. */
+const TOLERANCE = 1e-9;
+
 /** @throws AlthingError `job.invalid` if the curves end before the restricted mean does */
 export function checkRestriction(end: number, lastTime: number): void {
 	if (!isBeyond(end, lastTime)) return;
@@ -95,9 +98,12 @@ function coverContrasts(shown: GroupContrast, possible: readonly GroupContrast[]
 	const [width, none] = shown.measure === "ratio" ? [log(upper / lower), 1] : [upper - lower, 0];
 	if (Number.isNaN(width)) return { ...shown, lower: null, upper: null, standardError: null, pValue: null };
 
-	const mayBeEqual = Math.min(...list("estimate")) <= none && none <= Math.max(...list("estimate"));
-	const pValue = mayBeEqual ? 1 : Math.max(...list("pValue"));
-	return { ...shown, lower, upper, standardError: width / (2 * normalQuantile(0.975)), pValue };
+	const [least, largest] = [Math.min(...list("estimate")), Math.max(...list("estimate"))];
+	const pValue = least <= none && none <= largest ? 1 : Math.max(...list("pValue"));
+	// A small group's risk is rounded more coarsely than a large one's, which can reverse their order.
+	const mayBeReversed = least < none - TOLERANCE && none + TOLERANCE < largest;
+	const estimate = mayBeReversed && Math.abs(shown.estimate! - none) > TOLERANCE ? null : shown.estimate;
+	return { ...shown, estimate, lower, upper, standardError: width / (2 * normalQuantile(0.975)), pValue };
 }
 
 /**

@@ -1,8 +1,15 @@
 /** Applies the rules for small cells across a study's analyses to a Table 1. */
 
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { NumberSummary, TableOne, TableOneRow } from "../contract/answer.ts";
 import type { SmallCells } from "../contract/presentation.ts";
-import type { Averaged, CellCounts, EventTotal, PrintedCounts } from "../contract/printedCounts.ts";
+import type {
+	Averaged,
+	CellCounts,
+	EventTotal,
+	GroupCount,
+	PrintedCounts,
+} from "../contract/printedCounts.ts";
 import { createFinding } from "../findings/shared.ts";
 import { fewRecords } from "../presentation/flowTotals.ts";
 import { decimalsOf } from "../presentation/numbers.ts";
@@ -95,7 +102,10 @@ function listCounts(table: TableOne, rules: Rules): PrintedCounts {
 	]);
 	return {
 		averaged: [{ records }, ...numbers.flatMap((row) => listAveraged(row, table))],
-		groups: totals.map(({ column, level, count }) => ({ by: column, group: level, records: count })),
+		groups: [
+			...totals.map(({ column, level, count }) => ({ by: column, group: level, records: count })),
+			...categories.flatMap((row) => listHiddenLevels(row, records)),
+		],
 		events: totals,
 		cells: {
 			present: presentValues(table, rules),
@@ -106,6 +116,15 @@ function listCounts(table: TableOne, rules: Rules): PrintedCounts {
 			),
 		},
 	};
+}
+
+/** Subtraction gives the total of the hidden levels, so a later count of one of them must not come close to it. */
+function listHiddenLevels(row: Extract<ShownRow, { kind: "category" }>, all: number): GroupCount[] {
+	const { count, hasFewMissing, levels } = row.overall;
+	if (count === null && !hasFewMissing) return [];
+	const records = (count ?? all) - sumOf(levelTotals(row).map((one) => one.count));
+	const hidden = levels.filter((one) => one.count === null && !one.withMissing);
+	return hidden.map(({ level }) => ({ by: row.column, group: level, records }));
 }
 
 /** Returns the overall mean, or if that is rounded, those of the groups whose counts differ from their sizes. */

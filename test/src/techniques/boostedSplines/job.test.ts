@@ -88,12 +88,11 @@ describe("the test metrics", { tags: "slow" }, () => {
 		expectDirectErrors(train(spec, sites));
 	});
 
-	it.each([0, 0.1, 1200])("have no R² if the label is always %d", async (label) => {
+	it.each([0, 0.1, 1200])("are not reached if the label is always %d", async (label) => {
 		const spec = resolveJob({ label: "cost", features: features.slice(0, 2) });
 		const sites = await loadSites(spec, SITE_ROWS);
 		for (const { labels } of sites) labels.fill(label);
-		const { metrics } = train(spec, sites);
-		expect([metrics.r2, metrics.error]).toEqual([undefined, expect.closeTo(0, 6)]);
+		expect(() => train(spec, sites)).toThrow(expect.objectContaining({ code: "training.constant_label" }));
 	});
 
 	it("of a classifier are those of its test set", async () => {

@@ -40,11 +40,20 @@ export function buildDesign(
 	frequent: readonly KeyCounts[],
 ): Design {
 	const design: Design = { curves: [], tables: [], inputs: [], bins: [] };
-	/** Returns the shares of some weights and of the remaining records, without showing a small one. */
-	const share = (weights: readonly number[]) =>
-		[...weights, size.persons - sumOf(weights)].map((weight) =>
-			weight < setting.smallestCell ? 0 : Math.fround(Math.min(1, weight / size.persons)),
-		);
+	/**
+	 * Returns the shares of some weights and of the remaining records. The model publishes them, and exact ones would give
+	 * the few records that a column lacks, so they count whole cells.
+	 */
+	const share = (weights: readonly number[]) => {
+		const countCells = (persons: number) => Math.round(persons / setting.smallestCell);
+		let before = 0;
+		return [...weights, size.persons - sumOf(weights)].map((weight) => {
+			// Rounding the running total keeps the errors from adding up.
+			const cells = countCells(before + weight) - countCells(before);
+			before += weight;
+			return weight < setting.smallestCell ? 0 : Math.fround(Math.min(1, cells / countCells(size.persons)));
+		});
+	};
 	for (const [i, sample] of listSamples(setting).entries())
 		if (typeof sample === "number") addNumber(design, setting, sample, ranges[i]!, share);
 	for (const counts of frequent) addKeys(design, counts, share);

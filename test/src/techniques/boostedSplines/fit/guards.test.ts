@@ -36,6 +36,18 @@ describe("the smallest cell", () => {
 		expect(tested.tables[0]!.scores[tested.tables[0]!.keys.indexOf(ten)]).toBe(0);
 	});
 
+	it("publishes the same shares whether one record or three lack a value", () => {
+		const [one, three] = [1, 3].map((lacking) => {
+			const rows = generateRows(300, ({ normal }, i) => ({
+				codes: [i < lacking ? Number.NaN : Number(i < 100)],
+				label: normal(),
+			}));
+			return fitSites(createSetting("regression", [listCategory(2)]), [rows]).final.tables[0]!.shares;
+		});
+		expect(one).toEqual([2 / 3, 1 / 3, 0].map(Math.fround));
+		expect(three).toEqual(one);
+	});
+
 	it.each([
 		[9, false],
 		[10, true],

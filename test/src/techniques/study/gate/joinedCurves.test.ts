@@ -3,7 +3,7 @@
  * on day 363, between two usual ways to write one year. `PROPERTY_SEED` changes the other patients.
  */
 import { describe, expect, it } from "vitest";
-import type { AnalysisAnswer, Curve } from "#src/techniques/study/contract/answer.ts";
+import type { AnalysisAnswer, Curve, KaplanMeier } from "#src/techniques/study/contract/answer.ts";
 import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
 import { jobOf, schemaOf, siteOf, type Table, tryOn } from "../trial/trying.ts";
 import { certify, fetchAsEachRole } from "./fetching.ts";
@@ -200,4 +200,22 @@ describe("exact values at two times, with only the planted patient between them,
 		]);
 		expect((await tryStudy(first, until(1095))).findings).toEqual([]);
 	});
+});
+
+it("omits a risk difference whose direction the rounding of a small group may have reversed", async () => {
+	const analysis = { kind: "kaplan_meier", time: "days", event: "died", by: "arm", times: [900] };
+	const signs = [];
+	for (let seed = 1; seed <= 12; seed++) {
+		const cohort = generateCohort(seed, { count: 0, died: 0 });
+		const table = { ...cohort, arm: cohort.arm!.map((_, row) => (row < 45 ? "drug" : "control")) };
+		const readDifference = (keys: object) => {
+			const job = jobOf(schemaOf(table), { analyses: [{ ...analysis, ...keys }] });
+			return (certify(job, table).analyses[0] as KaplanMeier).riskContrasts![0]!.estimate;
+		};
+		const shown = readDifference({});
+		signs.push(shown && Math.sign(shown * readDifference({ revealTimes: true })!));
+	}
+	expect(signs).toContain(null);
+	expect(signs).toContain(1);
+	expect(signs).not.toContain(-1);
 });

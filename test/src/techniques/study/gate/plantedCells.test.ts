@@ -1,7 +1,13 @@
 /** Plants a patient with a rare level or a missing value, and reads Table 1 by each of her other columns. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { CumulativeIncidence, TableOne } from "#src/techniques/study/contract/answer.ts";
+import type {
+	AnalysisResult,
+	CumulativeIncidence,
+	GlmFit,
+	TableOne,
+} from "#src/techniques/study/contract/answer.ts";
+import type { EventRates } from "#src/techniques/study/eventRates/eventRates.ts";
 import { hiddenCells } from "#src/techniques/study/tableOne/exact/suppression.ts";
 import { hideZeros } from "#src/techniques/study/tableOne/hiddenZeros.ts";
 import { jobOf, schemaOf, type Table } from "../trial/trying.ts";
@@ -182,3 +188,41 @@ it.each(["pressure", "marital"])(
 		expect(JSON.stringify((study!.shown[0] as TableOne).rows)).not.toContain('"missing":0');
 	},
 );
+
+describe("a subgroup beside Table 1", () => {
+	const widowed = listRows((row) => MARITAL[row] === "widowed");
+	const subgroup = { kind: "cox", formula: "Surv(days, died) ~ age", where: "marital = 'widowed'" };
+	const showBoth = async (table: Table, analyses: object[]) =>
+		(await runInTurn(table, [[analyses[0]!], [analyses[1]!]])).map(({ shown }) => shown[0]!);
+
+	it("does not give the rare level that is hidden with its own", async () => {
+		const table = { ...COHORT, marital: MARITAL.with(0, "annulled").with(1, "annulled") };
+		const analyses = [{ kind: "table_one", by: "arm", columns: ["marital"] }, subgroup];
+		expect((await showBoth(table, analyses))[1]!.bounds!.size).toBe(
+			`${widowed.length - 7}–${widowed.length + 1}`,
+		);
+		expect((await showBoth(table, analyses.toReversed()))[1]!.bounds!.size).toBeDefined();
+	});
+
+	it("does not give its records that the table has dropped", async () => {
+		const table = { ...COHORT, marital: MARITAL, age: COHORT.age!.with(widowed[0]!, null) };
+		const first = { kind: "table_one", by: "I(age >= 60)", columns: ["marital"] };
+		const [, { flow }] = (await showBoth(table, [first, subgroup])) as [unknown, AnalysisResult];
+		expect(JSON.stringify(flow)).not.toMatch(
+			new RegExp(`\\b(${widowed.length}|${ROWS.length - widowed.length})\\b`),
+		);
+	});
+});
+
+it("hides rates by a column with a few missing values only if their size is a range, and a Poisson model runs", async () => {
+	const table = { ...COHORT, age: COHORT.age!.with(0, null) };
+	const studies = await runInTurn(table, [
+		[{ kind: "table_one", by: "arm", columns: ["age"] }],
+		[{ kind: "event_rates", formula: "died ~ I(age >= 60)", personTime: "days" }],
+		[{ kind: "event_rates", formula: "died ~ I(age >= 60)", personTime: "days", where: "age > 40" }],
+		[{ kind: "glm", family: "poisson", formula: "died ~ I(age >= 60)", offset: "log(days)" }],
+	]);
+	const [, whole, older, model] = studies.map(({ shown }) => shown[0]!);
+	expect([whole, older].map((one) => (one as EventRates).personTime === null)).toEqual([true, false]);
+	expect((model as GlmFit).coefficients[1]!.ratio!.estimate).toBeGreaterThan(0);
+});
