@@ -117,7 +117,7 @@ describe("a streamed data set", () => {
 			...digitsJob(),
 			name: "personal",
 			training: { algorithm: "fedavg", rounds: 2 },
-			privacy: { mechanism: "distributed_gaussian", unit: "client", epsilon: 6, delta: 1e-6 },
+			privacy: { mechanism: "distributed_gaussian", unit: "client", epsilon: 1, delta: 1e-6 },
 			personalization: { method: "fine_tuning" },
 		};
 		const { id } = await fleet.node(2).call("job.submit", { spec: personal });

@@ -78,7 +78,11 @@ async function* linesOutsideAscii(text: PackedText): AsyncGenerator<string[]> {
 	const isOutsideAscii = (line: string) => /[\x80-\xff]/.test(line);
 	let unfinished = "";
 	for await (const chunk of unpacked(text, true)) {
-		if (isAscii(chunk) && !isOutsideAscii(unfinished)) continue;
+		const hasBreak = chunk.includes("\n") || chunk.includes("\r");
+		if (hasBreak && isAscii(chunk) && !isOutsideAscii(unfinished)) {
+			unfinished = "";
+			continue;
+		}
 		const lines = (unfinished + chunk.toString("latin1")).split(/[\r\n]/);
 		unfinished = lines.pop()!;
 		yield lines.filter(isOutsideAscii).map((line) => `${line}\n`);

@@ -181,7 +181,7 @@ describe("a folder", { tags: "slow" }, () => {
 	});
 
 	it.each([
-		["repeats", description],
+		["repeats", { ...description, person: false }],
 		["persons", { ...plain, person: "id" }],
 	])("splits %s across files as in one file", async (name, schema) => {
 		const rows = Array.from(
@@ -230,7 +230,7 @@ describe("a folder", { tags: "slow" }, () => {
 		const rows = (length: number) =>
 			HEADER + Array.from({ length }, (_, i) => `r${i},${i},no,2024\n`).join("");
 		await write("renewed", { "a.csv": rows(50) });
-		await add("renewed");
+		await add("renewed", { person: false });
 		const spec = treeJob(
 			datasets.require("renewed").description,
 			{ kind: "boosted_trees", depth: 2 },
@@ -243,7 +243,7 @@ describe("a folder", { tags: "slow" }, () => {
 		await datasets.remove({ name: "renewed" });
 		// Its identical rows need numbers, which the job's split does not give them.
 		await write("renewed", { "b.csv": rows(40) });
-		await add("renewed");
+		await add("renewed", { person: false });
 		expect(await sums()).toEqual(first);
 	});
 

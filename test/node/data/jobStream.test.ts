@@ -151,9 +151,11 @@ describe("a job's stream", () => {
 				const from = { ...state, automatic: { ...state.automatic!, measured } };
 				const streamed = await empty!.contribute(measured, from, {}, await stream.round(measured, from));
 				const { vector } = await whole!.contribute(measured, from);
-				expect(streamed.vector.subarray(0, plan.layout.update)).toEqual(
-					vector.subarray(0, plan.layout.update),
-				);
+				// Batches of other lengths add their float32 terms in another order, which can change the last unit.
+				const gaps = vector
+					.subarray(0, plan.layout.update)
+					.map((sum, at) => Math.abs(sum - streamed.vector[at]!));
+				expect(Math.max(...gaps)).toBeLessThanOrEqual(1);
 				expect(vector[0]).not.toBe(0);
 			}
 			await trainer.dispose();

@@ -172,10 +172,10 @@ describe("every inference", () => {
 	});
 
 	it("points out a code of nines, but no 99 among ages", async () => {
-		for (const infer of [rehearsed, described]) {
-			expect((await infer([...ages, "-99"])).said).toContain("--missing-values finding=-99");
+		expect((await described([...ages, "-99"])).said).toContain("--missing-values finding=-99");
+		await expect(rehearsed([...ages, "-99"])).rejects.toThrow("--missing-values finding=-99");
+		for (const infer of [rehearsed, described])
 			expect((await infer([...ages, "99"])).said).not.toContain("--missing-values");
-		}
 	});
 
 	it("names two-digit years", async () => {
