@@ -69,10 +69,31 @@ beforeAll(async () => {
 
 afterAll(() => all.close());
 
+/** The local trial holds exact jobs on so few records for a person, who approves them here. */
+async function approveWhereHeld({ nodes }: ComputingNodes, id: string): Promise<void> {
+	const decide = async ({ jobs }: (typeof nodes)[number]) => {
+		const isHeld = () => jobs.waitingForPerson().some(({ jobId }) => jobId === id);
+		await vi.waitFor(
+			async () => expect(isHeld() || (await jobs.show({ job: id })).decision !== "pending").toBe(true),
+			{
+				timeout: 20_000,
+			},
+		);
+		if (isHeld()) await jobs.approve({ job: id });
+	};
+	await Promise.all(nodes.map(decide));
+}
+
+async function answersTo(nodes: ComputingNodes, file: string): Promise<unknown[]> {
+	const { id } = await nodes.submit(file);
+	await approveWhereHeld(nodes, id);
+	return nodes.answersOf(id);
+}
+
 it("adds up records of three organizations, exactly where nothing is promised", {
 	tags: "slow",
 }, async () => {
-	const answers = await all.answersTo(`${FILE}privacy: { mechanism: none }\n`);
+	const answers = await answersTo(all, `${FILE}privacy: { mechanism: none }\n`);
 	for (const answer of answers) expect(answer).toEqual({ sum: expect.closeTo(114, 2), clampedTo });
 	expect(all.fatal).toEqual([]);
 });
@@ -91,6 +112,7 @@ it("takes the quickest protocol where the file leaves the choice, and signs its 
 	expect(plan).toMatchObject({ isChosen: true, participants: 3, records: 2, roundTripMs: 200 });
 	expect(plan.protocols.map((one) => "seconds" in one)).toEqual([true, true]);
 	const { id } = await jobs.submit({ spec });
+	await approveWhereHeld(all, id);
 	const shown = await vi.waitUntil(
 		async () => {
 			const detail = await jobs.show({ job: id });
@@ -103,7 +125,8 @@ it("takes the quickest protocol where the file leaves the choice, and signs its 
 });
 
 it("charges and adds noise for a promise", { tags: ["slow", "core"] }, async () => {
-	const answers = (await all.answersTo(
+	const answers = (await answersTo(
+		all,
 		`${FILE}privacy: { mechanism: distributed_gaussian, epsilon: 1, delta: 1.0e-6 }\n`,
 	)) as { sum: { value: number; standardError: number } }[];
 	const { value, standardError } = answers[0]!.sum;
@@ -129,7 +152,7 @@ it("lets a third organization compute with two that have records, and tells only
 	const [first, second] = all.keys.map(({ peer }) => peer);
 	const file = FILE.replace("set: stays", `set: scans\n  from: [${first}, ${second}]`);
 	const promise = "privacy: { mechanism: distributed_gaussian, epsilon: 8, delta: 1.0e-6 }";
-	const answers = await all.answersTo(`${file}${promise}\nresults: { to: [${second}] }\n`);
+	const answers = await answersTo(all, `${file}${promise}\nresults: { to: [${second}] }\n`);
 	expect(answers).toEqual([undefined, expect.anything(), undefined]);
 	const { value, standardError } = (answers[1] as { sum: { value: number; standardError: number } }).sum;
 	expect(Math.abs(value - 13)).toBeLessThan(7 * standardError);
@@ -139,7 +162,9 @@ it("lets a third organization compute with two that have records, and tells only
 /** The first two organizations have 35 patients in common. */
 function joinedCorrelation(records: number): Promise<unknown[]> {
 	const [first, second] = all.keys.map(({ peer }) => peer);
-	return all.answersTo(`
+	return answersTo(
+		all,
+		`
 name: measures
 technique: secure_mpc
 protocol: secret_sharing
@@ -148,7 +173,8 @@ program:
   name: correlation
   columns: [{ column: measure0, bounds: [-1, 1] }, { column: measure1, bounds: [-1, 1] }]
 privacy: { mechanism: none }
-`);
+`,
+	);
 }
 
 it("correlates columns that two organizations have of the same patients", { tags: "slow" }, async () => {
@@ -180,7 +206,7 @@ it("warns the organizations with columns if a job takes only some of their commo
 });
 
 it("tells which of three organizations has most, by a garbled circuit", { tags: "slow" }, async () => {
-	const answers = await all.answersTo(`${GARBLED}privacy: { mechanism: none }\n`);
+	const answers = await answersTo(all, `${GARBLED}privacy: { mechanism: none }\n`);
 	expect(answers).toEqual(
 		all.keys.map(() => ({ largest: [all.keys[2]?.peer], clampedTo: { days: clampedTo } })),
 	);
@@ -197,12 +223,12 @@ it("lets two organizations compute without a third one, on shares and by a garbl
 		return { stays: { description: data.description as never, dataset } };
 	});
 	const pair = await ComputingNodes.open("secure_mpc", sets);
-	const sums = await pair.answersTo(`${FILE}privacy: { mechanism: none }\n`);
+	const sums = await answersTo(pair, `${FILE}privacy: { mechanism: none }\n`);
 	expect(sums).toEqual([0, 1].map(() => ({ sum: expect.closeTo(62, 3), clampedTo })));
 	const program =
 		"program: { name: median, column: days, bounds: [0, 100], recordsPerSite: 4, minimumRecords: 1 }";
 	const file = FILE.replace("secret_sharing", "garbled_circuits").replace(/program: .*/, program);
-	const answers = await pair.answersTo(`${file}privacy: { mechanism: none }\n`);
+	const answers = await answersTo(pair, `${file}privacy: { mechanism: none }\n`);
 	// Of 0, 7, 7, 9, 9 and 30 one of the two in the middle.
 	for (const answer of answers) expect([7, 9]).toContain(Math.round((answer as { median: number }).median));
 	expect(pair.fatal).toEqual([]);
@@ -230,6 +256,7 @@ it.each([
 			return cheater.network.send(honestPeer, channel, { body });
 		});
 		const { id } = await all.submit(`${file}privacy: { mechanism: none }\n`);
+		await approveWhereHeld(all, id);
 		await vi.waitUntil(async () => (await honest.jobs.show({ job: id })).state === "failed", {
 			timeout: 30_000,
 		});
@@ -277,5 +304,9 @@ it("stays in the latest attempt when the shares for an earlier one are read more
 it("ends where the job names an organization that takes no part", async () => {
 	const stranger = signingKeyFromSeed(generateIdentitySeed()).peer;
 	const file = `${FILE}privacy: { mechanism: none }\nresults: { to: [${stranger}] }\n`;
-	await all.failureOf(file);
+	const { id } = await all.submit(file);
+	await approveWhereHeld(all, id);
+	await vi.waitUntil(async () => (await all.nodes[0]!.jobs.show({ job: id })).state === "failed", {
+		timeout: 20_000,
+	});
 });
