@@ -8,6 +8,7 @@ import type { FeatureColumn } from "#src/data/features/featureColumns.ts";
 import { DECIMAL_MARKS, type DecimalMark, isBeyondLimit } from "#src/data/features/numberTexts.ts";
 import { normalText } from "#src/data/features/text.ts";
 import type { CycleName } from "#src/data/features/timestamps.ts";
+import { WORDS } from "#src/data/features/yesNoWords.ts";
 import { isIdentifierName, namesCodes } from "#src/data/identifierNames.ts";
 import { CodeSearch } from "#src/data/survey/likelyCodes.ts";
 import { type CellForms, inferKind, STRAY_SHARES } from "./columnKind.ts";
@@ -19,7 +20,6 @@ import {
 	readingNotices,
 	valuesAmong,
 } from "./distinctValues.ts";
-import { WORDS } from "./publicWords.ts";
 import { isRepeatedId } from "./repeatedIds.ts";
 import { type CodeLook, cyclesIn, numberCodesIn, textCodesIn } from "./richLooks.ts";
 

@@ -2,26 +2,7 @@
  * A fixed vocabulary for two-valued columns. The words are public, so their counts need no threshold that
  * costs delta. One word of a pair implies the other, however few records contain it.
  */
-
-/** Words for yes and no in languages other than English. */
-export const WORDS: readonly (readonly [yes: string, no: string])[] = [
-	["ja", "nein"],
-	["ja", "nee"],
-	["ja", "nej"],
-	["ja", "nei"],
-	["oui", "non"],
-	["sí", "no"],
-	["si", "no"],
-	["sì", "no"],
-	["sim", "não"],
-	["tak", "nie"],
-	["ano", "ne"],
-	["da", "ne"],
-	["kyllä", "ei"],
-	["да", "нет"],
-	["是", "否"],
-	["はい", "いいえ"],
-];
+import { WORDS } from "#src/data/features/yesNoWords.ts";
 
 const LOWER_CASE: readonly (readonly [string, string])[] = [
 	["yes", "no"],

@@ -1,6 +1,6 @@
 /** Pairs a file's values with a schema's by what they mean. Their frequencies never decide a pair. */
 import { categoryKey } from "#src/data/features/categories.ts";
-import { WORDS } from "../../data/describing/publicWords.ts";
+import { WORDS } from "#src/data/features/yesNoWords.ts";
 import { type Cells, countCells } from "./findings.ts";
 import { areAbbreviations, buildSynonyms, differByTypo, splitIntoWords } from "./words.ts";
 

@@ -1,5 +1,6 @@
 /** The event of a model with two classes is its second class. Every output, metric and threshold refers to it. */
 import { categoryIndex } from "../features/categories.ts";
+import { WORDS } from "../features/yesNoWords.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { invalidDerivation } from "./compile.ts";
 
@@ -18,6 +19,7 @@ const NEGATION = /^(?:no[nt]?)[ _-]?$/i;
 export function recognizeEvent(classes: readonly string[]): string | undefined {
 	const isEventBeside = (one: string, other: string) => {
 		if (one === UNNAMED_CLASS) return NO_EVENT.test(other);
+		if (WORDS.some(([yes, no]) => yes === one.toLowerCase() && no === other.toLowerCase())) return true;
 		if (other.toLowerCase().endsWith(one.toLowerCase()) && NEGATION.test(other.slice(0, -one.length)))
 			return true;
 		return EVENT.test(one) && (NO_EVENT.test(other) || other === UNNAMED_CLASS);
