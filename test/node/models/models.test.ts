@@ -793,7 +793,10 @@ describe("predictions", () => {
 			[2.5, 5],
 			[99, -99],
 		];
-		const { outputs, classes: named } = await models.predict({ job: jobId, rows });
+		expect(await refusal(models.predict({ job: jobId, rows }))).toMatchObject({
+			code: "data.unlikely_values",
+		});
+		const { outputs, classes: named } = await models.predict({ job: jobId, rows, accept: true });
 		const { features } = prepare(
 			{
 				features: Float32Array.from(rows.flat()),

@@ -145,10 +145,11 @@ it("says why there is none", async () => {
 		"model.start",
 	);
 	const label = { ...description.label, classes: [..."0123456789"] };
+	// One yes-no column cannot tell ten classes apart, whatever the noise.
+	const features = { scale: "symmetric", columns: { a: { kind: "yes-no" } } };
 	const hopeless = {
-		data: { ...spec.data, description: { ...description, label } },
+		data: { ...spec.data, description: { ...description, label, features } },
 		model: { kind: "softmax_regression" },
-		training: { ...spec.training, serverLearningRate: 1e-6 },
 	};
 	expect(await why(forecasts(), hopeless, 0.99)).toContain("on any synthetic records");
 	const slow = forecasts([], () => Promise.reject(new AlthingError("workers.timeout", "too long")));
