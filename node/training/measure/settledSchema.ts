@@ -120,7 +120,7 @@ function withoutCodes(column: FeatureColumn): FeatureColumn {
 
 /** Finds out how many of the members' records hold categories that the proposal does not name. */
 function weighUnnamed(column: CategoryColumn, buckets: Buckets, evidence: Evidence): Settled {
-	if (!column.codes || column.hashed) return { column };
+	if (!column.codes) return { column };
 
 	const named = new Set(column.values.map(bucketOfText));
 	const listed = buckets.filter(({ bucket }) => named.has(bucket));

@@ -75,7 +75,7 @@ export function listBucketLabels(
 		const own = texts.get(column.name) ?? new Map<number, string>();
 		const listed = column.values.map(bucketOfText);
 		const unlisted = column.codes ? [...own.keys()].filter((bucket) => !listed.includes(bucket)) : [];
-		const buckets = column.hashed ? listed : unlisted.reverse();
+		const buckets = [...(column.hashed ? listed : []), ...unlisted.reverse()];
 		return buckets.flatMap((bucket) => {
 			const text = own.get(bucket);
 			return text === undefined ? [] : { column: column.name, bucket: bucketName(bucket), text };

@@ -92,6 +92,11 @@ describe("the measured schema", () => {
 	const named = (...values: string[]) => ({ kind: "category", values, codes: true });
 	const proposed = buildSchema({ ...COLUMNS, sex: named("female", "male"), ward: named("east", "north") });
 
+	it("keeps the codes of a hashed category, which lists none of the members' values", () => {
+		const [, , sex, ward] = columnsOf(settleSchema(open, TERMS, measured(files, 20).pooled).features);
+		expect([sex, ward]).toMatchObject([{ codes: true }, { codes: true }]);
+	});
+
 	it("is exactly this for a given answer", () => {
 		const schema = settleSchema(proposed, TERMS, measured(files, 20, proposed).pooled);
 		const lenient = { unreadable: "missing" };
