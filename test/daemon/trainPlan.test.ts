@@ -102,10 +102,13 @@ describe("one plan hash", () => {
 		TEST,
 		async () => {
 			const { hash, cost } = await node.call("train.plan", ALONE);
-			const args = ["train", path, "--label", "ill", "--epsilon", "2", "--output", join(fleet.base, "model")];
-			const { planHash, budget } = JSON.parse((await cli("--json", ...args)).stdout);
+			// Without the dataset's schema, the command would estimate its own, which is another plan.
+			const schema = await written("visits.json", JSON.stringify(SCHEMA));
+			const terms = ["--schema", schema, "--label", "ill", "--epsilon", "2"];
+			const args = ["train", path, ...terms, "--output", join(fleet.base, "model")];
+			const { planHash, budget, detail } = JSON.parse((await cli("--json", ...args)).stdout);
 
-			expect(planHash).toBe(hash);
+			expect(planHash, detail).toBe(hash);
 			expect(budget.spent).toBeCloseTo(cost.ledgerEpsilon, 2);
 			expect(budget.spent).toBeGreaterThan(1.95);
 			expect(budget.spent).toBeLessThanOrEqual(2);
@@ -203,7 +206,7 @@ it("keeps the epsilon and the settings of a job that names its model", TEST, asy
 it("plans a linear model where the policy refuses the additive one", TEST, async () => {
 	const names = Array.from({ length: 30 }, (_, i) => `x${i}`);
 	const rows = Array.from({ length: 100 }, (_, row) => [
-		...names.map((_, i) => (row * (i + 3)) % 101),
+		...names.map((_, i) => ((row + 7) ** 2 * (i + 3)) % 101),
 		row % 2 ? "yes" : "no",
 	]);
 	const columns = Object.fromEntries(names.map((name) => [name, SCHEMA.features.columns.age]));
