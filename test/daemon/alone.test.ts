@@ -135,7 +135,11 @@ it("takes a file to a private model in one command, and says what it cost", {
 		const card = await readFile(join(folder, "model", "model-card.md"), "utf8");
 		expect(card).toContain("one organization trained alone");
 		expect(card).toMatch(/days clamped to \S+, \d+/);
-		expect(card).not.toContain("patient id");
+		// The id is the person, so it is no predictor, and appears only among the schema's sources.
+		expect(card.split("\n").filter((line) => line.includes("patient id"))).toEqual([
+			expect.stringContaining("read from the file's header: names"),
+			expect.stringContaining("declared as public: kinds (patient id)"),
+		]);
 		// The description is paid for.
 		const again = await train("--label", "readmitted", "--force");
 		expect(again.answer.epsilon.description).toBe(0);
