@@ -53,7 +53,7 @@ test("every bin states the number of records that it holds, to within a cell and
 			);
 			const { stated, actual } = countBins([...values, ...repeat(-5e4, 40), ...repeat(Number.NaN, 40)]);
 			expect(stated).toHaveLength(actual.length);
-			for (const [bin, count] of actual.entries()) expect(Math.abs(stated[bin] - count)).toBeLessThan(15);
+			for (const [bin, count] of actual.entries()) expect(Math.abs(stated[bin]! - count)).toBeLessThan(15);
 			expect(Math.min(...actual)).toBeGreaterThanOrEqual(10);
 		}),
 	);
