@@ -3,7 +3,7 @@ import { AlthingError } from "#crypto/error.ts";
 import { columnsOf } from "#src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
-import { nameLabel } from "#src/techniques/training/job/constantLabel.ts";
+import { nameLabel } from "#src/techniques/training/evaluation/constantLabel.ts";
 import type { FitSetting } from "../fit/contract.ts";
 import type { ResolvedSplineJob } from "./splineJob.ts";
 

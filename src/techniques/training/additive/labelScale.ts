@@ -4,8 +4,8 @@
  */
 
 import { COUNT_UNIT, STATISTICS_NORM } from "../automatic/measuring.ts";
+import { nameLabel, refuseConstant } from "../evaluation/constantLabel.ts";
 import { KNOTS } from "../job/additiveChoice.ts";
-import { nameLabel, refuseConstant } from "../job/constantLabel.ts";
 import { type AdditiveState, type PhaseRules, pooledNoise } from "./additiveState.ts";
 import { findLabelOuterShare } from "./quantiles.ts";
 import type { Terms } from "./terms.ts";

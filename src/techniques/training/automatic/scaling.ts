@@ -5,7 +5,7 @@
 
 import type { WriteRow } from "#src/jobs/kernel/statistic.ts";
 import { clamp } from "#src/statistics/clamp.ts";
-import { refuseConstant } from "../job/constantLabel.ts";
+import { refuseConstant } from "../evaluation/constantLabel.ts";
 import type { Columns } from "./columns.ts";
 import { COUNT_UNIT, intoUnitBall, type Means, STATISTICS_NORM } from "./measuring.ts";
 

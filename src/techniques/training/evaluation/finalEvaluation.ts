@@ -34,7 +34,7 @@ import { organizationCosts } from "#src/privacy/budget/units.ts";
 import { planNoiseShares, slackDelta } from "#src/privacy/noiseShares.ts";
 import { releaseEvent, releasesPerPerson, type SitesChoice } from "#src/privacy/planning/severalSites.ts";
 import { slackEpsilon } from "#src/privacy/slack.ts";
-import { nameLabel, refuseConstant } from "../job/constantLabel.ts";
+import { nameLabel, refuseConstant } from "./constantLabel.ts";
 import { type EvaluationKeys, hasFullMetrics, isFinalEvaluation, MAXIMUM_ROOM } from "./evaluationBudget.ts";
 import { MAX_TEST_RECORDS, STEPS, WIDE_MARGIN } from "./exactEvaluation.ts";
 import { metricsOf, namedMean, type RoundMetrics } from "./metrics.ts";

@@ -5,7 +5,7 @@
  */
 
 import { sumOf } from "#src/statistics/sumOf.ts";
-import { nameLabel, refuseConstant } from "../../training/job/constantLabel.ts";
+import { nameLabel, refuseConstant } from "../../training/evaluation/constantLabel.ts";
 import { type Column, edgesWithin, type OrderedColumn, type Table } from "../job/table.ts";
 import { type ColumnBins, edgesUpTo } from "../model/treeModel.ts";
 import { type Step, type StepSize, startsOf, weighted } from "../state/step.ts";

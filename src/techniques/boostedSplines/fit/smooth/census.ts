@@ -1,7 +1,7 @@
 /** The stage that measures the label, and finds the cells in which a lane has too few records. */
 
 import { log } from "#src/statistics/elementary.ts";
-import { refuseConstant } from "#src/techniques/training/job/constantLabel.ts";
+import { refuseConstant } from "#src/techniques/training/evaluation/constantLabel.ts";
 import { listFolds } from "../lanes.ts";
 import { concatenate, createCursor, type Stage, snapWeight } from "../stage.ts";
 import type { Loss, SmoothLane, StateAt, Target } from "../state.ts";

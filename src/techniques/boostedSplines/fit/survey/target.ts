@@ -2,7 +2,7 @@
 
 import { log } from "#src/statistics/elementary.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
-import { refuseConstant } from "#src/techniques/training/job/constantLabel.ts";
+import { refuseConstant } from "#src/techniques/training/evaluation/constantLabel.ts";
 import type { FitSetting } from "../contract.ts";
 import { findInterval, readTime, sumExposures } from "../hazard.ts";
 import type { SiteRows } from "../siteRows.ts";
