@@ -22,8 +22,10 @@ const ALLOWED: Readonly<Record<string, number>> = {
 	"node/cli/train/result/following.ts": 1,
 	"node/jobs/status/jobCheck.ts": 1,
 	"node/training/cohort.ts": 1,
-	"sdk/python/src/althing_node/testnet.py": 3,
-	"sdk/r/R/testnet.R": 5,
+	"sdk/python/src/althing_node/advice.py": 1,
+	"sdk/python/src/althing_node/testnet.py": 2,
+	"sdk/r/R/advice.R": 2,
+	"sdk/r/R/testnet.R": 3,
 	"web/pages/compliance/Remedy.tsx": 1,
 	"web/pages/registers/refusals.ts": 1,
 
