@@ -26,6 +26,9 @@ vi.mock(import("../../src/techniques/study/regression/termTotals.ts"), async (im
 	listTermTotals: () => undefined as never,
 }));
 
+// The recorded sums did not count the records in which two indicators differ. The same file tests that guard.
+vi.mock(import("../../src/techniques/study/regression/nearCopies.ts"), () => ({ listNearPairs: () => [] }));
+
 const recording = readStudies("e17b3432");
 
 type Analysis = StudyAnswer["analyses"][number];

@@ -37,6 +37,7 @@ const GUARD_FACTS = {
 	},
 	"study.disclosive/rare_combination": { subject, smallestCell },
 	"study.disclosive/rare_value": { subject, smallestCell },
+	"study.disclosive/near_copy": { subject, other: name, smallestCell },
 	/** `guard` is the variant of the guard that failed. */
 	"study.disclosive/rare_outcome": { subject, smallestCell, guard: name },
 	"study.disclosive/far_values": { subject, smallestCell },

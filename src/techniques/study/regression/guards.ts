@@ -15,6 +15,7 @@ import { findColumn, formsGroups } from "../formula/columns.ts";
 import { NO_FAULTS } from "../formula/followUp.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import type { Moments } from "./moments.ts";
+import { listNearPairs } from "./nearCopies.ts";
 import { TermRefusal } from "./refusedTerm.ts";
 import {
 	factorPartitions,
@@ -108,13 +109,16 @@ function* applyRules(
 	const of = (variable: Variable | undefined) => variable && measured[all.indexOf(variable)];
 	const weight = of(variables.weight);
 	if (weight) yield* refuseConcentratedWeights(weight, pool);
-	yield* refuseRareValues(measured, pool);
+	const terms = measured.slice(0, design.terms.length);
+	const indicators = terms.filter(({ isIndicator, spread }) => isIndicator && spread > 0);
+	const pairs = listNearPairs(indicators, pool.records, (pool.smallestCell * pool.records) / units);
+	yield* refuseRareValues(measured, pairs, pool);
 	return {
 		...counts,
 		units,
 		...pool,
 		design,
-		terms: measured.slice(0, design.terms.length),
+		terms,
 		response: of(variables.response) ?? ZERO,
 		offset: of(variables.offset) ?? ZERO,
 		weight: weight ?? ONE,

@@ -6,6 +6,7 @@ import { createRefusal } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
 import { isBeyondBounds } from "./farValues.ts";
 import { type Moments, momentsOf } from "./moments.ts";
+import type { NearPair } from "./nearCopies.ts";
 import { preciseSum } from "./preciseSum.ts";
 import { isSmall, unitsByPart, type Variable } from "./smallCounts.ts";
 
@@ -44,19 +45,34 @@ export function* measure(variables: readonly Variable[], pool: Pool): Steps<Exac
  * Refuses a number that has two values, of which one is rare. It counts the units on each side of the mean. If one side
  * is small, a second sum shows whether all of the variance lies between the sides. A few values far outside the
  * bounds have the same effect, and have a finding of their own.
+ * @param pairs the difference of two indicators is such a number too, and the first sum counts its rare value
  */
-export function* refuseRareValues(variables: readonly Measured[], pool: Pool): Steps<ExactSum, void> {
+export function* refuseRareValues(
+	variables: readonly Measured[],
+	pairs: readonly NearPair[],
+	pool: Pool,
+): Steps<ExactSum, void> {
 	const numbers = variables.filter(({ isIndicator, spread }) => !isIndicator && spread > 0);
-	if (numbers.length === 0) return;
+	if (numbers.length + pairs.length === 0) return;
 	const sidesOf = (frame: Frame, { at, mean }: Measured) => [
 		...unitsByPart(frame, { parts: 2, partOf: (_, row) => Number(at(frame, row) > mean) }),
 	];
 	const sides = yield {
 		name: "sides",
-		length: 2 * numbers.length,
+		length: 2 * numbers.length + pairs.length,
 		span: "counts",
-		local: (table) => Float64Array.from(numbers.flatMap((one) => sidesOf(pool.frameOf(table), one))),
+		local(table) {
+			const frame = pool.frameOf(table);
+			const differing = pairs.map((pair) => pair.countDiffering(frame));
+			return Float64Array.from([...numbers.flatMap((one) => sidesOf(frame, one)), ...differing]);
+		},
 	};
+	const copy = pairs.find((_, at) => isSmall(sides[2 * numbers.length + at]!, pool.smallestCell));
+	if (copy) {
+		const [subject, other] = copy.names;
+		throw createRefusal("study.disclosive/near_copy", { subject, other, smallestCell: pool.smallestCell });
+	}
+
 	const lopsided = numbers.filter((_, j) =>
 		sides.subarray(2 * j, 2 * j + 2).some((side) => isSmall(side, pool.smallestCell)),
 	);

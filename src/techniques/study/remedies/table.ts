@@ -57,6 +57,7 @@ export const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	"study.disclosive/table_site": [ungroup],
 	"study.disclosive/rare_combination": [dropSubject],
 	"study.disclosive/rare_value": [dropSubject],
+	"study.disclosive/near_copy": [dropSubject],
 	"study.disclosive/far_values": [dropSubject],
 	"study.disclosive/polynomial": [straighten],
 	"study.disclosive/knots": [straighten],

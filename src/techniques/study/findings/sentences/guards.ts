@@ -27,6 +27,8 @@ export const GUARD_SENTENCES = {
 		`A combination of levels of "${subject}" has fewer than ${smallestCell} records or persons. Merge levels, exclude the rare ones with \`where\`, or remove the interaction.`,
 	"study.disclosive/rare_value": ({ subject, smallestCell }) =>
 		`"${subject}" has the same value for all but fewer than ${smallestCell} records or persons, so the sums would reveal them. Leave it out, or widen the cohort.`,
+	"study.disclosive/near_copy": ({ subject, other, smallestCell }) =>
+		`"${subject}" follows from "${other}" for all but fewer than ${smallestCell} records or persons, so the coefficients would reveal the exceptions. Leave one of them out.`,
 	"study.disclosive/rare_outcome": ({ subject, smallestCell }) =>
 		`The outcome "${subject}" has the same value for all but fewer than ${smallestCell} records or persons, so the sums would reveal the exceptions. Widen the cohort, or define a more balanced outcome. If nearly all records have the event and its time is known, use a cox analysis.`,
 	"study.disclosive/far_values": ({ subject, smallestCell }) =>

@@ -1,6 +1,7 @@
 /** Sensitivity analyses that keep their records, or drop many, and still differ by one patient in some variable. */
 import { describe, expect, it } from "vitest";
 import type { AnalysisResult, KaplanMeier } from "#src/techniques/study/contract/answer.ts";
+import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
 import { jobOf, type Study, schemaOf, type Table } from "../trial/trying.ts";
 import { certify, fetchAsEachRole } from "./fetching.ts";
 import { generateCohort } from "./patients.ts";
@@ -126,6 +127,23 @@ describe("the assigned and the received treatment", () => {
 			["arm", "received"].map((by) => ({ analyses: [analysis(by)] })),
 			crossOver(count),
 		);
+
+	it.each([
+		[1, true],
+		[9, true],
+		[10, false],
+	])("with %i crossovers are refused together in one model: %s", (count, isRefused) => {
+		const table = crossOver(count);
+		const run = (analysis: object) => {
+			const job = jobOf(schemaOf(table), { analyses: [analysis] });
+			return showStudyAnswer(job, certify(job, table)).analyses[0]!;
+		};
+		for (const formula of ["pressure ~ arm + received", "Surv(days, died) ~ arm + I(received == 'no')"]) {
+			const answer = run(model(formula));
+			expect("refused" in answer && answer.refused.facts.variant).toBe(isRefused && "near_copy");
+			if ("refused" in answer) expect(run(answer.refused.remedy!)).not.toHaveProperty("refused");
+		}
+	});
 
 	it.each([
 		[0, false],

@@ -151,10 +151,10 @@ describe("smallLevels: merge", { tags: "slow" }, () => {
 			expect(result).toMatchObject({ refused: { code: "study.disclosive" } });
 	});
 
-	it("is refused where it would do nothing", () => {
+	it("is refused where it would do nothing, but not with `impute`", () => {
 		const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };
 		expect(() => resolveStudy(merging, { privacy })).toThrow("Remove `smallLevels`");
-		expect(() => resolveStudy([{ ...merging[2], impute: true }])).toThrow("derived column");
+		expect(() => resolveStudy([{ ...merging[2], impute: true }])).not.toThrow();
 	});
 
 	it("passes the trial, unless other sums separate the rare level from its neighbor", async () => {

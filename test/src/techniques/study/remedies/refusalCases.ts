@@ -128,6 +128,7 @@ const CAUSED: readonly Row[] = [
 	["disclosive/table_group", tableOne({ by: "route" }), MERGE],
 	["disclosive/curve_sites", curves({ by: "site()" }), CHANGED, SMALL_SITE],
 	["disclosive/rare_combination", glm("y ~ grade * I(x > 9.5)"), to("y ~ grade + I(x > 9.5)")],
+	["disclosive/near_copy", glm("y ~ I(row > 99) + I(row > 100)"), to("y ~ I(row > 99)")],
 	["disclosive/rare_value", glm("y ~ x + I(z * early)"), to("y ~ x")],
 	["disclosive/polynomial", glm("y ~ poly(pmax(x, 9.9), 2)"), to("y ~ pmax(x, 9.9)")],
 	["disclosive/knots", glm("y ~ ns(x, 3)", firstRows(20)), to("y ~ x")],
