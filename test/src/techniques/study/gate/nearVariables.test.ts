@@ -140,7 +140,7 @@ describe("the assigned and the received treatment", () => {
 		};
 		for (const formula of ["pressure ~ arm + received", "Surv(days, died) ~ arm + I(received == 'no')"]) {
 			const answer = run(model(formula));
-			expect("refused" in answer && answer.refused.facts.variant).toBe(isRefused && "near_copy");
+			expect("refused" in answer && answer.refused.facts?.variant).toBe(isRefused && "near_copy");
 			if ("refused" in answer) expect(run(answer.refused.remedy!)).not.toHaveProperty("refused");
 		}
 	});
