@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { useInstalledPrograms } from "./scripts/suite/programs.ts";
 import { PART_NAMES } from "./scripts/suite/shards.ts";
+import { SIMULATOR_FLAGS } from "./test/simulator/runtime/command.ts";
 
 useInstalledPrograms();
 // ONNX Runtime reads this from the process environment, which a test's thread cannot change.
@@ -32,6 +33,9 @@ const PROCESS_TESTS = [
 	"test/years/**/*.test.ts",
 	"test/replay/trainers.test.ts",
 ];
+
+/** Tests of whole nodes and commands, which run in the simulator. */
+const SIMULATED_TESTS = "test/simulated/**/*.test.ts";
 
 const filesMatching = (pattern: RegExp, files: string[], exclude: string[] = []) =>
 	globSync(files, { cwd: import.meta.dirname, exclude }).filter((file) =>
@@ -103,11 +107,28 @@ export default defineConfig(({ mode }) => {
 						...computing,
 						name: "unit",
 						include: ["test/**/*.test.ts"],
-						exclude: [...PROCESS_TESTS, ...ISOLATED_TESTS],
+						exclude: [...PROCESS_TESTS, ...ISOLATED_TESTS, SIMULATED_TESTS],
 						isolate: false,
 					},
 				},
 				{ test: { ...computing, name: "alone", include: ISOLATED_TESTS } },
+				{
+					test: {
+						...COMMON,
+						tags,
+						name: "simulated",
+						include: [SIMULATED_TESTS],
+						setupFiles: [...COMMON.setupFiles, "test/clearNodeSelection.ts", "test/simulated/setup.ts"],
+						pool: "forks",
+						isolate: false,
+						// The simulator replaces modules through the hooks of Node.js.
+						execArgv: SIMULATOR_FLAGS,
+						experimental: { viteModuleRunner: false, nodeLoader: false },
+						testTimeout: 120_000,
+						hookTimeout: 120_000,
+						sequence: { groupOrder: 2 },
+					},
+				},
 				{
 					test: {
 						...withProcesses,

@@ -51,6 +51,7 @@ export const LONG_TESTS = [
 	"protocols/training/{lostSum,narrowRing,recordsThatCount,repeatedRequests,replay,screening,smallFederations}",
 	"released/surface",
 	"scripts/{check-imports,docs,package}",
+	"simulated/**",
 	"src/analysis/privacyAudit/{mechanismAudit,trainingAudit}",
 	"src/compliance/assess",
 	"src/compliance/reporting/{readable,restored}",

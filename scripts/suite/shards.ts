@@ -54,6 +54,7 @@ export const ALWAYS = {
 	/** Files that run whole. Every test of a budget, erasure or admission guard is here, or is tagged `core` or `extended`. */
 	tests: [
 		"journeys/**",
+		"simulated/**",
 		"generated/!(sweep)",
 		"daemon/{generatedJobs,jobFailures,neighboringFiles,replayDefaults}",
 		// Budgets, erasure and admission.
@@ -70,7 +71,7 @@ export const ALWAYS = {
 		"node/jobs/{admission/*,containment/*,machineDriver}",
 		"node/workers/ending",
 		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",
-		"daemon/{alone,budgets,exactApproval,growingData,personChoice,policy,registry,startingModel,train}",
+		"daemon/{alone,budgets,exactApproval,growingData,personChoice,policy,startingModel,train}",
 		// Those that alone notice a reverted fix.
 		"node/{encoders/externalWeights,network/memberAddresses}",
 		"node/{lifecycle/startup,network/socketListener,data/s3/transfers,data/passes/threadPool}",

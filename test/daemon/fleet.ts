@@ -1,5 +1,5 @@
 /**
- * Whole nodes as operating-system processes on loopback, for the tests of this folder.
+ * Whole nodes: real processes on loopback, or simulated ones for the tests in test/simulated.
  *
  * ```ts
  * const fleet = await Fleet.start(3);
@@ -13,13 +13,12 @@
  * Nothing here sleeps: what a test waits for is checked again at every event that the
  * node's own event stream brings, until a deadline.
  */
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { request } from "node:http";
+import { type IncomingMessage, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { stringify } from "yaml";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../crypto/primitives/passphraseEncryption.ts";
@@ -32,13 +31,11 @@ import { INITIAL_TECHNIQUES, UNWRITTEN_TECHNIQUES } from "../../node/config/tech
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { createKeystore } from "../../node/keystore/keystore.ts";
 import { freePort } from "../../node/network/freePort.ts";
-import { createRpcClient, type RpcClient } from "../../node/rpc/client.ts";
+import type { RpcClient } from "../../node/rpc/client.ts";
 import type { MethodName, ParamsOf, ResultOf } from "../../node/rpc/methods/index.ts";
-import { builtProgram } from "../../scripts/builtPackage.ts";
+import { after, connect, type Launched, launch, readClock, runOn, waitFor } from "../machines.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
-/** What a module is preloaded into: it changes sources. */
-const PROGRAM_FROM_SOURCE = join(ROOT, "bin", "althing.mjs");
 /** What nodes that were stopped have compiled: the next ones start with a fifth less work. */
 const COMPILED = join(ROOT, "reports/compiled");
 const PASSPHRASE = "a passphrase for tests";
@@ -52,6 +49,11 @@ export interface Ended {
 	readonly code: number | null;
 	readonly signal: NodeJS.Signals | null;
 	readonly stderr: string;
+}
+
+interface StartOptions {
+	readonly passphraseFile?: string;
+	readonly preload?: string | undefined;
 }
 
 /** Node configuration on top of the fixture's own. */
@@ -85,14 +87,14 @@ export class FleetNode {
 	readonly #wakeOnLog = new Set<() => void>();
 	readonly #log: LogLine[] = [];
 	#client: RpcClient | undefined;
-	#child: ChildProcess | undefined;
+	#child: Launched | undefined;
 	#ended: Promise<Ended> | undefined;
 	#following = new AbortController();
 	#peer = "";
 	#port = 0;
 	#preload: string | undefined;
 	#program: string | undefined;
-	readonly #launcher: readonly string[];
+	readonly #launcher: readonly string[] | undefined;
 
 	constructor(
 		directory: string,
@@ -103,7 +105,7 @@ export class FleetNode {
 		this.organization = organization;
 		this.#preload = settings.preload;
 		this.#program = settings.program;
-		this.#launcher = settings.launcher ?? [];
+		this.#launcher = settings.launcher;
 		this.passphraseFile = join(directory, "..", "passphrase");
 	}
 
@@ -112,11 +114,12 @@ export class FleetNode {
 		const node = new FleetNode(join(base, name), settings.organization ?? `Organization ${name}`, settings);
 		await mkdir(node.directory, { recursive: true, mode: 0o700 });
 		await writeFile(node.passphraseFile, `${PASSPHRASE}\n`, { mode: 0o600 });
-		const { peer } = await createKeystore({
+		const keystore = {
 			directory: node.directory,
 			passphrase: PASSPHRASE,
 			cost: WEAK_PASSPHRASE_COST_FOR_TESTS,
-		});
+		};
+		const { peer } = await runOn(node.directory, () => createKeystore(keystore));
 		node.#peer = peer;
 		node.#port = await freePort();
 		await node.configure(settings);
@@ -172,72 +175,71 @@ export class FleetNode {
 	}
 
 	/** Starts the process and resolves once it serves its admin RPC; rejects with its output when it ends instead. */
-	async start(options: { preload?: string | undefined } = {}): Promise<void> {
-		const ended = this.launch(options);
-		const running = this.untilLogged((line) => line.msg === "althing is running");
-		const first = await Promise.race([running.then(() => undefined), ended]);
-		if (first !== undefined)
-			throw new Error(`${this.organization} ended with ${first.code}: ${first.stderr}`);
-		this.#client = createRpcClient({
-			endpoint: { socketPath: join(this.directory, "rpc.sock") },
-			token: (await readFile(join(this.directory, "admin.token"), "utf8")).trim(),
+	async start(options: StartOptions = {}): Promise<void> {
+		const ended = this.#launch(options);
+		const isRunning = () => this.#log.find(({ msg }) => msg === "althing is running");
+		let early: Ended | undefined;
+		void ended.then((outcome) => {
+			early = outcome;
+			for (const wake of this.#wakeOnLog) wake();
 		});
+		await this.until("the start", () => early ?? isRunning(), this.#wakeOnLog);
+		if (early !== undefined)
+			throw new Error(`${this.organization} ended with ${early.code}: ${early.stderr}`);
+		this.#client = this.connect((await readFile(join(this.directory, "admin.token"), "utf8")).trim());
 		this.events.length = 0;
 		void this.#follow(this.#client);
 	}
 
+	/** Returns a client with another token. */
+	connect(token: string, user?: string): RpcClient {
+		return connect(this.directory, token, user);
+	}
+
 	/** Starts the process only; for nodes that are expected to refuse. */
-	launch(options: { passphraseFile?: string; preload?: string | undefined } = {}): Promise<Ended> {
-		const { preload = this.#preload } = options;
+	launch(options: StartOptions = {}): Promise<Ended> {
+		return waitFor(this.#launch(options));
+	}
+
+	#launch({ preload = this.#preload, passphraseFile = this.passphraseFile }: StartOptions): Promise<Ended> {
 		this.#log.length = 0;
-		const [command, ...prefix] = [...this.#launcher, process.execPath];
-		const child = spawn(
-			command,
-			[
-				...prefix,
-				this.#program ?? (preload === undefined ? builtProgram("althing.mjs") : PROGRAM_FROM_SOURCE),
-				"--data-dir",
-				this.directory,
-				"start",
-				"--passphrase-file",
-				options.passphraseFile ?? this.passphraseFile,
-			],
-			{
-				stdio: ["ignore", "ignore", "pipe"],
-				env: {
-					PATH: process.env.PATH ?? "",
-					HOME: "/nonexistent",
-					NODE_COMPILE_CACHE: COMPILED,
-					...(preload === undefined ? {} : { NODE_OPTIONS: `--import ${preload}` }),
-				},
-			},
-		);
 		let stderr = "";
-		createInterface({ input: child.stderr as NodeJS.ReadableStream }).on("line", (line) => {
-			stderr += `${line}\n`;
-			try {
-				this.#log.push(JSON.parse(line) as LogLine);
-			} catch {
-				return;
-			}
-			for (const wake of this.#wakeOnLog) wake();
+		let unread = "";
+		this.#child = launch(["--data-dir", this.directory, "start", "--passphrase-file", passphraseFile], {
+			env: { PATH: process.env.PATH ?? "", HOME: "/nonexistent", NODE_COMPILE_CACHE: COMPILED },
+			preload,
+			program: this.#program,
+			launcher: this.#launcher,
+			onOutput: (stream, text) => {
+				if (stream === "stdout") return;
+				stderr += text;
+				const lines = (unread + text).split("\n");
+				unread = lines.pop()!;
+				for (const line of lines) this.#readLogLine(line);
+			},
 		});
-		this.#child = child;
-		this.#ended = once(child, "close").then(([code, signal]) => {
-			return { code: code as number | null, signal: signal as NodeJS.Signals | null, stderr };
-		});
+		this.#ended = this.#child.ended.then((outcome) => ({ ...outcome, stderr }));
 		return this.#ended;
+	}
+
+	#readLogLine(line: string): void {
+		try {
+			this.#log.push(JSON.parse(line) as LogLine);
+		} catch {
+			return;
+		}
+		for (const wake of this.#wakeOnLog) wake();
 	}
 
 	/** Freezes the process for the time of `act`. Its links stay up, so the others wait for it. */
 	async frozenWhile<T>(act: () => Promise<T>): Promise<T> {
 		// A client gives up on an event stream that is silent for a minute.
 		this.#following.abort();
-		this.#child?.kill("SIGSTOP");
+		this.#child?.signal("SIGSTOP");
 		try {
 			return await act();
 		} finally {
-			if (this.#child?.kill("SIGCONT")) void this.#follow(this.client);
+			if (this.#child?.signal("SIGCONT")) void this.#follow(this.client);
 		}
 	}
 
@@ -247,7 +249,7 @@ export class FleetNode {
 
 	/** Sends a signal that a preloaded module handles. */
 	send(signal: NodeJS.Signals): void {
-		this.#child?.kill(signal);
+		this.#child?.signal(signal);
 	}
 
 	/** `kill -9`. */
@@ -264,8 +266,8 @@ export class FleetNode {
 		const ended = this.#ended;
 		if (this.#child === undefined || ended === undefined) return { code: null, signal: null, stderr: "" };
 		this.#following.abort();
-		this.#child.kill(name);
-		const outcome = await ended;
+		this.#child.signal(name);
+		const outcome = await waitFor(ended);
 		this.#child = undefined;
 		return outcome;
 	}
@@ -286,23 +288,23 @@ export class FleetNode {
 		on: Set<() => void> = this.#wake,
 		limitMs = DEADLINE_MS,
 	): Promise<T> {
-		const deadline = Date.now() + limitMs;
+		const deadline = readClock() + limitMs;
 		for (;;) {
-			let timer: NodeJS.Timeout | undefined;
+			let cancel = () => {};
 			const woken = Promise.withResolvers<boolean>();
 			const wake = () => woken.resolve(true);
 			on.add(wake);
 			try {
 				const found = await look();
 				if (found !== undefined) return found;
-				timer = setTimeout(() => woken.resolve(false), Math.max(0, deadline - Date.now()));
-				if (!(await woken.promise)) {
+				cancel = after(Math.max(0, deadline - readClock()), () => woken.resolve(false));
+				if (!(await waitFor(woken.promise))) {
 					const tail = this.#log.slice(-12).map((line) => JSON.stringify(line).slice(0, 240));
 					throw new Error(`${this.organization}: not in time: ${what}\n${tail.join("\n")}`);
 				}
 			} finally {
 				on.delete(wake);
-				clearTimeout(timer);
+				cancel();
 			}
 		}
 	}
@@ -364,15 +366,15 @@ export class FleetNode {
 		return (await this.call("model.show", { job })).hash;
 	}
 
-	async health(path: string): Promise<{ status: number; body: string }> {
-		const response = await new Promise<import("node:http").IncomingMessage>((resolve, reject) => {
-			request({ host: "127.0.0.1", port: this.healthPort, path, agent: false }, resolve)
-				.on("error", reject)
-				.end();
+	health(path: string): Promise<{ status: number; body: string }> {
+		return runOn(this.directory, async () => {
+			const response = await new Promise<IncomingMessage>((resolve, reject) => {
+				request({ host: "127.0.0.1", port: this.healthPort, path, agent: false }, resolve)
+					.on("error", reject)
+					.end();
+			});
+			return { status: response.statusCode ?? 0, body: await text(response) };
 		});
-		let body = "";
-		for await (const chunk of response) body += chunk;
-		return { status: response.statusCode ?? 0, body };
 	}
 
 	/** Collects the events that follow the last one in {@link events}. */
@@ -385,11 +387,12 @@ export class FleetNode {
 				this.#notify(event);
 			}
 		} catch (error) {
-			if (signal.aborted || this.#child?.exitCode !== null) return;
+			if (signal.aborted) return;
 
 			// The connection breaks before the process is known to have ended.
-			const ended = await Promise.race([this.#ended, once(AbortSignal.timeout(5000), "abort")]);
-			if (ended === undefined || Array.isArray(ended)) throw error;
+			const ended = await Promise.race([this.#ended, sleep(5000, undefined, { ref: false })]);
+			if (ended === undefined) throw error;
+			if (ended.signal === null) return;
 			const tail = ended.stderr.trimEnd().split("\n").slice(-20).join("\n");
 			throw new Error(`${this.organization} ended with ${ended.signal ?? ended.code}:\n${tail}`);
 		}

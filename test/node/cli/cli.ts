@@ -1,6 +1,5 @@
-/** Runs the command line as a real process. */
-import { spawn } from "node:child_process";
-import { builtProgram } from "#scripts/builtPackage.ts";
+/** Runs the command line as a process, which is simulated in test/simulated. */
+import { launch, waitFor } from "#test/machines.ts";
 
 export interface Run {
 	readonly code: number | null;
@@ -17,59 +16,48 @@ export interface Running {
 	signal(name: NodeJS.Signals): void;
 }
 
+interface Options {
+	readonly env?: Record<string, string>;
+	readonly input?: string;
+	readonly cwd?: string;
+}
+
 /** Starts `althing` with nothing of the caller's environment that could change what it does. */
-export function startCli(
-	args: readonly string[],
-	options: { env?: Record<string, string>; input?: string; cwd?: string } = {},
-): Running {
-	const child = spawn(process.execPath, [builtProgram("althing.mjs"), ...args], {
-		env: {
-			PATH: process.env.PATH ?? "",
-			HOME: "/nonexistent",
-			ALTHING_SYSTEM_ROOT: "/nonexistent",
-			...options.env,
+export function startCli(args: readonly string[], options: Options = {}): Running {
+	const output = { stdout: "", stderr: "" };
+	const looks: (() => void)[] = [];
+	const env = { PATH: process.env.PATH ?? "", HOME: "/nonexistent", ALTHING_SYSTEM_ROOT: "/nonexistent" };
+	const command = launch(args, {
+		...options,
+		env: { ...env, ...options.env },
+		onOutput(stream, text) {
+			output[stream] += text;
+			for (const look of looks) look();
 		},
-		cwd: options.cwd,
 	});
-	let stdout = "";
-	let stderr = "";
-	const waiting: { text: string; read: () => string; resolve: () => void; reject: (error: Error) => void }[] =
-		[];
-	const wake = () => {
-		for (const one of waiting) if (one.read().includes(one.text)) one.resolve();
-	};
-	const appearsIn = (read: () => string) => (text: string) =>
-		new Promise<void>((resolve, reject) => {
-			waiting.push({ text, read, resolve, reject });
-			wake();
-		});
-	child.stdout.on("data", (chunk: Buffer) => {
-		stdout += chunk.toString("utf8");
-		wake();
-	});
-	child.stderr.on("data", (chunk: Buffer) => {
-		stderr += chunk.toString("utf8");
-		wake();
-	});
-	child.stdin.end(options.input ?? "");
-	const ended = new Promise<Run>((resolve, reject) => {
-		child.on("error", reject);
-		child.on("close", (code) => {
-			for (const one of waiting) one.reject(new Error(`ended without "${one.text}": ${stdout}${stderr}`));
-			resolve({ code, stdout, stderr });
-		});
-	});
+	const ended = command.ended.then(({ code }) => ({ code, ...output }));
+
+	function awaitText(stream: keyof typeof output, text: string): Promise<void> {
+		const { promise, resolve, reject } = Promise.withResolvers<void>();
+		const look = () => output[stream].includes(text) && resolve();
+		looks.push(look);
+		look();
+		ended.then(
+			({ stdout, stderr }) => reject(new Error(`ended without "${text}": ${stdout}${stderr}`)),
+			reject,
+		);
+		return waitFor(promise);
+	}
 	return {
-		ended,
-		printed: appearsIn(() => stdout),
-		noted: appearsIn(() => stderr),
-		signal: (name) => void child.kill(name),
+		get ended() {
+			return waitFor(ended);
+		},
+		printed: (text) => awaitText("stdout", text),
+		noted: (text) => awaitText("stderr", text),
+		signal: (name) => void command.signal(name),
 	};
 }
 
-export function runCli(
-	args: readonly string[],
-	options: { env?: Record<string, string>; input?: string; cwd?: string } = {},
-): Promise<Run> {
+export function runCli(args: readonly string[], options: Options = {}): Promise<Run> {
 	return startCli(args, options).ended;
 }

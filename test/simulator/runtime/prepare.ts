@@ -10,6 +10,7 @@ import { orderNativeWork } from "./system/nativeWork.ts";
 import { simulateProcessObject } from "./system/processObject.ts";
 import { simulateRandomness } from "./system/randomness.ts";
 import { simulateSockets } from "./system/sockets.ts";
+import { simulateSurroundings } from "./system/surroundings.ts";
 import { simulateThreads, THREAD_QUERY, wrapWorkerScript } from "./system/threads.ts";
 import { simulateClocks, simulateTimers } from "./system/timers.ts";
 
@@ -18,6 +19,7 @@ const REPLACED = [
 	{ module: /\/libp2p\/index\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./network/libp2p.ts" },
 	{ module: /\/selfTests\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./selfTests.ts" },
 	{ module: /\/collectGarbage\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./collectGarbage.ts" },
+	{ module: /\/machines\.ts$/, importer: /\/test\/(?!simulator\/)/, by: "./machines.ts" },
 	{ module: /^level$/, importer: /\/node\/store\//, by: "./disk/level.ts" },
 ];
 
@@ -34,6 +36,7 @@ simulateThreads();
 simulateSockets();
 simulateSyncFiles();
 simulateAsyncFiles();
+simulateSurroundings();
 orderNativeWork();
 syncBuiltinESMExports();
 

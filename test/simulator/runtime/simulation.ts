@@ -124,9 +124,19 @@ export class Simulation {
 					for (const line of log) console.error(name, JSON.stringify(line));
 			throw error;
 		} finally {
-			this.#internet.taps.clear();
-			for (const process of [...this.#system.processes.values()]) process.end("SIGKILL");
-			for (const { disk } of this.sites) disk.unmount();
+			this.end();
 		}
+	}
+
+	/** Runs events for a caller that stays outside the simulation, and has no script. */
+	runUntil(isDone: () => boolean): Promise<void> {
+		return this.#system.scheduler.runUntil(isDone, { maximumMs: Infinity, maximumEvents: Infinity });
+	}
+
+	/** Kills every process. */
+	end(): void {
+		this.#internet.taps.clear();
+		for (const process of [...this.#system.processes.values()]) process.end("SIGKILL");
+		for (const { disk } of this.sites) disk.unmount();
 	}
 }

@@ -60,6 +60,10 @@ export class SimulatedProcess {
 	readonly listeners = new EventEmitter();
 	readonly ended: Promise<Exit>;
 	exit: Exit | undefined;
+	/** What it has in place of the real process's environment, working directory and standard input. */
+	surroundings:
+		| { readonly env: Record<string, string>; readonly cwd: string; readonly input: string }
+		| undefined;
 	onOutput: (stream: "stdout" | "stderr", text: string) => void = () => {};
 	/** Receives an uncaught error for which the code has no listener. */
 	onUncaught = (error: unknown): void => {

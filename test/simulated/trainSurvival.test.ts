@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { InferenceSession, Tensor } from "onnxruntime-node";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { decodeTime, isEvent } from "../../src/data/survivalLabel.ts";
+import { Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { createDraws, drawLabel } from "../src/learning/survival/cohorts.ts";
-import { Fleet } from "./fleet.ts";
 
 const SITE_ROWS = [2750, 1500, 750];
 const DESIGN = { hazard: 0.5, censoring: 3, steps: 1825 };

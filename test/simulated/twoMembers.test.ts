@@ -3,9 +3,9 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { parse, stringify } from "yaml";
+import { digitsJob, digitsSlice, Fleet } from "../daemon/fleet.ts";
+import { addSlices, STUDY } from "../daemon/smallStudy.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsJob, digitsSlice, Fleet } from "./fleet.ts";
-import { addSlices, STUDY } from "./smallStudy.ts";
 
 let fleet: Fleet;
 

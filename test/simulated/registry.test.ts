@@ -2,9 +2,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { createRpcClient } from "../../node/rpc/client.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
 const TEST_MS = 120_000;
 
@@ -93,7 +92,7 @@ it("retrains only after a second person's call", { timeout: TEST_MS }, async () 
 			code: "policy.second_person",
 		});
 	const { token } = await registry.call("token.create", { name: "officer", role: "privacy_officer" });
-	const officer = createRpcClient({ endpoint: { socketPath: join(registry.directory, "rpc.sock") }, token });
+	const officer = registry.connect(token);
 	const retrained = await officer.call("erasure.retrain", { job });
 	await registry.untilCompleted(retrained.job.id);
 });
