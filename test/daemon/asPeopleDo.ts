@@ -5,6 +5,7 @@ import type { InboxDetail } from "../../node/api/operations/inbox.ts";
 import { answerCellText, answerTables } from "../../web/pages/jobs/answerTables.ts";
 import { headline, measuresIn } from "../../web/pages/jobs/rounds.ts";
 import { settingsOf } from "../../web/pages/jobs/settings.ts";
+import { eventually } from "../eventually.ts";
 import type { FleetNode } from "./fleet.ts";
 
 const NO_WORDS = /undefined|NaN|\[object/;
@@ -31,7 +32,7 @@ export async function approveFromInbox(
 /** Until a node says that the job waits for a member that is away. */
 export async function untilMissed(away: FleetNode, by: FleetNode, job: string): Promise<void> {
 	const said = async () => (await by.call("job.status", { job })).now?.message;
-	await expect.poll(said, { timeout: 30_000 }).toContain(`${away.organization} (not connected)`);
+	await eventually(async () => expect(await said()).toContain(`${away.organization} (not connected)`));
 }
 
 /** The figures, result and settings on a job's page. */

@@ -1,7 +1,7 @@
 /** What must hold after every event. */
 import { expect } from "vitest";
+import { eventually } from "../eventually.ts";
 import type { Consortium } from "./consortium.ts";
-import { eventually } from "./eventually.ts";
 import { COUNT } from "./jobs.ts";
 import { type Member, ROWS_PER_DELIVERY } from "./member.ts";
 

@@ -1,6 +1,6 @@
 /** An operator who does what `althing doctor` says, and nothing else. */
 import { expect } from "vitest";
-import { eventually } from "./eventually.ts";
+import { eventually } from "../eventually.ts";
 import type { Member } from "./member.ts";
 
 /** These checks describe the machine that runs the test. */

@@ -2,9 +2,9 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { eventually } from "../eventually.ts";
 import { DAY_MS } from "./calendar.ts";
 import { Consortium } from "./consortium.ts";
-import { eventually } from "./eventually.ts";
 import { expectHealthy } from "./health.ts";
 import { COUNT, STUDY, TRAINING } from "./jobs.ts";
 import { BUDGET_PERIOD_DAYS, DATASET, type Member } from "./member.ts";

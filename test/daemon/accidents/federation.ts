@@ -1,7 +1,7 @@
 /** A federation with the default preset, whose members train a large model. */
 import { expect } from "vitest";
 import { MIN_SCATTERED_LENGTH } from "#crypto/aggregation/fastSums.ts";
-import { eventually } from "../../years/eventually.ts";
+import { eventually } from "../../eventually.ts";
 import { installAlthing, saveTranscript } from "../firewall/operator.ts";
 import { RoutedNetwork } from "../routedNetwork.ts";
 import { Gateway } from "./gateway.ts";
