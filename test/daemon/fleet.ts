@@ -32,6 +32,7 @@ import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { createKeystore } from "../../node/keystore/keystore.ts";
 import { freePort } from "../../node/network/freePort.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
+import { defaultLimits } from "../../node/rpc/limits.ts";
 import type { MethodName, ParamsOf, ResultOf } from "../../node/rpc/methods/index.ts";
 import { after, connect, type Launched, launch, readClock, runOn, waitFor } from "../machines.ts";
 
@@ -41,6 +42,9 @@ const COMPILED = join(ROOT, "reports/compiled");
 const PASSPHRASE = "a passphrase for tests";
 /** Far above what anything here takes, even on a busy machine with two cores. */
 const DEADLINE_MS = 60_000;
+/** Calls keep to this pace, and leave the rest of the token's rate limit to commands. Simulated rounds outrun that limit. */
+const CALL_INTERVAL_MS = 1250 / defaultLimits.rate.perSecond;
+const CALL_BURST = 0.7 * defaultLimits.rate.burst;
 
 type Json = Record<string, unknown>;
 type LogLine = Json & { msg?: string };
@@ -92,6 +96,7 @@ export class FleetNode {
 	#following = new AbortController();
 	#peer = "";
 	#port = 0;
+	#nextCallMs = 0;
 	#preload: string | undefined;
 	#program: string | undefined;
 	readonly #launcher: readonly string[] | undefined;
@@ -272,7 +277,11 @@ export class FleetNode {
 		return outcome;
 	}
 
-	call<Name extends MethodName>(name: Name, params: ParamsOf<Name>): Promise<ResultOf<Name>> {
+	async call<Name extends MethodName>(name: Name, params: ParamsOf<Name>): Promise<ResultOf<Name>> {
+		const nowMs = readClock();
+		this.#nextCallMs = Math.max(this.#nextCallMs, nowMs - CALL_BURST * CALL_INTERVAL_MS) + CALL_INTERVAL_MS;
+		const pauseMs = this.#nextCallMs - nowMs;
+		if (pauseMs > 0) await waitFor(new Promise<void>((resolve) => after(pauseMs, resolve)));
 		return this.client.call(name, params);
 	}
 
