@@ -2,7 +2,8 @@
 import { afterAll, expect, it } from "vitest";
 import { JournalEvidence } from "../../bench/daemons/fastKills/evidence.ts";
 import type { Organization } from "../../testnet/organizations.ts";
-import { digitsJob, Fleet } from "./fleet.ts";
+import { digitsJob, Fleet } from "../daemon/fleet.ts";
+import { runOn } from "../machines.ts";
 
 let fleet: Fleet;
 
@@ -19,9 +20,7 @@ async function train(name: string): Promise<string> {
 	return id;
 }
 
-it("one node's policy keeps every round full, and nobody is told to upgrade", {
-	timeout: 180_000,
-}, async () => {
+it("one node's policy keeps every round full, and nobody is told to upgrade", async () => {
 	fleet = await Fleet.start(3);
 	await fleet.found();
 	await fleet.addDigits();
@@ -45,7 +44,9 @@ it("one node's policy keeps every round full, and nobody is told to upgrade", {
 
 	await Promise.all(fleet.nodes.map((node) => node.stop()));
 	for (const { directory: dataDirectory, passphraseFile } of fleet.nodes) {
-		const { fastRounds } = await JournalEvidence.of({ dataDirectory, passphraseFile } as Organization);
+		const { fastRounds } = await runOn(dataDirectory, () =>
+			JournalEvidence.of({ dataDirectory, passphraseFile } as Organization),
+		);
 		expect(new Set(fastRounds.map((round) => round.split("/")[0]))).toEqual(new Set([before]));
 	}
 });

@@ -1,10 +1,6 @@
-/** A job without a coordinator between whole nodes: private, killed and taken up again, paid for release by release. */
-import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { createRpcClient } from "../../node/rpc/client.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 
-const TEST_MS = 150_000;
 const SET = "digits-8x8";
 const ROUNDS = 8;
 let fleet: Fleet;
@@ -13,7 +9,7 @@ beforeAll(async () => {
 	fleet = await Fleet.start(4, () => ({ budgets: { epsilon: 20, delta: 1e-5 } }));
 	await fleet.found({ privacyFloor: { techniques: ["site_gaussian"], maximumEpsilon: 8 } });
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -45,15 +41,13 @@ async function seesMetrics(
 	role: "auditor" | "data_scientist" | "privacy_officer",
 ): Promise<boolean[]> {
 	const { token } = await node.call("token.create", { name: role.replace("_", "-"), role });
-	const client = createRpcClient({ endpoint: { socketPath: join(node.directory, "rpc.sock") }, token });
+	const client = node.connect(token);
 	const answers = [await client.call("job.show", { job }), await client.call("job.rounds", { job })];
 	return answers.map(({ history }) => history.some(({ accuracy }) => accuracy !== undefined));
 }
 
 describe("a gossip job", () => {
-	it("ends at every node with a model of its own, one paid release a round, over a kill", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("ends at every node with a model of its own, one paid release a round, over a kill", async () => {
 		const [first, , third] = fleet.nodes as [FleetNode, FleetNode, FleetNode, FleetNode];
 		const { id } = await first.call("job.submit", { spec: gossipJob("private-gossip", PRIVATE) });
 		await third.untilEvent("job.round", ({ job, data }) => job === id && Number(data.round) >= 1);
@@ -87,7 +81,7 @@ describe("a gossip job", () => {
 		expect(await first.modelHash(id)).toBe(hashes[0]);
 	});
 
-	it("is refused without privacy where the charter asks for it", { timeout: TEST_MS }, async () => {
+	it("is refused without privacy where the charter asks for it", async () => {
 		const spec = gossipJob("open-gossip", { mechanism: "none" });
 		await expect(fleet.node(1).call("job.submit", { spec })).rejects.toMatchObject({
 			code: "job.below_privacy_floor",

@@ -2,8 +2,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
+import { Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet } from "./fleet.ts";
 
 let fleet: Fleet;
 

@@ -1,8 +1,7 @@
 /** Rounds that ask a selection of whole nodes, by what their organizations declare; and rounds without waiting. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { Fleet } from "./fleet.ts";
+import { Fleet } from "../daemon/fleet.ts";
 
-const TEST_MS = 120_000;
 const REGIONS = ["north", "north", "south", "south"];
 let fleet: Fleet;
 
@@ -10,7 +9,7 @@ beforeAll(async () => {
 	fleet = await Fleet.start(4, (index) => ({ characteristics: { region: REGIONS[index]!, size: "small" } }));
 	await fleet.found();
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -30,9 +29,7 @@ const job = (selection: object) => ({
 });
 
 describe("a stratified job", () => {
-	it("sums one of the north and two of the south in every round, and charges nobody else", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("sums one of the north and two of the south in every round, and charges nobody else", async () => {
 		const spec = job({ strategy: "stratified", characteristic: "region", strata: { north: 1, south: 2 } });
 		const { id } = await fleet.node(0).call("job.submit", { spec });
 		const details = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
@@ -55,7 +52,7 @@ describe("a stratified job", () => {
 		}
 	});
 
-	it("is refused where the corrupt could be too many of a sum", { timeout: TEST_MS }, async () => {
+	it("is refused where the corrupt could be too many of a sum", async () => {
 		const spec = {
 			...job({ strategy: "uniform", size: 3 }),
 			aggregation: { minimumSurvivors: 4 },
@@ -67,9 +64,7 @@ describe("a stratified job", () => {
 });
 
 describe("a job that selects by reported losses", () => {
-	it("asks the same at every node, and charges each report to the held-out records of the site it is of", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("asks the same at every node, and charges each report to the held-out records of the site it is of", async () => {
 		const spec = job({ strategy: "utility", size: 3, exploration: 0.34 });
 		const { id } = await fleet.node(0).call("job.submit", { spec });
 		const details = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(id)));
@@ -92,9 +87,7 @@ describe("a job that selects by reported losses", () => {
 		}
 	});
 
-	it("is refused together with robustness, and without noise for the reports", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("is refused together with robustness, and without noise for the reports", async () => {
 		const spec = job({ strategy: "power_of_choice", size: 3, candidates: 4 });
 		const submit = (more: object) => fleet.node(0).call("job.submit", { spec: { ...spec, ...more } });
 		const robustness = { mode: "norm_bound" };
@@ -105,9 +98,7 @@ describe("a job that selects by reported losses", () => {
 });
 
 describe("a buffered job", () => {
-	it("takes three contributions a round, and each site pays for those that were taken", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("takes three contributions a round, and each site pays for those that were taken", async () => {
 		const spec = {
 			...job({ strategy: "fair", size: 3 }),
 			name: "buffered",

@@ -3,9 +3,10 @@ import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 import { restore } from "../../node/backup/restore.ts";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { runOn } from "../machines.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { numbers, PLAIN, VISITS, visits } from "../node/data/deliveries/visits.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 const DELTA = 1e-6;
 const name = "visits";
@@ -49,7 +50,7 @@ function exactEpsilon(releases: number, noiseMultiplier: number): number {
 	return low;
 }
 
-it("keeps the ledger of twelve monthly deliveries", { timeout: 300_000 }, async () => {
+it("keeps the ledger of twelve monthly deliveries", async () => {
 	const NOISE = 3.6;
 	fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 3, delta: DELTA } }));
 	const node = fleet.node(0);
@@ -105,7 +106,7 @@ it("keeps the ledger of twelve monthly deliveries", { timeout: 300_000 }, async 
 	);
 });
 
-it("reads and charges only the deliveries that jobs were accepted for", { timeout: 900_000 }, async () => {
+it("reads and charges only the deliveries that jobs were accepted for", async () => {
 	fleet = await Fleet.start(3, (index) => ({
 		budgets: { epsilon: 10, delta: DELTA },
 		policy: { autoApproveJobs: index < 2, techniques: ["query", "federated_learning", "study", "psi"] },
@@ -182,7 +183,7 @@ it("reads and charges only the deliveries that jobs were accepted for", { timeou
 	}
 });
 
-it("restores deliveries and their accounts from a backup", { timeout: 300_000 }, async () => {
+it("restores deliveries and their accounts from a backup", async () => {
 	fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 3, delta: DELTA } }));
 	const node = fleet.node(0);
 	await node.call("data.add", { name, path: await arrive(node, 1), description: VISITS });
@@ -194,7 +195,9 @@ it("restores deliveries and their accounts from a backup", { timeout: 300_000 },
 	await althing(node, "backup", backup);
 	await node.stop();
 	await rm(node.directory, { recursive: true });
-	await restore({ backup, dataDirectory: node.directory, passphrase: fleet.passphrase });
+	await runOn(node.directory, () =>
+		restore({ backup, dataDirectory: node.directory, passphrase: fleet.passphrase }),
+	);
 	for (const month of [1, 2]) await arrive(node, month);
 	await node.start();
 	expect((await node.call("data.show", { name })).deliveries).toEqual(deliveries);

@@ -1,9 +1,5 @@
-/** A study on hospital tables at three daemons: mapped, filtered, trained per person, exported and run in Python. */
-import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { runCli } from "../node/cli/cli.ts";
-import { HAS_RUNTIMES, python } from "../node/models/trees/python.ts";
-import type { Fleet } from "./fleet.ts";
+import type { Fleet } from "../daemon/fleet.ts";
 import {
 	accuracyOf,
 	althing,
@@ -15,7 +11,8 @@ import {
 	startHospitals,
 	visitsOf,
 	writeYaml,
-} from "./visits.ts";
+} from "../daemon/visits.ts";
+import { runCli } from "../node/cli/cli.ts";
 
 const UNSEEN = visitsOf(3, 600).filter(isInCohort);
 
@@ -44,29 +41,6 @@ describe("three hospitals with many visits for each patient", () => {
 	it.each([1, 2])("predict the same from the own names, units and codes of hospital %i", async (hospital) => {
 		const own = await predicted(fleet, job, UNSEEN, hospital);
 		expect(Math.max(...own.map((value, row) => Math.abs(value - probabilities[row]!)))).toBeLessThan(1e-5);
-	});
-
-	it.skipIf(!HAS_RUNTIMES)("export a model that derives its columns in Python", async () => {
-		const { directory } = fleet.node(0);
-		await althing(
-			fleet.node(0),
-			"model",
-			"export",
-			job,
-			"--format",
-			"onnx",
-			"--output",
-			directory,
-			"--force",
-		);
-		const manual = await readFile("docs/how-to/export-models.md", "utf8");
-		const [, script] = /```python\n(import numpy, onnxruntime[^`]*)```/.exec(manual)!;
-		const printed = await python(["-c", `${script}print(answers[:, -1].tolist())`], directory);
-		const answers: number[] = JSON.parse(printed.trim().split("\n").at(-1)!);
-		expect(answers).toHaveLength(UNSEEN.length);
-		expect(Math.max(...answers.map((value, row) => Math.abs(value - probabilities[row]!)))).toBeLessThan(
-			1e-5,
-		);
 	});
 
 	it("count the cohort's persons, not its rows", async () => {

@@ -1,7 +1,8 @@
-/** A daemon halts a job during which it keeps crashing. */
+/** A node halts a job during which it keeps crashing. */
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
 import { startCli } from "../node/cli/cli.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
 let fleet: Fleet;
 let node: FleetNode;
@@ -32,9 +33,11 @@ it("halts a job at the third crash or on request, and keeps its charges", async 
 		expect((await node.call("job.status", { job })).state === "failed").toBe(crash === 3);
 	}
 	expect((await node.call("job.show", { job })).reason).toContain("crashed 3 times in a row");
-	await expect
-		.poll(async () => (await node.call("alert.list", {})).alerts, { timeout: 60_000 })
-		.toContainEqual(expect.objectContaining({ rule: "job.failed" }));
+	await eventually(async () =>
+		expect((await node.call("alert.list", {})).alerts).toContainEqual(
+			expect.objectContaining({ rule: "job.failed" }),
+		),
+	);
 
 	await node.call("job.resume", { job });
 	await node.untilJob(job, ({ state }) => state === "waiting");
@@ -48,9 +51,12 @@ it("halts a job at the third crash or on request, and keeps its charges", async 
 		node.passphraseFile,
 	]);
 	try {
-		await expect
-			.poll(() => node.call("job.status", { job }), { timeout: 60_000 })
-			.toMatchObject({ state: "failed", reason: expect.stringContaining("--halt-jobs") });
+		await eventually(async () =>
+			expect(await node.call("job.status", { job })).toMatchObject({
+				state: "failed",
+				reason: expect.stringContaining("--halt-jobs"),
+			}),
+		);
 		expect(await spent()).toBe(charged);
 	} finally {
 		halting.signal("SIGTERM");

@@ -2,17 +2,16 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 120_000;
 let fleet: Fleet;
 let publicKeys = {};
 
 beforeAll(async () => {
 	fleet = await Fleet.start(5);
 	await fleet.found();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -44,16 +43,14 @@ async function approveRepair(holder: FleetNode, approvers: readonly FleetNode[])
 
 /** One after another the tests go through the life of one key. */
 describe("a federation's key", () => {
-	it("is made when its members are there", { timeout: TEST_MS }, async () => {
+	it("is made when its members are there", async () => {
 		const made = await untilKey("a key of all", ({ holders }) => holders.length === 5);
 		publicKeys = made[0]?.publicKeys ?? {};
 		for (const key of made) expect(key).toMatchObject({ threshold: 3, generation: 1, publicKeys });
 		expect((await keys(fleet.node(0), "show")).stdout).toContain("3 of 5 holders can use it");
 	});
 
-	it("stays the same when its shares are renewed, at a request that outlives a crash", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("stays the same when its shares are renewed, at a request that outlives a crash", async () => {
 		const asker = fleet.node(1);
 		const before = (await show(asker))?.epoch ?? 0;
 		const isRenewed = ({ epoch }: Key) => epoch > before;
@@ -75,7 +72,7 @@ describe("a federation's key", () => {
 		await untilKey("new shares", isRenewed);
 	});
 
-	it("gets another threshold when the members agree", { timeout: TEST_MS }, async () => {
+	it("gets another threshold when the members agree", async () => {
 		const tooMany = await keys(fleet.node(0), "reshare", "--threshold", "5");
 		expect(tooMany.stderr).toContain("between 2 and 4");
 		const { requestId } = await fleet.node(0).call("keys.reshare", { threshold: 2 });
@@ -90,7 +87,7 @@ describe("a federation's key", () => {
 			expect(key).toMatchObject({ publicKeys });
 	});
 
-	it("gives a member its lost share back once t organizations approve", { timeout: TEST_MS }, async () => {
+	it("gives a member its lost share back once t organizations approve", async () => {
 		const loser = fleet.node(3);
 		await loser.stop();
 		await rm(join(loser.directory, "keys"), { recursive: true });
@@ -112,7 +109,7 @@ describe("a federation's key", () => {
 		});
 	});
 
-	it("is reshared without a member that is expelled after a break-in", { timeout: TEST_MS }, async () => {
+	it("is reshared without a member that is expelled after a break-in", async () => {
 		const [stolen, others] = [fleet.node(4), fleet.nodes.slice(0, 4)];
 		const expelled = { peer: stolen.organization, reason: "break-in" };
 		const { requestId } = await fleet.node(0).call("federation.expel", expelled);

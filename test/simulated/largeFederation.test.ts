@@ -1,11 +1,11 @@
-/** Three daemons make their federation large, admit a fourth and train without a key. */
+/** Three nodes make their federation large, admit a fourth and train without a key. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { digitsJob, Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsJob, Fleet } from "./fleet.ts";
 
-it("a federation becomes large, and then trains without a key", { timeout: 600_000 }, async () => {
+it("a federation becomes large, and then trains without a key", async () => {
 	const fleet = await Fleet.empty();
 	onTestFinished(() => fleet.end());
 	const [north, south] = [await fleet.add(), await fleet.add(), await fleet.add()];

@@ -6,8 +6,9 @@ import { backUp } from "../../node/backup/backup.ts";
 import { restore } from "../../node/backup/restore.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
 import { INITIAL_TECHNIQUES } from "../../node/config/techniques.ts";
-import { digitsJob, digitsSlice, Fleet } from "./fleet.ts";
-import { differences, ROUND_STATISTICS, readOnlyAnswers } from "./readOnlyAnswers.ts";
+import { digitsJob, digitsSlice, Fleet } from "../daemon/fleet.ts";
+import { differences, ROUND_STATISTICS, readOnlyAnswers } from "../daemon/readOnlyAnswers.ts";
+import { runOn } from "../machines.ts";
 
 const EXACT = { privacy: { mechanism: "none" } };
 const AVERAGED = { algorithm: "fedavg", rounds: 2, localLearningRate: 0.2, localBatch: 32 };
@@ -26,10 +27,7 @@ const SPECS = {
 	"psi-of-all": { ...PSI, protocol: "multi_party" },
 };
 
-it("restores the jobs of other techniques, without the data files", {
-	tags: "slow",
-	timeout: 400_000,
-}, async () => {
+it("restores the jobs of other techniques, without the data files", async () => {
 	const policy = {
 		techniques: [...INITIAL_TECHNIQUES, "psi", "homomorphic_encryption"],
 		exactResultsPerYear: 100,
@@ -66,13 +64,15 @@ it("restores the jobs of other techniques, without the data files", {
 		readOnlyAnswers(node.client, asked, /^(job\.(show|status|rounds|report)|model\.show)/);
 	const before = await answers();
 	const backup = join(fleet.base, "backup");
-	await backUp(node.directory, backup);
+	await runOn(node.directory, () => backUp(node.directory, backup));
 	await Promise.all(fleet.nodes.map((one) => one.kill()));
 	await rm(node.directory, { recursive: true });
 	const files = [fileOf("digits", 1), fileOf("people", 1)];
 
 	for (const file of files) await rename(file, `${file}.lost`);
-	const { losses } = await restore({ backup, dataDirectory: node.directory, passphrase: fleet.passphrase });
+	const { losses } = await runOn(node.directory, () =>
+		restore({ backup, dataDirectory: node.directory, passphrase: fleet.passphrase }),
+	);
 	for (const file of files) await rename(`${file}.lost`, file);
 	await node.start();
 

@@ -2,8 +2,8 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
+import { digitsJob, digitsSlice, Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsJob, digitsSlice, Fleet } from "./fleet.ts";
 
 const SET = "digits-8x8";
 let fleet: Fleet;
@@ -16,7 +16,7 @@ async function althing(directory: string, ...args: string[]) {
 	return JSON.parse(stdout);
 }
 
-it("trains on and queries a streamed folder beside two in memory", { timeout: 120_000 }, async () => {
+it("trains on and queries a streamed folder beside two in memory", async () => {
 	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found();
 	for (const [index, { directory }] of fleet.nodes.entries()) {

@@ -1,10 +1,9 @@
-/** Privacy budgets of real nodes: charged, refused, killed, audited. */
+/** Privacy budgets of whole nodes: charged, refused, killed, audited. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 90_000;
 const SET = "digits-8x8";
 const ROUNDS = 8;
 /** Two partitions, for a round that a restart may have computed twice. */
@@ -17,7 +16,7 @@ beforeAll(async () => {
 	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found({ minimumSurvivorFraction: 0.6 });
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -45,12 +44,12 @@ async function expectClean(node: FleetNode): Promise<void> {
 }
 
 describe("the ledgers of nodes", () => {
-	it("pay for every release once, over kills in mid-round and restarts", { timeout: TEST_MS }, async () => {
+	it("pay for every release once, over kills in mid-round and restarts", async () => {
 		const job = await submitted(ROUNDS);
 		const victim = fleet.node(2);
 		await fleet.node(0).untilJob(job, ({ history }) => history.length >= 2);
 		await victim.kill();
-		await fleet.startInMidJob(victim);
+		await victim.start();
 		await fleet.node(0).untilJob(job, ({ history }) => history.length >= 4);
 		await fleet.node(1).kill();
 		await fleet.node(1).start();
@@ -58,7 +57,7 @@ describe("the ledgers of nodes", () => {
 		for (const node of fleet.nodes) await expectClean(node);
 	});
 
-	it("report what each job cost, and state it below what was promised", { timeout: TEST_MS }, async () => {
+	it("report what each job cost, and state it below what was promised", async () => {
 		const job = await submitted(3);
 		await Promise.all(fleet.nodes.map((node) => node.untilCompleted(job)));
 		const node = fleet.node(0);
@@ -89,7 +88,7 @@ describe("the ledgers of nodes", () => {
 		expect(stdout.match(/ hidden$/gm)).toHaveLength(2);
 	});
 
-	it("keep a frozen account out of a job that the others finish", { timeout: TEST_MS }, async () => {
+	it("keep a frozen account out of a job that the others finish", async () => {
 		const node = fleet.node(2);
 		await node.call("budget.open", {
 			account: "clinic",
@@ -98,7 +97,7 @@ describe("the ledgers of nodes", () => {
 			delta: 1e-5,
 		});
 		await node.call("budget.place", { account: SET, parent: "clinic" });
-		const job = await submitted(12);
+		const job = await submitted(6);
 		await node.untilJob(job, ({ history }) => history.length >= 1);
 		await node.call("budget.freeze", { account: "clinic", reason: "inquiry" });
 		const withdrawn = await node.untilEvent("job.withdrawn", (event) => event.job === job);

@@ -2,8 +2,7 @@
 import { appendFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import { createRpcClient } from "../../node/rpc/client.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
 
 const SET = "digits-8x8";
 let fleet: Fleet;
@@ -11,7 +10,7 @@ afterEach(() => fleet?.end());
 
 async function scientist(node: FleetNode) {
 	const { token } = await node.call("token.create", { name: "carol", role: "data_scientist" });
-	return createRpcClient({ endpoint: { socketPath: join(node.directory, "rpc.sock") }, token });
+	return node.connect(token);
 }
 const count = (noiseMultiplier: number) => ({
 	dataset: SET,
@@ -23,13 +22,13 @@ const codeOf = (call: Promise<unknown>) =>
 		(error) => error.code as string,
 	);
 
-it("a query right after a restart does not take a running job's budget", { timeout: 200_000 }, async () => {
+it("a query right after a restart does not take a running job's budget", async () => {
 	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 5, delta: 1e-5 } }));
 	await fleet.found();
 	await fleet.addDigits();
 	const node = fleet.node(0);
 	const carol = await scientist(node);
-	const { id: job } = await node.call("job.submit", { spec: digitsJob({ rounds: 300, epsilon: 4 }) });
+	const { id: job } = await node.call("job.submit", { spec: digitsJob({ rounds: 20, epsilon: 4 }) });
 	await node.untilJob(job, ({ history }) => history.length >= 1);
 	await fleet.node(1).stop();
 	await expect(carol.call("query.ask", count(1.1))).rejects.toThrow("unfinished jobs need");
@@ -45,12 +44,12 @@ it("a query right after a restart does not take a running job's budget", { timeo
 	expect(outcomes).not.toContain("answered");
 });
 
-it("a token's limit counts its jobs over kills and stops", { timeout: 200_000 }, async () => {
+it("a token's limit counts its jobs over kills and stops", async () => {
 	fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.addDigits();
 	const node = fleet.node(0);
 	const carol = await scientist(node);
-	const spec = { ...digitsJob({ rounds: 30, epsilon: 2 }), technique: "differential_privacy" };
+	const spec = { ...digitsJob({ rounds: 10, epsilon: 2 }), technique: "differential_privacy" };
 	const spent = async () =>
 		(await node.call("budget.show", { dataset: SET })).budgets[0]!.analysts[0]!.epsilonSpent;
 

@@ -1,12 +1,9 @@
 /** Exact jobs on three nodes that set `autoApproveJobs`, and leave `exactDisclosures` at its default. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { createRpcClient } from "../../node/rpc/client.ts";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
 const ROWS = 100;
 const description = {
@@ -67,7 +64,7 @@ it("waits for a person at every node but that of the admin who submitted it, als
 it("waits at its own node too if a data scientist submitted it", async () => {
 	const node = fleet.node(0);
 	const { token } = await node.call("token.create", { name: "analyst", role: "data_scientist" });
-	const analyst = createRpcClient({ endpoint: { socketPath: join(node.directory, "rpc.sock") }, token });
+	const analyst = node.connect(token);
 	const { id: job } = await analyst.call("job.submit", { spec: buildTraining("of-analyst") });
 	await untilAsked(node, job);
 	await node.call("job.abort", { job });

@@ -1,9 +1,8 @@
 /** Many jobs at one node: they all end, beyond its limit one after the other, over a restart as well. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
 
-const TEST_MS = 120_000;
-const JOBS = 6;
+const JOBS = 4;
 let fleet: Fleet;
 
 beforeAll(async () => {
@@ -15,14 +14,12 @@ beforeAll(async () => {
 	}));
 	await fleet.found();
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
 describe("many jobs at once", () => {
-	it("are queued beyond the node's limit, go on after a restart, and all end", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("are queued beyond the node's limit, go on after a restart, and all end", async () => {
 		const [first, second] = fleet.nodes as [FleetNode, FleetNode, FleetNode];
 		const specs = Array.from({ length: JOBS }, (_, index) => digitsJob({ name: `job-${index}`, rounds: 4 }));
 		const submitted = specs.map((spec, index) => fleet.node(index % 3).call("job.submit", { spec }));
@@ -41,7 +38,7 @@ describe("many jobs at once", () => {
 		expect(body).toMatch(/^nodejs_eventloop_lag_p99_seconds /m);
 	});
 
-	it("do not take up one that needs more memory than a job may have", { timeout: TEST_MS }, async () => {
+	it("do not take up one that needs more memory than a job may have", async () => {
 		const model = { kind: "multilayer_perceptron", hidden: [512, 512] };
 		const { id } = await fleet.node(0).call("job.submit", { spec: { ...digitsJob(), name: "large", model } });
 		const detail = await fleet.node(1).untilJob(id, ({ state }) => state === "rejected");

@@ -1,9 +1,8 @@
 /** An organization whose node is down while a job is submitted takes part in its later rounds. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
 
-const TEST_MS = 180_000;
 const ROUNDS = 16;
 
 let fleet: Fleet;
@@ -12,7 +11,7 @@ beforeAll(async () => {
 	fleet = await Fleet.start(4, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found({ minimumSurvivorFraction: 0.6 });
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -30,9 +29,7 @@ async function paidBy(node: FleetNode, job: string): Promise<number[]> {
 	return [...new Set(paid.map(({ round }) => Number(round)))].sort((a, b) => a - b);
 }
 
-it("joins when it is back, pays for its own rounds, and goes on after a restart of all", {
-	timeout: TEST_MS,
-}, async () => {
+it("joins when it is back, pays for its own rounds, and goes on after a restart of all", async () => {
 	const [first, second, needed, late] = fleet.nodes as [FleetNode, FleetNode, FleetNode, FleetNode];
 	await late.kill();
 	const { id: job } = await first.call("job.submit", { spec: digitsJob({ rounds: ROUNDS }) });

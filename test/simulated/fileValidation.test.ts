@@ -2,16 +2,15 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { Fleet } from "../daemon/fleet.ts";
+import { STUDY_RULES, STUDY_SETTINGS } from "../daemon/generatedStudies.ts";
+import { eventually } from "../eventually.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { ROWS, type Row } from "../src/techniques/study/models/rotterdam.ts";
-import { Fleet } from "./fleet.ts";
-import { STUDY_RULES, STUDY_SETTINGS } from "./generatedStudies.ts";
 
 const COLUMNS = ["age", "size", "nodes", "pgr", "er", "death"];
 const slice = (remainder: number) => ROWS.filter((_, row) => row % 7 === remainder);
 const [VISITS, LATER] = [[0, 1, 2].map(slice), [3, 4, 5, 6].map(slice)];
-
-const TEST = { timeout: 300_000 };
 
 let fleet: Fleet;
 let [model, trainedOn] = ["", ""];
@@ -59,7 +58,7 @@ async function untilFilesAreRemoved(): Promise<void> {
 	for (const node of fleet.nodes) {
 		const listFiles = async () =>
 			(await node.call("data.list", {})).datasets.filter(({ name }) => name.startsWith("validation-"));
-		await expect.poll(listFiles, { timeout: 30_000 }).toEqual([]);
+		await eventually(async () => expect(await listFiles()).toEqual([]));
 	}
 }
 
@@ -93,7 +92,7 @@ beforeAll(async () => {
 		);
 	}));
 	trainedOn = (await fleet.node(0).call("job.show", { job: model })).dataset!;
-}, 600_000);
+});
 
 afterAll(() => fleet?.end());
 
@@ -114,36 +113,32 @@ async function expectPooled(found: { records: number; measures: Record<string, {
 	expect(found.measures.auc!.value).toBeCloseTo(measures.auc.value, 2);
 }
 
-it(
-	"validates on each member's file, through its mapping, also where the model was not trained",
-	TEST,
-	async () => {
-		await writeFile(locate("wrong", 0), "age,ward\n50,east\n");
-		const wrong = fleet
-			.node(0)
-			.call("model.proposeValidation", { job: model, exact: true, file: { path: locate("wrong", 0) } });
-		await expect(wrong).rejects.toMatchObject({ code: "data.wrong_columns" });
+it("validates on each member's file, through its mapping, also where the model was not trained", async () => {
+	await writeFile(locate("wrong", 0), "age,ward\n50,east\n");
+	const wrong = fleet
+		.node(0)
+		.call("model.proposeValidation", { job: model, exact: true, file: { path: locate("wrong", 0) } });
+	await expect(wrong).rejects.toMatchObject({ code: "data.wrong_columns" });
 
-		const found = await propose(validate(locate("later", 0), "--exact"), async (at, job) => {
-			const request = await fleet.node(at).call("inbox.show", { request: job });
-			expect(request).toMatchObject({
-				needsFile: true,
-				summary: expect.stringMatching(/^validation on a file/),
-			});
-			expect(request.trial).toBeUndefined();
-			await expect(fleet.node(at).call("job.approve", { job })).rejects.toMatchObject({
-				code: "job.needs_file",
-			});
-			const shown = await attempt(at, "job", "approve", job, "--file", locate("later", at));
-			expect(shown.code, shown.stderr).toBe(0);
-			expect(shown.stderr.includes(`through the mapping of dataset ${trainedOn}`)).toBe(at === 1);
+	const found = await propose(validate(locate("later", 0), "--exact"), async (at, job) => {
+		const request = await fleet.node(at).call("inbox.show", { request: job });
+		expect(request).toMatchObject({
+			needsFile: true,
+			summary: expect.stringMatching(/^validation on a file/),
 		});
-		await expectPooled(found);
-		await untilFilesAreRemoved();
-	},
-);
+		expect(request.trial).toBeUndefined();
+		await expect(fleet.node(at).call("job.approve", { job })).rejects.toMatchObject({
+			code: "job.needs_file",
+		});
+		const shown = await attempt(at, "job", "approve", job, "--file", locate("later", at));
+		expect(shown.code, shown.stderr).toBe(0);
+		expect(shown.stderr.includes(`through the mapping of dataset ${trainedOn}`)).toBe(at === 1);
+	});
+	await expectPooled(found);
+	await untilFilesAreRemoved();
+});
 
-it("validates on a dataset that a member without the schema registers as it is told", TEST, async () => {
+it("validates on a dataset that a member without the schema registers as it is told", async () => {
 	const refused = await attempt(
 		0,
 		"model",
@@ -181,7 +176,7 @@ it("validates on a dataset that a member without the schema registers as it is t
 	for (const at of [0, 1, 2, 3]) await fleet.node(at).call("data.remove", { name: "later" });
 });
 
-it("trains again on the validated files, which keep what they have spent", TEST, async () => {
+it("trains again on the validated files, which keep what they have spent", async () => {
 	const noised = validate(locate("later", 0), "--epsilon", "4", "--delta", "1e-7");
 	const { job, records } = await propose(noised, (at, id) => approveWith("later", at, id));
 	expect(records / LATER.flat().length).toBeCloseTo(1, 0);

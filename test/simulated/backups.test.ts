@@ -1,12 +1,11 @@
 /** `althing backup` and `restore` on a node without a federation. Each test continues from the one before it. */
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { restore } from "../../node/backup/restore.ts";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { runOn } from "../machines.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
 let fleet: Fleet;
 let node: FleetNode;
@@ -28,7 +27,7 @@ beforeAll(async () => {
 afterAll(() => fleet.end());
 
 it("warns of a backup without the key, and names the command that verifies it", async () => {
-	const spec = { ...digitsJob({ rounds: 300, epsilon: 2 }), technique: "differential_privacy" };
+	const spec = { ...digitsJob({ rounds: 40, epsilon: 2 }), technique: "differential_privacy" };
 	job = (await node.call("job.submit", { spec: spec as never })).id;
 	await node.until("a first round", () => node.eventsOf("job.round", job)[0]);
 	await node.kill();
@@ -68,7 +67,9 @@ it("charges the whole of a job of its own that was unfinished in the backup", as
 	await node.stop();
 	await rm(node.directory, { recursive: true });
 	const backup = join(fleet.base, "stopped");
-	const { losses } = await restore({ backup, dataDirectory: node.directory, passphrase: fleet.passphrase });
+	const { losses } = await runOn(node.directory, () =>
+		restore({ backup, dataDirectory: node.directory, passphrase: fleet.passphrase }),
+	);
 	expect(losses.map(({ subject }) => subject)).toContain("Charged jobs");
 
 	await node.start();

@@ -1,15 +1,15 @@
 /** The default training without noise on whole nodes: its refusals, its request, and its way through a crash. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { warnIfUnapproved } from "../../node/cli/train/unapproved.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
-import { createRpcClient } from "../../node/rpc/client.ts";
 import { nothingSpent } from "../../node/training/spending.ts";
 import { buildClinicSchema, CLINIC_FEATURES, simulateClinic } from "../../testnet/simulate/clinicTable.ts";
+import { Fleet } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { stubSession } from "../node/cli/stubSession.ts";
-import { Fleet } from "./fleet.ts";
 
 const SITE_ROWS = [660, 360, 180];
 const FEATURES = CLINIC_FEATURES.slice(0, 8);
@@ -39,9 +39,7 @@ beforeAll(async () => {
 
 afterAll(() => fleet?.end());
 
-it("waits for a member that was killed, and leaves one model at all three", {
-	timeout: 240_000,
-}, async () => {
+it("waits for a member that was killed, and leaves one model at all three", async () => {
 	const [submitter, crashing] = [fleet.node(0), fleet.node(1)];
 	const { started } = await submitter.call("train.start", { ...EXACT, federation: true });
 	const { job, plan } = started!;
@@ -51,7 +49,7 @@ it("waits for a member that was killed, and leaves one model at all three", {
 	// The job reads an identifying column, so no policy approves it, not even the submitter's.
 	for (const [index, node] of fleet.nodes.entries()) {
 		const isAsked = async () => (await node.call("inbox.list", {})).requests.length;
-		await expect.poll(isAsked, { timeout: 30_000 }).toBeGreaterThan(0);
+		await eventually(async () => expect(await isAsked()).toBeGreaterThan(0));
 		const waiting = await node.call("job.show", { job });
 		expect(waiting.notices?.join()).toContain("marks as identifying (age)");
 		expect(waiting.spec.smallestCell).toBe(12);
@@ -100,7 +98,7 @@ it("waits for a member that was killed, and leaves one model at all three", {
 		const isAsked = () => node.eventsOf("job.approval_wanted", second!.job).length > 0;
 		const isAccepted = async () =>
 			(await node.call("job.status", { job: second!.job }).catch(() => undefined))?.decision === "accepted";
-		await vi.waitUntil(async () => isAsked() || (await isAccepted()), { timeout: 60_000, interval: 200 });
+		await eventually(async () => expect(isAsked() || (await isAccepted())).toBe(true));
 		if (isAsked()) await node.call("job.approve", { job: second!.job });
 	}
 	const ended = await Promise.all(
@@ -114,7 +112,7 @@ it("waits for a member that was killed, and leaves one model at all three", {
 	);
 });
 
-it("trains alone for an admin, and for nobody else", { timeout: 120_000 }, async () => {
+it("trains alone for an admin, and for nobody else", async () => {
 	const node = fleet.node(1);
 	const flags = `train --data clinic --label cost --features ${FEATURES.join()} --exact`.split(" ");
 	expect(await althing(1, ...flags, "--output", join(fleet.base, "model"))).toContain("R²");
@@ -127,13 +125,13 @@ it("trains alone for an admin, and for nobody else", { timeout: 120_000 }, async
 	expect(await althing(1, "model", "show", job)).toContain("R²");
 
 	const { token } = await node.call("token.create", { name: "analyst", role: "data_scientist" });
-	const scientist = createRpcClient({ endpoint: { socketPath: join(node.directory, "rpc.sock") }, token });
+	const scientist = node.connect(token);
 	await expect(scientist.call("train.start", EXACT)).rejects.toThrow("Only an admin");
 	const spec = { technique: "local_training", data: { set: "clinic" }, privacy: { mechanism: "none" } };
 	await expect(scientist.call("job.submit", { spec })).rejects.toThrow("Only an admin");
 });
 
-it("continues alone after a crash, and measures a survival model", { timeout: 120_000 }, async () => {
+it("continues alone after a crash, and measures a survival model", async () => {
 	const node = fleet.node(2);
 	const { started } = await node.call("train.start", { ...EXACT, time: "days", event: "died" });
 	const { job } = started!;
@@ -169,9 +167,7 @@ it("refuses what it cannot do, and says what to do instead", async () => {
 	await expect(node.call("train.plan", { ...EXACT, data: "large" })).rejects.toThrow("without --stream");
 });
 
-it("warns that no second person will approve it, before it submits anything", {
-	timeout: 120_000,
-}, async () => {
+it("warns that no second person will approve it, before it submits anything", async () => {
 	const node = fleet.node(1);
 	const warning = "will be submitted without a second person's approval";
 	const { jobs } = await node.call("job.list", {});

@@ -5,10 +5,10 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { backUp } from "../../node/backup/backup.ts";
 import { restore } from "../../node/backup/restore.ts";
 import { INITIAL_TECHNIQUES } from "../../node/config/techniques.ts";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { readClock, runOn } from "../machines.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
-const SLOW = { timeout: 240_000 };
 const EXACT = { data: { set: "digits-8x8" }, privacy: { mechanism: "none" } };
 const MODEL = { ...EXACT, technique: "federated_learning", model: { kind: "softmax_regression" } };
 const AVERAGED = { algorithm: "fedavg", rounds: 3 };
@@ -73,11 +73,11 @@ beforeAll(async () => {
 	await node.untilEvent("job.personal");
 	ids.continued = (await node.call("job.submit", { spec: continuing(await node.modelHash(ids.kept)) })).id;
 	await node.untilCompleted(ids.continued);
-}, SLOW.timeout);
+});
 
 afterAll(() => fleet?.end());
 
-it("shows the use by kind, and the largest jobs", SLOW, async () => {
+it("shows the use by kind, and the largest jobs", async () => {
 	const { kinds, jobs, usedBytes } = await node.call("disk.show", {});
 	expect(kinds.map(({ kind }) => kind)).toEqual(
 		expect.arrayContaining([
@@ -90,7 +90,7 @@ it("shows the use by kind, and the largest jobs", SLOW, async () => {
 	expect((await althing("disk", "show", "--jobs", "2")).stdout).toMatch(/checkpoints +\d.*jobs \(2 of 7\)/s);
 });
 
-it("removes nothing without consent, or of younger jobs", SLOW, async () => {
+it("removes nothing without consent, or of younger jobs", async () => {
 	const before = await blobs();
 	const stdout = expect.stringMatching(/removes the data of 1 job.*--yes/s);
 	expect(await althing("disk", "free", "kept")).toEqual({ code: 0, stdout, stderr: "" });
@@ -99,9 +99,9 @@ it("removes nothing without consent, or of younger jobs", SLOW, async () => {
 	expect(await blobs()).toEqual(before);
 });
 
-it("keeps a model that a schedule continues from", SLOW, async () => {
+it("keeps a model that a schedule continues from", async () => {
 	const spec = continuing(await node.modelHash(ids.kept));
-	const start = new Date(Date.now() + 86_400_000).toISOString();
+	const start = new Date(readClock() + 86_400_000).toISOString();
 	await node.call("schedule.add", { name: "quarterly", spec, every: "quarter", yearlyEpsilon: 4, start });
 
 	await expect(node.call("disk.free", { jobs: [ids.alone, ids.kept] })).rejects.toMatchObject({
@@ -112,7 +112,7 @@ it("keeps a model that a schedule continues from", SLOW, async () => {
 	await node.call("schedule.remove", { name: "quarterly" });
 });
 
-it("removes every job's data, and keeps its result, charges and log", SLOW, async () => {
+it("removes every job's data, and keeps its result, charges and log", async () => {
 	const shown = () => Promise.all(Object.values(ids).map((job) => node.call("job.show", { job })));
 	const spent = async () => (await node.call("budget.tree", {})).accounts[0]!.epsilonSpent!;
 	const results = async () =>
@@ -125,7 +125,10 @@ it("removes every job's data, and keeps its result, charges and log", SLOW, asyn
 	const hash = await node.modelHash(ids.kept);
 	await node.call("model.export", { job: ids.kept, format: "onnx" });
 
-	const planned = await node.call("disk.free", { endedBefore: new Date().toISOString(), dryRun: true });
+	const planned = await node.call("disk.free", {
+		endedBefore: new Date(readClock()).toISOString(),
+		dryRun: true,
+	});
 	const { stdout } = await althing("--json", "disk", "free", "--older-than", "0", "--yes");
 	expect(JSON.parse(stdout)).toMatchObject({ dryRun: false, sizeBytes: planned.sizeBytes, kept: [] });
 
@@ -164,7 +167,7 @@ it("removes every job's data, and keeps its result, charges and log", SLOW, asyn
 		expect(await althing(...args), args.join(" ")).toMatchObject({ code: 0 });
 });
 
-it("fetches a removed model again for another member's job, and leaves that job alone", SLOW, async () => {
+it("fetches a removed model again for another member's job, and leaves that job alone", async () => {
 	await fleet.connected();
 	const other = fleet.node(1);
 	const spec = { ...continuing(await other.modelHash(ids.kept)), ...{ training: AVERAGED }, ...EXACT };
@@ -183,19 +186,21 @@ it("fetches a removed model again for another member's job, and leaves that job 
 	expect(await node.modelHash(id)).toBe(await other.modelHash(id));
 });
 
-it("backs up and restores a node with removed jobs", SLOW, async () => {
+it("backs up and restores a node with removed jobs", async () => {
 	const { answer } = await node.call("job.show", { job: ids.mpc });
 	const backup = join(fleet.base, "backup");
-	await backUp(node.directory, backup);
+	await runOn(node.directory, () => backUp(node.directory, backup));
 	await Promise.all(fleet.nodes.map((member) => member.kill()));
 	await rm(node.directory, { recursive: true });
 
-	await restore({ backup, dataDirectory: node.directory, passphrase: fleet.passphrase });
+	await runOn(node.directory, () =>
+		restore({ backup, dataDirectory: node.directory, passphrase: fleet.passphrase }),
+	);
 	await node.start();
 	expect(await node.call("job.show", { job: ids.mpc })).toMatchObject({ answer });
 	await expect(node.call("model.show", { job: ids.kept })).rejects.toMatchObject(REMOVED);
 
-	const { jobs } = await node.call("disk.free", { endedBefore: new Date().toISOString() });
+	const { jobs } = await node.call("disk.free", { endedBefore: new Date(readClock()).toISOString() });
 	expect(jobs).toMatchObject([{ name: "continued" }]);
 	expect(await node.call("model.list", {})).toEqual({ models: [] });
 });

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { SplineAnswer } from "../../src/techniques/boostedSplines/validation/answer.ts";
 import { buildClinicSchema, simulateClinic } from "../../testnet/simulate/clinicTable.ts";
+import { Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet } from "./fleet.ts";
 
 const SITE_ROWS = [400, 300, 200];
 const REQUEST = { data: "clinic", features: ["age", "crp", "ward"], exact: true, federation: true };
@@ -33,9 +33,7 @@ beforeAll(async () => {
 
 afterAll(() => fleet?.end());
 
-it("reports every site, and withholds one whose policy changes during a restart", {
-	timeout: 300_000,
-}, async () => {
+it("reports every site, and withholds one whose policy changes during a restart", async () => {
 	const [submitter, other, crashing] = [fleet.node(0), fleet.node(1), fleet.node(2)];
 	await expect(
 		submitter.call("train.plan", { ...REQUEST, federation: false, leaveSitesOut: true }),

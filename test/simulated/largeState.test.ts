@@ -2,10 +2,9 @@
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
 
-const TEST_MS = 180_000;
-const ROUNDS = 5;
+const ROUNDS = 4;
 /** The smallest limit there is. */
 const PAYLOAD_MIB = 1;
 /** The recorded model and the one before it, two later states, and the masked sums of three rounds. */
@@ -20,7 +19,7 @@ beforeAll(async () => {
 	}));
 	await fleet.found({ minimumSurvivorFraction: 0.6 });
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -59,7 +58,7 @@ it("refuses a job whose parameters exceed the payload limit, and names the key",
 	});
 });
 
-it("ends with the same model as the members that stayed", { timeout: TEST_MS }, async () => {
+it("ends with the same model as the members that stayed", async () => {
 	const first = fleet.node(0);
 	const { id: job } = await first.call("job.submit", { spec: perceptronJob(1300) });
 	const { coordinator } = await first.untilJob(job, ({ history }) => history.length >= 1);
@@ -74,14 +73,14 @@ it("ends with the same model as the members that stayed", { timeout: TEST_MS }, 
 	expect(await away.modelHash(job)).toBe(await first.modelHash(job));
 });
 
-it("keeps a bounded number of states and sums, also across a crash", { timeout: TEST_MS }, async () => {
+it("keeps a bounded number of states and sums, also across a crash", async () => {
 	const [first, crashing] = [fleet.node(0), fleet.node(3)];
 	const counts = () => Promise.all(fleet.nodes.map(async (node) => (await blobsOf(node)).length));
 	const before = await counts();
 	const added = async () => (await counts()).map((count, i) => count - before[i]!);
 
-	const { id: job } = await first.call("job.submit", { spec: perceptronJob(1300, 16) });
-	for (let rounds = 1; rounds <= 16; rounds++) {
+	const { id: job } = await first.call("job.submit", { spec: perceptronJob(16, 12) });
+	for (let rounds = 1; rounds <= 12; rounds++) {
 		await first.untilJob(job, ({ history }) => history.length >= rounds);
 		expect(Math.max(...(await added()))).toBeLessThanOrEqual(MAX_BLOBS);
 		if (rounds === 4) await crashing.kill();

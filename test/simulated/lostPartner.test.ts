@@ -1,11 +1,10 @@
 /** A federation of two loses a disk: first with a backup, then without one. */
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { digitsSlice, Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
 const SET = "digits-8x8";
 const RULES = { minimumCohort: 2, sumsOfTwo: true };
@@ -89,22 +88,24 @@ it("gives the founder its seat back after the partner's approval", async () => {
 
 	await founder.stop();
 	await founder.start();
-	await expect
-		.poll(async () => (await run(founder, "federation", "show")).stderr, { timeout: 60_000 })
-		.toContain(`althing federation approve ${request!.requestId}`);
+	await eventually(async () =>
+		expect((await run(founder, "federation", "show")).stderr).toContain(
+			`althing federation approve ${request!.requestId}`,
+		),
+	);
 	await althing(partner, "federation", "approve", request!.requestId);
 
 	await fleet.connected([founder, partner]);
 	await keyOf([founder, partner]);
-	await expect
-		.poll(async () => (await run(founder, "budget", "unfreeze", "organization")).code, { timeout: 60_000 })
-		.toBe(0);
+	await eventually(async () =>
+		expect((await run(founder, "budget", "unfreeze", "organization")).code).toBe(0),
+	);
 	await completed("second", [partner, founder]);
 	expect(await althing(founder, "job", "ls")).toMatch(/first.*completed/);
 
 	// The partner's stored signatures are those of the key that was lost.
 	const signed = () => founder.call("federation.charter", { version: 2 });
-	await expect.poll(async () => (await signed()).signature, { timeout: 60_000 }).toBeDefined();
+	await eventually(async () => expect((await signed()).signature).toBeDefined());
 	expect(founder.log.filter(({ code }) => code === "threshold.bad_signature")).toEqual([]);
 });
 
@@ -115,9 +116,9 @@ it("turns away a second node from the same backup", async () => {
 	await copy.configure({});
 	await copy.start();
 
-	await expect
-		.poll(async () => (await run(copy, "federation", "show")).stderr, { timeout: 60_000 })
-		.toContain("restore a later backup");
+	await eventually(async () =>
+		expect((await run(copy, "federation", "show")).stderr).toContain("restore a later backup"),
+	);
 	expect((await partner.call("federation.pending", {})).pending).toEqual([]);
 	await copy.call("federation.create", { name: "own", rules: {} });
 	await copy.stop();

@@ -1,11 +1,11 @@
 /** A model's report and card on whole nodes: with a federated validation, and with one on a later file. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { Fleet } from "../daemon/fleet.ts";
+import { after, waitFor } from "../machines.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet } from "./fleet.ts";
 
 const category = (...values: string[]) => ({ kind: "category", values });
 const SCHEMA = {
@@ -47,7 +47,7 @@ async function withApprovals(...args: string[]): Promise<void> {
 					(await node.call("job.show", { job: job! })).decision === "pending"
 				)
 					await node.call("job.approve", { job: job! });
-		await Promise.race([finished, setTimeout(500)]);
+		await Promise.race([finished, waitFor(new Promise<void>((resolve) => after(500, resolve)))]);
 	}
 	await finished;
 }
@@ -80,9 +80,7 @@ beforeAll(async () => {
 
 afterAll(() => fleet?.end());
 
-it("reports a model with its validations, and keeps one on own records out of everything else", {
-	timeout: 300_000,
-}, async () => {
+it("reports a model with its validations, and keeps one on own records out of everything else", async () => {
 	await althing(
 		"train",
 		"--data",

@@ -3,10 +3,9 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { digitsJob, digitsSlice, Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { startCli } from "../node/cli/cli.ts";
-import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 300_000;
 const ROUNDS = 12;
 
 let fleet: Fleet;
@@ -18,7 +17,7 @@ beforeAll(async () => {
 	const path = join(node.directory, "digits.csv");
 	await writeFile(path, digitsSlice(0, 1));
 	await node.call("data.add", { name: "digits-8x8", path, description: "digits-8x8" });
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -27,9 +26,7 @@ const alone = (options: Parameters<typeof digitsJob>[0] = {}) => ({
 	technique: "differential_privacy",
 });
 
-it("trains a private model over a kill, pays each round once, and keeps it for predictions", {
-	timeout: TEST_MS,
-}, async () => {
+it("trains a private model over a kill, pays each round once, and keeps it for predictions", async () => {
 	const planned = await node.call("job.plan", { spec: alone() });
 	const { id: job } = await node.call("job.submit", { spec: alone() });
 	await node.untilJob(job, ({ history }) => history.length >= 3);
@@ -54,9 +51,7 @@ it("trains a private model over a kill, pays each round once, and keeps it for p
 	expect((await node.call("job.list", {})).jobs.map(({ id }) => id)).toEqual([job]);
 });
 
-it("is refused without privacy, with keys about others, and beyond its budget", {
-	timeout: TEST_MS,
-}, async () => {
+it("is refused without privacy, with keys about others, and beyond its budget", async () => {
 	const submit = (spec: Record<string, unknown>) => node.call("job.submit", { spec: spec as never });
 	await expect(submit({ ...alone(), privacy: { mechanism: "none" } })).rejects.toThrow(/without privacy/);
 	await expect(submit({ ...alone(), selection: { strategy: "uniform", size: 3 } })).rejects.toThrow(/alone/);
@@ -111,10 +106,7 @@ function patients(count: number): string {
 	return ["patient id;days;ward;weight;smokes;readmitted", ...records, ""].join("\n");
 }
 
-it("takes a file to a private model in one command, and says what it cost", {
-	tags: "training",
-	timeout: TEST_MS,
-}, async () => {
+it("takes a file to a private model in one command, and says what it cost", async () => {
 	const folder = await mkdtemp(join(tmpdir(), "althing-train-"));
 	try {
 		const file = join(folder, "patients.csv");

@@ -2,10 +2,10 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
+import { Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet } from "./fleet.ts";
 
-const TEST = { timeout: 240_000 };
 const SCHEMA = {
 	name: "visits",
 	features: {
@@ -17,13 +17,14 @@ const UNIT_ERROR = { code: "data.choose_unit", detail: expect.stringMatching(/--
 
 let fleet: Fleet;
 let files = 0;
+const random = seededRandomForTests(1);
 
 beforeAll(async () => {
 	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 20, delta: 1e-4 } }));
 	await fleet.found({
 		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
 	});
-}, TEST.timeout);
+});
 
 afterAll(() => fleet?.end());
 
@@ -31,7 +32,7 @@ afterAll(() => fleet?.end());
 async function writeVisits(column: string, persons: number, rowsEach: number, first?: number) {
 	const start = first ?? 1_000_000 * (files + 1);
 	const rows = Array.from({ length: persons * rowsEach }, (_, row) => {
-		const age = 20 + 70 * Math.random();
+		const age = 20 + 70 * random();
 		return `${start + (row % persons)},${age.toFixed(4)},${age > 55 ? "yes" : "no"}\n`;
 	});
 	const path = join(fleet.base, `visits-${files++}.csv`);
@@ -52,7 +53,7 @@ function add(node: number, name: string, path: string, changes: object) {
 	return fleet.node(node).call("data.add", { name, path, description: { ...SCHEMA, ...changes } });
 }
 
-it("trains per person whether or not an id repeats, and pays nothing for that", TEST, async () => {
+it("trains per person whether or not an id repeats, and pays nothing for that", async () => {
 	const unique = await writeVisits("patient_id", 3000, 1);
 	const [once, twice] = [await train(unique), await train(await writeVisits("patient_id", 3000, 2))];
 	const byRow = await train(await writeVisits("patient_id", 3000, 1), "--no-person");
@@ -62,7 +63,7 @@ it("trains per person whether or not an id repeats, and pays nothing for that", 
 	expect((await train(unique, "--no-person", "--force")).detail).toContain("omit --no-person");
 });
 
-it("stops at a repeated id with an unclear name, before any charge", TEST, async () => {
+it("stops at a repeated id with an unclear name, before any charge", async () => {
 	const path = await writeVisits("id", 1500, 2);
 
 	expect(await train(path)).toMatchObject({ ...UNIT_ERROR, facts: { epsilonSpent: 0 } });
@@ -71,7 +72,7 @@ it("stops at a repeated id with an unclear name, before any charge", TEST, async
 	expect((await train(path, "--person", "id")).unit).toBe("person");
 });
 
-it("gives a patient who returns in another file or delivery no new budget", TEST, async () => {
+it("gives a patient who returns in another file or delivery no new budget", async () => {
 	const ignoring = { ignore: ["mrn"] };
 	const first = await add(0, "spring", await writeVisits("mrn", 200, 1, 1), ignoring);
 	const second = await add(0, "autumn", await writeVisits("mrn", 200, 1, 101), ignoring);
@@ -85,7 +86,7 @@ it("gives a patient who returns in another file or delivery no new budget", TEST
 	}
 });
 
-it("keeps a member's schema without a person, and lets each member choose rows", TEST, async () => {
+it("keeps a member's schema without a person, and lets each member choose rows", async () => {
 	await add(0, "shared", await writeVisits("mrn", 200, 2), { person: false, ignore: ["mrn"] });
 	const { schema } = await fleet.node(0).call("data.publish", { name: "shared" });
 	const { organization } = await fleet.node(0).call("node.status", {});
@@ -99,7 +100,7 @@ it("keeps a member's schema without a person, and lets each member choose rows",
 	expect((await addAt(2, repeated, "--no-person")).records).toEqual(schema);
 });
 
-it("proposes the person to the members, and stops a member whose ids repeat without one", TEST, async () => {
+it("proposes the person to the members, and stops a member whose ids repeat without one", async () => {
 	async function propose(column: string) {
 		const file = { path: await writeVisits(column, 2000, 1) };
 		const request = { file, label: "ill", exact: true, federation: true, name: `by-${files}` };
