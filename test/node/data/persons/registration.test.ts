@@ -215,7 +215,11 @@ it("takes a plain id for a person's only if another dataset says so", { tags: "s
 
 it("keeps datasets of single rows apart, whatever ids they share", { tags: "slow" }, async () => {
 	await add("labs", visits(range(14_000, 100)), AS_KEY);
-	await add("drugs", visits(range(14_000, 100)), AS_KEY);
+	// Rows that agreed in every column but the dose would be an edited copy, so the labels differ too.
+	const relabeled = visits(range(14_000, 100)).map((line) =>
+		line.replace(/.$/, (ill) => `${1 - Number(ill)}`),
+	);
+	await add("drugs", relabeled, AS_KEY);
 	expect(identityOf("drugs")[0]).toBe("drugs");
 });
 
