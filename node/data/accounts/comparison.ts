@@ -137,7 +137,7 @@ async function compareBatch(
 }
 
 /** Whether two tables have as many columns, or half of their names in common. */
-function hasLikeColumns(one: Sketch, other: Sketch): boolean {
+export function hasLikeColumns(one: Sketch, other: Sketch): boolean {
 	const widths = [one.columns.length, other.columns.length];
 	return widths[0] === widths[1] || 2 * pairedBy(one, other, "name").length >= Math.min(...widths);
 }

@@ -5,9 +5,11 @@ import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { Store } from "../../store/index.ts";
 import { listIdColumns } from "../describing/repeatedIds.ts";
 import { statedAs } from "../files/textFormat.ts";
+import { pairedBy } from "../overlap/columnPairs.ts";
 import type { Relation } from "../overlap/evidence.ts";
+import { listWholePairings, mayEvadeSample } from "../overlap/extract.ts";
 import { equalImagesIn, sharesImages } from "../overlap/imageSketch.ts";
-import { MIN_OVERLAP, mayEvadeSample } from "../overlap/overlap.ts";
+import { MIN_OVERLAP } from "../overlap/overlap.ts";
 import { type CommonPersons, comparePersons } from "../overlap/personSketch.ts";
 import { sketchedFiles } from "../overlap/sharedFiles.ts";
 import type { Sketch } from "../overlap/sketch.ts";
@@ -26,7 +28,7 @@ import { equalRowsIn, hasIds } from "../splitWarnings.ts";
 import type { DataStreams } from "../streaming/streams.ts";
 import type { StreamedSet, Surveyed } from "../streaming/streamTasks.ts";
 import type { Match } from "./budgetChoice.ts";
-import { compareRows, type Sketched } from "./comparison.ts";
+import { compareRows, hasLikeColumns, type Sketched } from "./comparison.ts";
 import { findCommonPersons, sharedIdColumn } from "./sharedIds.ts";
 import { type SketchedRecords, SketchStore } from "./sketchStore.ts";
 
@@ -53,8 +55,8 @@ export interface Found {
 
 /** A version or delivery of any dataset, and what new records have in common with it. */
 export interface Related extends SketchedRecords {
-	/** `same` is certain: all records are equal, or many have the same image file. */
-	readonly rows: Relation | "same";
+	/** `same` is certain: all records are equal, or many have the same image file. `unread`: an extract cannot be ruled out. */
+	readonly rows: Relation | "same" | "unread";
 	/** Whether an id is known to be in both. */
 	readonly hasCommonPerson: boolean;
 	/** Whether none was found, but not all ids could be compared. A union leaves that to its deliveries. */
@@ -173,9 +175,9 @@ export class RecordIndex {
 			const { dataset, account } = earlier;
 			if (countEqualRows(added, readings, earlier.sketch) > 0) note(dataset, account);
 			if (relation === "distinct") {
-				const isExtract = !matches.has(account) && (await this.#isExtract(added, sketch, earlier));
-				if (isExtract) note(dataset, account);
-				else if (isExtract === undefined) unread.push({ dataset, account, isAlike: true });
+				const extract = matches.has(account) ? relation : await this.#seekExtract(added, sketch, earlier);
+				if (extract === "overlaps") note(dataset, account);
+				else if (extract === "unread") unread.push({ dataset, account, isAlike: true });
 				continue;
 			}
 			// A source that still has all its earlier rows has grown, however common they are.
@@ -200,33 +202,41 @@ export class RecordIndex {
 	}
 
 	/**
-	 * Looks for the rows of a small table in all rows of a large one, whose sample is too thin to show an extract. That
-	 * takes a pass over the large table, so deliveries, which come in long series, are not compared in this way.
-	 * @returns undefined if the large table can no longer be read, or cannot rule the rows out without their ids
+	 * Looks for the rows of a small table in all rows of a large one, whose sample is too thin to show an extract. Unlike
+	 * the digests of whole rows, this pass over the large table allows for dropped and edited columns.
 	 */
-	async #isExtract(added: RegisteredDataset, sketch: Sketch, large: Sketched): Promise<boolean | undefined> {
+	async #seekExtract(
+		added: RegisteredDataset,
+		sketch: Sketch,
+		large: Sketched,
+	): Promise<Relation | "unread"> {
 		const hasOwnPersons = sketch.persons !== undefined && large.sketch.persons !== undefined;
-		if (hasOwnPersons || trainerOf(added) !== undefined || !mayEvadeSample(large.sketch, sketch))
-			return false;
+		const mayBeExtract = mayEvadeSample(large.sketch, sketch) && hasLikeColumns(large.sketch, sketch);
+		if (hasOwnPersons || trainerOf(added) !== undefined || !mayBeExtract) return "distinct";
 
+		// Without the large table's rows or digests, only the names suggest an extract.
+		const hasSameNames = 2 * pairedBy(large.sketch, sketch, "name").length > sketch.columns.length;
+		const unread =
+			hasSameNames && listWholePairings(large.sketch, sketch).length === 0 ? "unread" : "distinct";
 		const { streams, current, partsOf, sourceOf } = this.#options;
 		const dataset = current().find(({ name }) => name === large.dataset);
 		const isSketched = (one: RegisteredDataset) => recordsOf(one).content === large.content;
-		if (dataset === undefined) return undefined;
+		if (dataset === undefined) return unread;
 		// The union of a dataset's deliveries answers for each of them.
 		if (!isSketched(dataset))
-			return dataset.deliveries && partsOf(dataset).some(isSketched) ? false : undefined;
-		if (trainerOf(dataset) !== undefined || large.sketch.detail === undefined) return undefined;
+			return dataset.deliveries && partsOf(dataset).some(isSketched) ? "distinct" : unread;
+		if (trainerOf(dataset) !== undefined || large.sketch.detail === undefined) return unread;
 
 		const rows = { added: large.sketch, set: sourceOf(dataset) };
 		const context = { streams, key: await this.key(), locationOf: () => locationOf(added) };
 		try {
 			const compared = compareRows(rows, [{ ...recordsOf(added), sketch }], () => true, context);
 			const { relation } = (await Array.fromAsync(compared))[0]!;
-			return relation === "lostIds" || relation === "gainedIds" ? undefined : relation !== "distinct";
+			if (relation === "lostIds" || relation === "gainedIds") return unread;
+			return relation === "distinct" ? relation : "overlaps";
 		} catch (error) {
 			if (!(error instanceof AlthingError) || error.code === "data.pass_ended") throw error;
-			return undefined;
+			return unread;
 		}
 	}
 
@@ -244,7 +254,12 @@ export class RecordIndex {
 			// A few pictures that many records use can make tables overlap, but not reach this share of the records.
 			const smaller = Math.min(rowsIn(records), rowsIn(recordsOf(added)));
 			const isSame = hasSameRecords(records, added) || equalImages >= MIN_OVERLAP * smaller;
-			const rows = isSame ? "same" : sharesImages(other, sketch) ? "overlaps" : relation;
+			let rows: Related["rows"] = relation;
+			if (isSame) rows = "same";
+			else if (sharesImages(other, sketch)) rows = "overlaps";
+			// Deliveries come in long series, so they cause a pass only if digests could not be compared.
+			else if (relation === "distinct" && listWholePairings(other, sketch).length === 0)
+				rows = await this.#seekExtract(added, sketch, earlier);
 			const isOwn = records.dataset === added.name;
 			const equalRows = Math.max(isOwn ? equalImages : 0, countEqualRows(added, readings, other));
 			const persons = personsIn(earlier);

@@ -1,7 +1,8 @@
 /**
  * Stores sketches in the node's encrypted store. Row, person and image digests are in the journal, so they are backed up and
  * last as long as the budgets. A sketch's detail is a sample of records, which a remnant replaces once they are no
- * longer registered. Both are stored only in the index, so backups exclude them and they can be deleted.
+ * longer registered. Both, and the digests of all rows, are stored only in the index, so backups exclude them and they can
+ * be deleted.
  */
 import { z } from "zod";
 import { viewBytes } from "#crypto/encoding/byteParts.ts";
@@ -70,6 +71,9 @@ const remnantSchema = z.strictObject({
 });
 const REMNANTS = defineCollection("record-sketch-remnants", remnantSchema, "discard", "index");
 
+const rowsSchema = z.strictObject({ digests: bytes });
+export const ROW_DIGESTS = defineCollection("record-sketch-rows", rowsSchema, "discard", "index");
+
 /** One version or delivery of a dataset. A name has one version for each content that it has had. */
 export interface SketchedRecords {
 	readonly dataset: string;
@@ -90,6 +94,7 @@ export class SketchStore {
 	readonly #sketches: Collection<z.infer<typeof sketchSchema>>;
 	readonly #details: Collection<z.infer<typeof detailSchema>>;
 	readonly #remnants: Collection<z.infer<typeof remnantSchema>>;
+	readonly #rows: Collection<z.infer<typeof rowsSchema>>;
 	#key: Promise<Uint8Array> | undefined;
 	/** Whether the index's files may hold deleted details, as they can after a crash or an earlier release. */
 	#needsPurge = true;
@@ -99,6 +104,7 @@ export class SketchStore {
 		this.#sketches = store.collection(SKETCHES);
 		this.#details = store.collection(SKETCH_DETAILS);
 		this.#remnants = store.collection(REMNANTS);
+		this.#rows = store.collection(ROW_DIGESTS);
 	}
 
 	/** The node's secret 32-byte sketch key, created on first use. */
@@ -113,7 +119,7 @@ export class SketchStore {
 
 	async put(records: SketchedRecords, sketch: Sketch): Promise<void> {
 		const id = await this.#idOf(records);
-		const { columns, threshold, digests, counts, detail, persons, ids, images, files } = sketch;
+		const { columns, threshold, digests, counts, allDigests, detail, persons, ids, images, files } = sketch;
 		const sample = { threshold, digests: viewBytes(digests), counts: viewBytes(counts) };
 		const samples = {
 			...(persons && { persons: storedSample(persons) }),
@@ -123,6 +129,7 @@ export class SketchStore {
 		// Its old detail describes other rows, and must not survive a crash.
 		if (records.union !== undefined) await this.#deleteDetail(id);
 		await this.#sketches.put(id, { ...records, columns: [...columns], ...sample, ...samples, files });
+		if (allDigests !== undefined) await this.#rows.put(id, { digests: viewBytes(allDigests) });
 		if (detail !== undefined)
 			await this.#details.put(id, { tokens: viewBytes(detail.tokens), profiles: [...detail.profiles] });
 	}
@@ -170,11 +177,11 @@ export class SketchStore {
 	}
 
 	async #deleteDetail(id: string): Promise<void> {
-		await Promise.all([this.#details.delete(id), this.#remnants.delete(id)]);
+		await Promise.all([this.#details.delete(id), this.#remnants.delete(id), this.#rows.delete(id)]);
 	}
 
 	/**
-	 * Yields the sketches one at a time. Each takes up to 2 MiB and 8 bytes for each id, or more with hundreds of columns.
+	 * Yields the sketches one at a time. Each takes up to 2 MiB and 8 bytes for each id and row, or more with hundreds of columns.
 	 * @param name selects those of one dataset
 	 */
 	async *all(name?: string): AsyncGenerator<SketchedRecords & { readonly sketch: Sketch }> {
@@ -201,6 +208,7 @@ export class SketchStore {
 		const { columns, threshold, erased, persons, ids, images } = stored;
 		const detail = erased ? undefined : await this.#details.get(id);
 		const remnant = erased || detail ? undefined : await this.#remnants.get(id);
+		const rows = erased ? undefined : await this.#rows.get(id);
 		return {
 			columns,
 			threshold,
@@ -208,6 +216,7 @@ export class SketchStore {
 			counts: new Float64Array(bufferOf(stored.counts)),
 			files: stored.files,
 			detail: detail && { ...detail, tokens: new Uint32Array(bufferOf(detail.tokens)) },
+			...(rows && { allDigests: new Float64Array(bufferOf(rows.digests)) }),
 			...(remnant && { remnant: decodeRemnant(remnant) }),
 			...(persons && { persons: sampleOf(persons) }),
 			...(ids && { ids: sampleOf(ids) }),
@@ -215,14 +224,14 @@ export class SketchStore {
 		};
 	}
 
-	/** Deletes the details and remnants of every dataset registered under a name or an account. Safe to repeat. */
+	/** Deletes what the index holds of every dataset registered under a name or an account. Safe to repeat. */
 	async erase({ dataset, account }: Omit<SketchedRecords, "content">): Promise<void> {
 		for (const [id, stored] of await Array.fromAsync(this.#sketches.entries())) {
 			if (stored.account !== account && stored.dataset !== dataset) continue;
 			if (!stored.erased) await this.#sketches.put(id, { ...stored, erased: true });
 			await this.#deleteDetail(id);
 		}
-		await Promise.all([this.#details.purge(), this.#remnants.purge()]);
+		await Promise.all([this.#details.purge(), this.#remnants.purge(), this.#rows.purge()]);
 	}
 
 	/** Returns the versions of datasets that were sketched under an account. */

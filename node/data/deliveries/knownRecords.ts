@@ -46,7 +46,8 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	const foreign = listForeignRecords(compared);
 	if (foreign.length > 0) {
 		const isExact = foreign.some(({ rows }) => rows === "same");
-		const isDoubt = (one: Related) => (isAlike(one) || one.hasUncomparedPersons) && !one.hasCommonPerson;
+		const isDoubt = (one: Related) =>
+			(isAlike(one) || one.rows === "unread" || one.hasUncomparedPersons) && !one.hasCommonPerson;
 		const has = !isExact && foreign.every(isDoubt) ? "may have" : "has";
 		throw new AlthingError(
 			"data.several_budgets",
@@ -64,6 +65,7 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	if (!withSamePersons.every((one) => areNested(accounts, paidBy(one).accounts))) throw notDisjoint(dataset);
 	const unpaid = related.filter((one) => isOwn(one) && !areNested(accounts, paidBy(one).accounts));
 	requireComparedPersons(unpaid, compared);
+	requireComparedRows(unpaid, compared);
 	const doubts = related.filter((one) => one.rows === "contains");
 	const doubt = `Every row of an earlier delivery to ${namesOf(doubts)} also appears in this delivery. This may be a coincidence, because the earlier delivery is small or its values are common. If the rows are duplicates, those records are now counted twice and are charged to two separate privacy budgets.`;
 	return {
@@ -87,10 +89,23 @@ function requireComparedPersons(unpaid: readonly Related[], { dataset, kept, isV
 	);
 }
 
+/** @param unpaid the records of the dataset's budget that the delivery must not have */
+function requireComparedRows(unpaid: readonly Related[], { isVouched }: Compared): void {
+	const unread = unpaid.filter(({ rows }) => rows === "unread");
+	if (unread.length === 0 || isVouched) return;
+	throw new AlthingError(
+		"data.known_records",
+		`The new files may be an extract of earlier files of dataset ${namesOf(unread)}, which the node cannot compare with them. Nothing was added. If the records are all new, repeat the command with \`--reason TEXT\`.`,
+	);
+}
+
 /** Returns the records of other budget accounts that a delivery has, or probably has. */
 export function listForeignRecords({ dataset, related, isVouched }: Omit<Compared, "kept">): Related[] {
 	const isSuspected = (one: Related) =>
-		one.hasCommonPerson || one.hasUncomparedPersons || one.equalRows > 0 || one.rows === "lostIds";
+		one.hasCommonPerson ||
+		one.hasUncomparedPersons ||
+		one.equalRows > 0 ||
+		["lostIds", "unread"].includes(one.rows);
 	return related.filter(
 		(one) =>
 			one.account !== accountOf(dataset) && (hasRows(one, isVouched) || (isSuspected(one) && !isVouched)),

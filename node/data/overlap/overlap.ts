@@ -6,20 +6,19 @@
 import type { WordsHash } from "#src/data/hashing/wordsHash.ts";
 import { columnPairings, informative, type Pair } from "./columnPairs.ts";
 import { containment, countsAgree, MIN_MATCHES, type Probe, type Relation } from "./evidence.ts";
+import { estimateExtracted } from "./extract.ts";
 import { growthTest } from "./growth.ts";
 import { countMatches, type Lookup, type RowTest, sievesFor } from "./lookup.ts";
 import { maxSharedRows, pairsWithoutIds } from "./lostIds.ts";
 import { Projection } from "./projection.ts";
 import { hasSameColumns } from "./remnant.ts";
 import { overlapByFiles } from "./sharedFiles.ts";
-import { DIGEST_RANGE, estimatedRows, rowHash, type Sketch } from "./sketch.ts";
+import { distinctRows, estimatedRows, rateOf, rowHash, type Sketch } from "./sketch.ts";
 
 /** Two tables share a budget if they overlap in at least this fraction of the smaller table's records. */
 export const MIN_OVERLAP = 0.2;
 /** Two samples are conclusive only if this many of their rows would match at {@link MIN_OVERLAP}. */
 const MIN_EXPECTED_MATCHES = 100;
-/** If this many rows of an extract are expected in a sample, it has the 12 that prove it, except once in ten million. */
-const MIN_SAMPLED_ROWS = 42;
 /** Pairings of columns that a pass tries for each earlier table. */
 const PAIRINGS_IN_A_PASS = 4;
 
@@ -55,23 +54,14 @@ export async function overlapping(
 	return tests.map((own) => own.map((test) => test.relation()).find(Boolean) ?? "distinct");
 }
 
-/** Whether a table has an earlier one's columns, and is so small that too few rows of such an extract are in its sample. */
-export function mayEvadeSample(earlier: Sketch, added: Sketch): boolean {
-	const rows = distinctRows(added);
-	if (rateOf(earlier) === 1 || rows >= distinctRows(earlier) || rows * rateOf(earlier) >= MIN_SAMPLED_ROWS)
-		return false;
-	const names = new Set(earlier.columns.map(({ name }) => name));
-	return 2 * added.columns.filter(({ name }) => names.has(name)).length > added.columns.length;
-}
-
 /** Returns the tests for one earlier table, the strongest relation first. */
 function testsOf(key: Uint8Array, earlier: Sketch, added: Sketch): RowTest[] {
 	const hash = rowHash(key);
 	const settled: RowTest = { found: new Map(), lookup: undefined, relation: () => "overlaps" };
 	if (overlapByFiles(earlier, added) >= MIN_OVERLAP || hasSameColumns(key, earlier, added)) return [settled];
-	const comparisons = columnPairings(earlier, added).map(
-		(pairs) => new Comparison(hash, earlier, added, pairs),
-	);
+	const pairings = columnPairings(earlier, added);
+	if (estimateExtracted(hash, earlier, added, pairings) >= MIN_OVERLAP) return [settled];
+	const comparisons = pairings.map((pairs) => new Comparison(hash, earlier, added, pairs));
 	if (comparisons.some((comparison) => comparison.bySamples() >= MIN_OVERLAP)) return [settled];
 
 	const open = comparisons.slice(0, PAIRINGS_IN_A_PASS).filter(({ needsPass }) => needsPass);
@@ -218,13 +208,4 @@ class Comparison {
 	#projected(sketch: Sketch, side: 0 | 1, includes?: (digest: number) => boolean): Projection {
 		return new Projection(sketch, this.#hash, this.#columns(side), includes);
 	}
-}
-
-/** Fraction of the table's distinct rows that are in its sample. */
-function rateOf({ threshold }: Sketch): number {
-	return threshold / DIGEST_RANGE;
-}
-
-function distinctRows(sketch: Sketch): number {
-	return sketch.digests.length / rateOf(sketch);
 }

@@ -19,6 +19,8 @@ const MAX_CELLS = 2 ** 18;
 const MAX_COLUMNS = 1024;
 /** 32 MiB of tokens: see {@link Sketch.allTokens}. */
 const MAX_KEPT_CELLS = 2 ** 23;
+/** 8 MiB, which is half of what the store takes in one value: see {@link Sketch.allDigests}. */
+const MAX_DIGESTS = 2 ** 20;
 export const PROFILE_VALUES = 64;
 /** Small enough for the JavaScript engine to store as integers in a Map. */
 export const PROFILE_RANGE = 2 ** 30;
@@ -32,6 +34,8 @@ export interface Sketch {
 	readonly digests: Float64Array;
 	/** How often each sampled row occurs in the table. */
 	readonly counts: Float64Array;
+	/** The digest of every row (extract.ts). Absent above {@link MAX_DIGESTS} rows, and after an erasure or a restore. */
+	readonly allDigests?: Float64Array | undefined;
 	/** Stored only while the records are registered, and absent after a restore. */
 	readonly detail?: SketchDetail | undefined;
 	/** Replaces the detail until an erasure. With neither, only whole rows can be compared. */
@@ -190,6 +194,7 @@ type SampledRows = Pick<Sketch, "threshold" | "digests" | "counts"> & Pick<Sketc
 export interface SketchPart {
 	readonly rows: number;
 	readonly sample: SampledRows;
+	readonly allDigests?: Sketch["allDigests"];
 	readonly columns: readonly (ColumnRange & { values: SamplePart<undefined> })[];
 }
 
@@ -197,8 +202,31 @@ export function estimatedRows({ counts, threshold }: Sketch): number {
 	return (counts.reduce((sum, count) => sum + count, 0) * DIGEST_RANGE) / threshold;
 }
 
+/** Fraction of the table's distinct rows that are in its sample. */
+export function rateOf({ threshold }: Sketch): number {
+	return threshold / DIGEST_RANGE;
+}
+
+export function distinctRows(sketch: Sketch): number {
+	return sketch.digests.length / rateOf(sketch);
+}
+
 export function maxSampledRows(columns: number): number {
 	return Math.min(MAX_ROWS, Math.floor(MAX_CELLS / columns));
+}
+
+/** Returns the digests of consecutive parts of a table, unless some are unknown or they are too many. */
+export function joinDigests(parts: readonly Sketch["allDigests"][]): Pick<Sketch, "allDigests"> {
+	const length = parts.reduce((sum, part) => sum + (part?.length ?? Number.POSITIVE_INFINITY), 0);
+	if (length > MAX_DIGESTS) return {};
+
+	const allDigests = new Float64Array(length);
+	let at = 0;
+	for (const part of parts) {
+		allDigests.set(part!, at);
+		at += part!.length;
+	}
+	return { allDigests };
 }
 
 /** Builds a sketch in one pass. Its memory is bounded. */
@@ -210,6 +238,7 @@ export class SketchBuilder {
 	readonly #sampledTokens: Uint32Array;
 	readonly #columns: (ColumnRange & { values: BottomK<undefined> })[];
 	#allTokens: Uint32Array | undefined;
+	#digests: Sketch["allDigests"][] = [];
 	#rows = 0;
 
 	/**
@@ -250,10 +279,18 @@ export class SketchBuilder {
 	}
 
 	#sampleRows(tokens: Uint32Array, width: number): void {
-		for (let at = 0; at < tokens.length; at += width) {
+		const digests = new Float64Array(tokens.length / width);
+		for (let row = 0, at = 0; at < tokens.length; row++, at += width) {
 			const hash = this.#hash.ofWords(tokens, at, width);
+			digests[row] = hash;
 			if (hash < this.#sample.threshold) this.#addRow(hash, tokens, at, 1);
 		}
+		this.#keepDigests(digests);
+	}
+
+	#keepDigests(digests: Sketch["allDigests"]): void {
+		if (this.#rows > MAX_DIGESTS) this.#digests = [undefined];
+		else this.#digests.push(digests);
 	}
 
 	#addRow(hash: number, tokens: Uint32Array, at: number, count: number): void {
@@ -281,11 +318,11 @@ export class SketchBuilder {
 
 	part(): SketchPart {
 		const columns = this.#columns.map((column) => ({ ...column, values: column.values.part() }));
-		return { rows: this.#rows, sample: this.#sampledRows(), columns };
+		return { rows: this.#rows, sample: this.#sampledRows(), columns, ...joinDigests(this.#digests) };
 	}
 
 	/** Adds later rows of the same table. */
-	merge({ rows, sample, columns }: SketchPart): void {
+	merge({ rows, sample, columns, allDigests }: SketchPart): void {
 		this.#allTokens = undefined;
 		this.#sample.lower(sample.threshold);
 		for (const [row, digest] of sample.digests.entries())
@@ -298,6 +335,7 @@ export class SketchBuilder {
 			own.isWhole &&= isWhole;
 		}
 		this.#rows += rows;
+		this.#keepDigests(allDigests);
 	}
 
 	finish(): Sketch {
@@ -317,6 +355,7 @@ export class SketchBuilder {
 		return {
 			columns,
 			...sample,
+			...joinDigests(this.#digests),
 			detail: { tokens, profiles },
 			...(this.#allTokens?.length === this.#rows * columns.length && { allTokens: this.#allTokens }),
 		};

@@ -5,6 +5,7 @@ import { SMALL_SAMPLE } from "./personSketch.ts";
 import {
 	type ColumnProfile,
 	estimatedRows,
+	joinDigests,
 	maxSampledRows,
 	type PersonSketch,
 	PROFILE_RANGE,
@@ -28,6 +29,7 @@ export function unionOf(one: Sketch, other: Sketch): Sketch {
 		threshold,
 		digests,
 		counts,
+		...joinDigests([one.allDigests, other.allDigests]),
 		...(other.files && { files: [...(one.files ?? []), ...other.files].slice(-MAX_FILES) }),
 		...(one.persons && { persons: merged(one.persons, other.persons) }),
 		...(one.images && { images: merged(one.images, other.images) }),

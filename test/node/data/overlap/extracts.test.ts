@@ -1,6 +1,7 @@
 /** A few rows of a large table share its budget, although its sample has none of them. */
 import { rm } from "node:fs/promises";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { ROW_DIGESTS } from "#node/data/accounts/sketchStore.ts";
 import { accountOf } from "#node/data/registered.ts";
 import { Site } from "../deliveries/site.ts";
 import { numbers, PLAIN, visits } from "../deliveries/visits.ts";
@@ -17,8 +18,8 @@ beforeEach(async () => {
 });
 afterEach(() => site.end());
 
-const write = (name: string, rows: readonly number[]) =>
-	site.write(`${name}.csv`, visits(rows).replace(/^[^,]+,/gm, ""));
+const writeRows = (rows: readonly number[]) => visits(rows).replace(/^[^,]+,/gm, "");
+const write = (name: string, rows: readonly number[]) => site.write(`${name}.csv`, writeRows(rows));
 
 async function add(name: string, rows: readonly number[], more = {}): Promise<string> {
 	await site.add(name, { path: await write(name, rows), description: PLAIN, ...more });
@@ -38,13 +39,73 @@ it("recognizes an extract from several deliveries", { tags: "slow" }, async () =
 	expect(await add("other", numbers(2 * LARGE, 20))).toBe("other");
 });
 
-it.each<[string, () => Promise<unknown>]>([
+const LOSSES: [string, () => Promise<unknown>][] = [
+	["is registered", async () => {}],
 	["was removed", () => site.datasets.remove({ name: "large" })],
 	["has lost its file", () => rm(site.path("large.csv"))],
-])(
-	"assumes an extract if the large table %s, until the operator denies it",
+];
+
+it.each(LOSSES)("recognizes a renamed extract if the large table %s", { tags: "slow" }, async (_, lose) => {
+	await lose();
+	const { x, y } = PLAIN.features.columns;
+	const description = {
+		...PLAIN,
+		label: { ...PLAIN.label, column: "c" },
+		features: { ...PLAIN.features, columns: { a: x, b: y } },
+	};
+	const addRenamed = async (name: string, rows: number[]) => {
+		const path = await site.write(`${name}.txt`, writeRows(rows).replace("x,y,ill", "a,b,c"));
+		return add(name, [], { path, description });
+	};
+	expect(await addRenamed("extract", numbers(0, 5))).toBe("large");
+	expect(await addRenamed("mixed", [...numbers(100, 15), ...numbers(LARGE, 30)])).toBe("large");
+	expect(await addRenamed("new", numbers(2 * LARGE, 20))).toBe("new");
+});
+
+const deliver = async (name: string, rows: readonly number[], more = {}) =>
+	site.extend(name, { path: await write(`${name}-${rows[0]}`, rows), ...more });
+
+it("refuses an extract as a delivery, and reads no earlier file for a new one", {
+	tags: "slow",
+}, async () => {
+	await add("ward", numbers(LARGE, 300));
+	const passes = vi.spyOn(site.datasets.streams, "overlapping");
+	for (const rows of [1, 20]) {
+		await expect(deliver("large", numbers(7, rows))).rejects.toMatchObject({ code: "data.known_records" });
+		await expect(deliver("ward", numbers(7, rows))).rejects.toMatchObject({ code: "data.several_budgets" });
+		expect((await deliver("large", numbers(2 * LARGE + rows, rows))).newAccount).toBe(true);
+	}
+	expect(passes.mock.calls.filter(([{ added }]) => added.digests.length > 20)).toEqual([]);
+});
+
+it("keeps the budget of a few records that a correction left out", { tags: "slow" }, async () => {
+	await deliver("large", numbers(10, LARGE), { replace: { first: 1, last: 1 } });
+	expect((await deliver("large", numbers(2 * LARGE, 10))).newAccount).toBe(true);
+	expect((await deliver("large", numbers(0, 10))).newAccount).toBe(false);
+});
+
+/** Leaves the sketches as they are for a table of over a million rows, or from an earlier release. */
+async function dropDigests(): Promise<void> {
+	const rows = site.store.collection(ROW_DIGESTS);
+	for (const id of await Array.fromAsync(rows.keys())) await rows.delete(id);
+}
+
+it("reads the large table for a delivery if it has no digests of all rows", { tags: "slow" }, async () => {
+	await dropDigests();
+	await expect(deliver("large", numbers(7, 20))).rejects.toMatchObject({ code: "data.known_records" });
+	expect((await deliver("large", numbers(LARGE, 20))).newAccount).toBe(true);
+	await expect(deliver("large", numbers(50, 20))).rejects.toMatchObject({ code: "data.known_records" });
+
+	await deliver("large", numbers(3 * LARGE, 300), { replace: { first: 1, last: 1 } });
+	await expect(deliver("large", numbers(2 * LARGE, 20))).rejects.toThrow(/may be an extract.*--reason/);
+	expect((await deliver("large", numbers(2 * LARGE, 20), { reason: "new" })).newAccount).toBe(true);
+});
+
+it.each(LOSSES.slice(1))(
+	"assumes an extract without those digests if the large table %s, until the operator denies it",
 	{ tags: "slow" },
 	async (_, lose) => {
+		await dropDigests();
 		await lose();
 		expect(await add("extract", numbers(0, 5))).toBe("large");
 		expect(await add("enough", numbers(LARGE, 220))).toBe("enough");

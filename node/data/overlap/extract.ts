@@ -1,0 +1,56 @@
+/** Finds a small extract of a large table, whose sample holds too few of its rows, by the digests of all rows. */
+import type { WordsHash } from "#src/data/hashing/wordsHash.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import { type Pair, pairedBy } from "./columnPairs.ts";
+import { containment } from "./evidence.ts";
+import { Projection } from "./projection.ts";
+import { distinctRows, rateOf, type Sketch } from "./sketch.ts";
+
+/** If this many rows of an extract are expected in a sample, it has the 12 that prove it, except once in ten million. */
+const MIN_SAMPLED_ROWS = 42;
+/** A table whose rows are all in the large one is an extract if new records would all be there less often than this. */
+const MAX_CHANCE = 0.01;
+
+/** Whether a table is so small that, if it is an extract of the large one, too few of its rows are in that one's sample. */
+export function mayEvadeSample(large: Sketch, added: Sketch): boolean {
+	const rows = distinctRows(added);
+	return rateOf(large) < 1 && rows < distinctRows(large) && rows * rateOf(large) < MIN_SAMPLED_ROWS;
+}
+
+/** Returns the pairings under which digests can be compared, which need every column of the large table. */
+export function listWholePairings(large: Sketch, added: Sketch, guesses: readonly (readonly Pair[])[] = []) {
+	if (large.allDigests === undefined) return [];
+	const pairings = [pairedBy(large, added, "name"), pairedBy(large, added, "place"), ...guesses];
+	const whole = pairings.filter(({ length }) => length === large.columns.length);
+	return [...new Map(whole.map((pairs) => [pairs.join(), pairs])).values()];
+}
+
+/** Estimates the fraction of a small table's rows that are records of the large one. It is 0 if the sample suffices. */
+export function estimateExtracted(
+	hash: WordsHash,
+	large: Sketch,
+	added: Sketch,
+	guesses: readonly (readonly Pair[])[],
+): number {
+	if (!mayEvadeSample(large, added)) return 0;
+	// A new record equals an earlier one about as often as the earlier ones equal each other (Good 1953).
+	const chance = 1 - large.counts.filter((count) => count === 1).length / sumOf([...large.counts]);
+
+	const fractions = listWholePairings(large, added, guesses).map((pairs) => {
+		const rows = new Projection(
+			added,
+			hash,
+			pairs.map(([, column]) => column),
+		);
+		const probe = rows.probe(true);
+		const found = new Map([...rows.keys, ...probe.decoys].map((key) => [key, 0]));
+		for (const digest of large.allDigests!) if (found.has(digest)) found.set(digest, found.get(digest)! + 1);
+
+		const hasAll = rows.keys.every((key) => found.get(key)! > 0);
+		if (hasAll && chance ** rows.tally.size < MAX_CHANCE) return 1;
+		// A few rows understate their columns' entropy. They are distinctive if less than one of them would match by chance.
+		const entropyBits = chance * rows.tally.size < 1 ? Number.POSITIVE_INFINITY : 0;
+		return containment({ ...probe, entropyBits }, found, 1);
+	});
+	return Math.max(0, ...fractions);
+}
