@@ -60,14 +60,13 @@ export class FilesAlone {
 
 	/** Returns the evidence since the last call. */
 	#takeWitness(question: Question): Witness & { readonly isAmbiguous: boolean } {
-		const { evidence, isLenient } = question;
+		const { evidence } = question;
 		const counts = [evidence.ambiguous, evidence.open, ...evidence.against].map(({ count }) => count);
 		const before = this.#counts.get(question);
 		this.#counts.set(question, counts);
 
 		const [ambiguous = 0, open = 0, ...against] = counts.map((count, i) => count - (before?.[i] ?? 0));
 		return {
-			isLenient,
 			isAmbiguous: ambiguous > 0,
 			evidence: {
 				against: against.map((count) => ({ count })),

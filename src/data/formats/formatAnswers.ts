@@ -9,6 +9,8 @@ import type { FormatColumn } from "./statedFormats.ts";
 export interface Question extends Witness {
 	readonly evidence: FormatEvidence;
 	readonly column: FormatColumn;
+	/** Cells that do not fit the column's format count as missing. */
+	readonly isLenient: boolean;
 	readonly key: FormatFinding["key"];
 	/** Index of the format that is stated; -1 for none. */
 	readonly stated: number;
@@ -29,8 +31,6 @@ export interface Answer {
 }
 
 const NO_FORMAT: Answer = { findings: [] };
-/** A column with more texts than this for each number or date holds notes. */
-const TEXTS_PER_VALUE = 2;
 
 /** @param questions all of one kind; columns without a stated format serve as evidence for each other */
 export function answerer(
@@ -45,7 +45,7 @@ export function answerer(
 		if (question.stated >= 0) return withCentury(question, asStated(question, convention));
 		const own = inferred(question, pooled, pooledByValues, convention);
 		const answer = (!hasChanged && inherited(question, own)) || besideEarlier(question, own, convention);
-		return question.column.as === undefined ? withoutSchema(question, answer) : withCentury(question, answer);
+		return withCentury(question, answer);
 	};
 }
 
@@ -114,19 +114,6 @@ function hasTextsAmongNumbers({ column, key, evidence }: Question): boolean {
 }
 
 /**
- * A column without a schema need not hold numbers or dates: notes stay texts. Between the two cases it is refused if
- * its cells depend on a format, so that no single record decides whether the others are read with one.
- */
-function withoutSchema({ evidence }: Question, answer: Answer): Answer {
-	const { texts, values, valuesWithoutFormat, ambiguous, against } = evidence;
-	if (texts <= values) return answer;
-	const needsFormat = values > valuesWithoutFormat || (ambiguous.count > 0 && answer.format !== 0);
-	if (!needsFormat || texts > TEXTS_PER_VALUE * values) return NO_FORMAT;
-	const records = [ambiguous, ...against].find(({ count }) => count > 0) ?? ambiguous;
-	return { findings: [{ kind: "among texts", records }] };
-}
-
-/**
  * Accepts a declared format unless most informative cells contradict it. Other stray cells are found when the
  * records are read.
  */
@@ -142,7 +129,7 @@ function asStated(question: Question, convention: Convention): Answer {
 		if (commas === 0 && hasPoints) return { format: 0, findings: [{ kind: "typed", records: ambiguous }] };
 		// Without a number that proves the point, two records with a comma would change how 1.234 is read.
 		if (commas === 0) return { format: stated, findings: [{ kind: "not as stated", records: ambiguous }] };
-		if (commas === 1 ? evidence.hasConventional || hasPoints : evidence.hasConventional && hasPoints)
+		if (hasPoints || (commas === 1 && evidence.hasConventional))
 			return { format: 0, findings: [{ kind: "mixed", records }] };
 	}
 	const records = against[stated]!;

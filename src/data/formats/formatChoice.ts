@@ -3,7 +3,8 @@
  *
  * Differential privacy compares a file with the same file less one record or person. If both are accepted, they must read
  * their common cells alike. So evidence never overrules a format that a part of the records would get without it: that of
- * the convention or of the other columns. A contradiction refuses the file instead.
+ * the convention or of the other columns. A contradiction refuses the file instead. Nor does a majority decide anything,
+ * because one person can have most of the rows.
  */
 import type { FormatEvidence } from "./formatEvidence.ts";
 
@@ -12,8 +13,6 @@ export interface Witness {
 		readonly against: readonly { readonly count: number }[];
 		readonly open: { readonly count: number };
 	};
-	/** Cells that do not fit the column's format count as missing. */
-	readonly isLenient: boolean;
 }
 
 /**
@@ -35,18 +34,8 @@ export type FormatChoice =
 
 /** The records that prove a format. One alone may be a typing error. */
 export const FIRM_PROOF = 2;
-/** A lenient column may have one stray cell per this many cells that confirm its format. */
-const PROOFS_PER_STRAY = 10;
 
-/** For each format, the records that rule it out, not counting the stray cells of a lenient column. */
-function objections({ evidence, isLenient }: Witness): number[] {
-	const counts = evidence.against.map(({ count }) => count);
-	const [least = 0, next = 0] = counts.toSorted((a, b) => a - b);
-	const hasStrays = isLenient && least * PROOFS_PER_STRAY <= next;
-	return counts.map((count) => (hasStrays && count === least ? 0 : count));
-}
-
-/** For each format, the most records that rule it out in any one of the columns, including stray cells. */
+/** For each format, the most records that rule it out in any one of the columns. */
 export function pooledObjections(witnesses: readonly Witness[]): readonly number[] {
 	return witnesses
 		.map(({ evidence }) => evidence.against.map(({ count }) => count))
@@ -60,7 +49,7 @@ export function chooseFormat(
 	convention: Convention,
 ): FormatChoice {
 	const { evidence } = witness;
-	const own = objections(witness);
+	const own = evidence.against.map(({ count }) => count);
 	if (!own.includes(0)) return { kind: "mixed", format: own.indexOf(Math.min(...own)) };
 	const undisputed = unrivalled(evidence, own, Number.POSITIVE_INFINITY);
 	if (undisputed >= 0) return { kind: "chosen", format: undisputed };

@@ -16,7 +16,7 @@ import { RecordTally, type Tallied } from "../recordTally.ts";
 import { ANY_FRACTION, ANY_GROUPED, ANY_WHOLE } from "./standIns.ts";
 
 /** The evidence of some consecutive records, as plain data. */
-export interface EvidencePart extends Pick<FormatEvidence, "values" | "valuesWithoutFormat" | "texts"> {
+export interface EvidencePart extends Pick<FormatEvidence, "values" | "texts"> {
 	readonly tallies: readonly Tallied[];
 	readonly differences: readonly number[];
 	readonly isPlain?: NumberEvidence["isPlain"];
@@ -24,10 +24,9 @@ export interface EvidencePart extends Pick<FormatEvidence, "values" | "valuesWit
 
 /** What a cell counts as, in bits: one for each of its evidence's tallies, and the following. */
 type Finding = number;
-const [VALUE, NEEDS_NO_FORMAT, TEXT] = [2 ** 20, 2 ** 21, 2 ** 22];
+const [VALUE, TEXT] = [2 ** 20, 2 ** 21];
 /** The number of all records with each bit of a finding. */
 export type Totals = Map<Finding, number>;
-const PLAIN_VALUE = VALUE | NEEDS_NO_FORMAT;
 /** Longer cells seldom repeat, and may be slices that keep a whole chunk alive. */
 const MAX_REMEMBERED_LENGTH = 12;
 
@@ -41,12 +40,8 @@ export abstract class FormatEvidence {
 	 * The ambiguous records that no convention resolves: 1,234 and 03/04/1980, but not 1.234 and 03.04.1980.
 	 */
 	readonly open = new RecordTally();
-	/**
-	 * The number of records that some format can read, that can also be read without a format, and that hold
-	 * other text.
-	 */
+	/** The number of records that some format can read, and of those that hold other text. */
 	values = 0;
-	valuesWithoutFormat = 0;
 	texts = 0;
 	/** Whether the stand-ins of standIns.ts provide as much evidence as the cells that they replace. */
 	takesStandIns = false;
@@ -71,7 +66,6 @@ export abstract class FormatEvidence {
 	add(cell: string, record: number): void {
 		const finding = this.findingOf(cell);
 		if (finding & VALUE) this.values++;
-		if (finding & NEEDS_NO_FORMAT) this.valuesWithoutFormat++;
 		if (finding & TEXT) this.texts++;
 		for (let bits = finding & (VALUE - 1); bits !== 0; bits &= bits - 1)
 			this.#tallies![31 - Math.clz32(bits & -bits)]!.add(record);
@@ -94,7 +88,6 @@ export abstract class FormatEvidence {
 	takeCounts(totals: Totals): void {
 		for (const [i, tally] of this.tallies().entries()) tally.count = totals.get(1 << i) ?? 0;
 		this.values = totals.get(VALUE) ?? 0;
-		this.valuesWithoutFormat = totals.get(NEEDS_NO_FORMAT) ?? 0;
 		this.texts = totals.get(TEXT) ?? 0;
 	}
 
@@ -104,14 +97,13 @@ export abstract class FormatEvidence {
 	}
 
 	part(): EvidencePart {
-		const { values, valuesWithoutFormat, texts } = this;
-		return { values, valuesWithoutFormat, texts, tallies: this.tallies(), differences: this.#differences };
+		const { values, texts } = this;
+		return { values, texts, tallies: this.tallies(), differences: this.#differences };
 	}
 
 	/** Adds the evidence of the records that follow the first `before`. */
 	merge(part: EvidencePart, before: number): void {
 		this.values += part.values;
-		this.valuesWithoutFormat += part.valuesWithoutFormat;
 		this.texts += part.texts;
 		for (const [i, tally] of this.tallies().entries()) tally.merge(part.tallies[i]!, before);
 		for (const [format, bits] of part.differences.entries()) this.#differences[format]! |= bits;
@@ -141,7 +133,7 @@ export abstract class FormatEvidence {
 	/** @param values the value of one non-missing cell under each format */
 	protected compare(values: readonly (number | undefined)[], withoutFormat: number | undefined): Finding {
 		if (values.every((value) => value === undefined)) return TEXT;
-		let finding = withoutFormat === undefined ? VALUE : PLAIN_VALUE;
+		let finding = VALUE;
 		for (const [format, value] of values.entries()) {
 			if (value === undefined) finding |= this.bitOf(this.against[format]!);
 			for (const [other, otherValue] of values.entries()) {
@@ -179,7 +171,7 @@ export class NumberEvidence extends FormatEvidence {
 	}
 
 	protected override findingOf(cell: string): Finding {
-		if (cell === ANY_WHOLE) return PLAIN_VALUE;
+		if (cell === ANY_WHOLE) return VALUE;
 		if (cell === ANY_GROUPED) {
 			this.#ofGrouped ??= this.judge(cell);
 			return this.#ofGrouped;
@@ -193,10 +185,10 @@ export class NumberEvidence extends FormatEvidence {
 		if (cell === "") return 0;
 		const text = halfWidth(cell);
 		if (text !== cell) Object.assign(this.isPlain, { point: false, comma: false });
-		if (WHOLE.test(text)) return PLAIN_VALUE;
+		if (WHOLE.test(text)) return VALUE;
 		if (!this.takesStandIns || !POINT_FRACTION.test(text)) return this.#judgeOther(cell);
 		this.isPlain.comma = false;
-		return PLAIN_VALUE | this.bitOf(this.against[1]!);
+		return VALUE | this.bitOf(this.against[1]!);
 	}
 
 	override part(): EvidencePart {
@@ -261,9 +253,9 @@ export class DateEvidence extends FormatEvidence {
 		const written = cell.trim();
 		if (isMissingWord(written) || this.#isCode(written, undefined)) return 0;
 		const text = halfWidth(this.#isTimestamp ? withoutTimeComma(written) : written);
-		if (ISO_DATE.test(text)) return PLAIN_VALUE;
+		if (ISO_DATE.test(text)) return VALUE;
 		if (this.#bounds !== undefined || WITH_SEPARATORS.test(text)) return this.#judgeOrdered(text);
-		return text.length >= SHORTEST_DATE && dateParts(text)?.hasCentury ? PLAIN_VALUE : TEXT;
+		return text.length >= SHORTEST_DATE && dateParts(text)?.hasCentury ? VALUE : TEXT;
 	}
 
 	protected override tallies(): RecordTally[] {

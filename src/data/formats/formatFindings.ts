@@ -2,14 +2,7 @@
 import { AlthingError } from "#crypto/error.ts";
 import { type LineFinder, placeNamer, type RecordTally } from "../recordTally.ts";
 
-const REFUSALS = [
-	"ambiguous",
-	"mixed",
-	"not as stated",
-	"no century",
-	"unlike earlier",
-	"among texts",
-] as const;
+const REFUSALS = ["ambiguous", "mixed", "not as stated", "no century", "unlike earlier"] as const;
 type Warning =
 	"one record" | "other columns" | "typed" | "missing century" | "changed" | "inherited" | "other files";
 
@@ -64,8 +57,6 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 	switch (kind) {
 		case "ambiguous":
 			return `Column "${column}" has ${cells} ${ambiguity} (${places}).`;
-		case "among texts":
-			return `Column "${column}" has almost as many ${cells} as other texts, so it may hold either (${places}).`;
 		case "typed":
 			return `Column "${column}" is read with ${name} despite the stated comma as the decimal mark: none of its numbers has a comma, and this kind of file stores numbers with a point (${places}).`;
 		case "missing century":
@@ -98,7 +89,8 @@ function remedyOf({ key, kind }: FormatFinding): string {
 		return `If a file has another format, move it out and add it with \`althing data extend\`. ${WORDING[key].remedy}`;
 	if (kind === "no century" || kind === "missing century")
 		return "Export the dates with four-digit years, or give the column bounds that include all dates and span less than 100 years.";
-	return kind === "mixed" ? "Write all cells of a column in one format." : WORDING[key].remedy;
+	if (kind !== "mixed") return WORDING[key].remedy;
+	return `Write all cells of a column in one format. Without a schema, or with \`unreadable: missing\`, you can instead have only the cells in one format read as ${WORDING[key].cells}. ${WORDING[key].remedy}`;
 }
 
 /**

@@ -117,10 +117,11 @@ describe("the decimal mark", () => {
 		});
 	});
 
-	it("outlasts one stray cell in ten where unreadable cells count as missing", async () => {
-		const withProofs = (count: number) => read(LENIENT, [["0,5", ...Array<string>(count).fill("0.5")]]);
-		expect((await withProofs(10)).values[0]!.slice(0, 2)).toEqual([Number.NaN, 0.5]);
-		await expect(withProofs(9)).rejects.toThrow(/mixes formats/);
+	it("lets stray cells count as missing only if it is stated", async () => {
+		const cells = [["0,5", ...Array<string>(100).fill("0.5")]];
+		await expect(read(LENIENT, cells)).rejects.toThrow(/mixes formats.*--decimal/);
+		const { values } = await read(LENIENT, cells, { stated: { decimal: "point" } });
+		expect(values[0]!.slice(0, 2)).toEqual([Number.NaN, 0.5]);
 	});
 
 	it("is a point in JSON and workbooks despite a stated comma, with a warning", async () => {
@@ -226,18 +227,15 @@ describe("a column without a schema", () => {
 		});
 	});
 
-	it.each([["1,200"], ["0,5", "0.5"], ["03/04/1980 called"], ["25/12/1980", "12/25/1980"]])(
-		"needs no format for %s among more texts",
-		async (...cells) => {
-			expect((await read(undefined, [[...cells, ..."abcde"]])).warnings).toEqual([]);
-		},
-	);
-
-	it("is refused with up to twice as many texts as numbers, if those need a format", async () => {
-		const cells = [["0,5", "2,5", ..."abcd"]];
-		await expect(read(undefined, cells)).rejects.toThrow(/may hold either.*--decimal/);
-		expect((await read(undefined, cells, { stated: { decimal: "comma" } })).values[0]![0]).toBe(0.5);
-		expect((await read(undefined, [["0.5", "2.5", ..."abcd"]])).values[0]![0]).toBe(0.5);
+	it.each<[string[], StatedFormats, number]>([
+		[["1,200"], { decimal: "comma" }, 1.2],
+		[["0,5", "0.5"], { decimal: "comma" }, 0.5],
+		[["03/04/1980 called"], { dateFormat: "dmy" }, 3745],
+		[["25/12/1980", "12/25/1980"], { dateFormat: "dmy" }, 4011],
+	])("needs a stated format for %j, however many texts it has", async (cells, stated, first) => {
+		const column = [...cells, ..."abcdefghijk"];
+		await expect(read(undefined, [column])).rejects.toThrow(stated.decimal ? "--decimal" : "--date-format");
+		expect((await read(undefined, [column], { stated })).values[0]![0]).toBe(first);
 	});
 
 	it("is read in the stated order of dates, although a column of notes has one in another", async () => {
@@ -250,7 +248,8 @@ describe("a column without a schema", () => {
 		expect([values[0]![0], values[1]]).toEqual([3745, [TEXT, TEXT, TEXT]]);
 	});
 
-	it("keeps its numbers beside as many texts", async () => {
+	it("keeps its numbers beside any number of texts", async () => {
+		expect((await read(undefined, [["0,5", ..."abcdefghijk"]])).values[0]![0]).toBe(0.5);
 		expect((await read(undefined, [["0,5", "2,5", "a", "b"]])).values).toEqual([[0.5, 2.5, TEXT, TEXT]]);
 		expect((await read(undefined, [["0.5", "2.5", "a", "b"]])).values).toEqual([[0.5, 2.5, TEXT, TEXT]]);
 	});
@@ -261,23 +260,29 @@ describe("two files that are both accepted", () => {
 	const DATES = ["", "1980-04-03", "03/04/1980", "03.04.1980", "25/12/1980", "12/25/1980", "12.25.1980"];
 
 	it.each([
-		["numbers", NUMBER, NUMBERS, 3],
-		["dates", DATE, DATES, 3],
-		["numbers without a schema", undefined, NUMBERS, 3],
-		["dates without a schema", undefined, DATES, 3],
-		["numbers among texts", undefined, [...NUMBERS, "a", "b", "c"], 1],
-	] as const)("read the %s that they have in common alike", async (_, as, cells, addedRows) => {
+		["numbers", NUMBER, NUMBERS],
+		["numbers that may be missing", LENIENT, NUMBERS],
+		["dates", DATE, DATES],
+		["numbers without a schema", undefined, NUMBERS],
+		["dates without a schema", undefined, DATES],
+		["numbers among texts", undefined, [...NUMBERS, "a", "b", "c"]],
+		["dates among texts", undefined, [...DATES, "a", "b", "c"]],
+	] as const)("read the %s that they have in common alike", async (_, as, cells) => {
 		const rows = (maxLength: number) => {
 			const cell = fc.constantFrom<string>(...cells);
 			return fc.array(fc.tuple(cell, cell), { minLength: 1, maxLength });
 		};
+		// One person can have most of the rows.
+		const person = fc
+			.tuple(rows(3), fc.constantFrom(1, 50))
+			.map(([own, times]) => Array(times).fill(own).flat());
 		const settings = fc.record({
 			convention: fc.constantFrom("none", "weak", "firm"),
-			stated: fc.constantFrom<StatedFormats>({}, {}, as === NUMBER ? { decimal: "comma" } : {}),
+			stated: fc.constantFrom<StatedFormats>({}, {}, cells.includes("7") ? { decimal: "comma" } : {}),
 		});
 		let compared = 0;
 		await fc.assert(
-			fc.asyncProperty(rows(4), rows(addedRows), settings, async (common, added, options) => {
+			fc.asyncProperty(rows(4), person, settings, async (common, added, options) => {
 				const [without, withPerson] = await Promise.all(
 					[common, [...common, ...added]].map((file) =>
 						read(as, [file.map(([a]) => a), file.map(([, b]) => b)], options).catch(() => undefined),
@@ -285,7 +290,8 @@ describe("two files that are both accepted", () => {
 				);
 				if (without === undefined || withPerson === undefined) return;
 				// A cell that contradicts a stated format is refused when the records are read.
-				if (as !== undefined && withPerson.values.flat().includes(Number.POSITIVE_INFINITY)) return;
+				if (as !== undefined && as !== LENIENT && withPerson.values.flat().includes(Number.POSITIVE_INFINITY))
+					return;
 				compared++;
 				expect(withPerson.values.map((column) => column.slice(0, common.length))).toEqual(without.values);
 			}),
