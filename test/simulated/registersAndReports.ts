@@ -3,8 +3,8 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
+import { digitsSlice, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsSlice, type FleetNode } from "./fleet.ts";
 
 const dataset = "digits-8x8";
 
@@ -45,7 +45,7 @@ export async function eraseAndRetrain(nodes: readonly FleetNode[], parent: strin
 	await refused(node.call("request.close", { reference, outcome: "denied" }), "compliance.already_closed");
 }
 
-/** The built daemon makes the PDF, and the sources make it again. */
+/** The node makes the reports, and the command makes them again from the exported log. */
 export async function reportAndVerify(node: FleetNode, other: FleetNode): Promise<void> {
 	const file = (name: string) => join(node.directory, name);
 	const althing = async (at: FleetNode, ...args: string[]) =>

@@ -2,9 +2,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { dealTable } from "../src/techniques/study/mixed/hospitals.ts";
-import { Fleet } from "./fleet.ts";
 
 const FORMULA = "died ~ hmo + age80 + strata(h) + cluster(h)";
 const SCHEMA = `
@@ -13,7 +13,7 @@ clusters: [h]
 label: { kind: class, column: died, classes: ["0", "1"] }
 features: { scale: unit, columns: { hmo: { kind: yes-no }, age80: { kind: yes-no } } }`;
 
-it("fits hospitals within nodes as R does, and shows no label", { timeout: 300_000 }, async () => {
+it("fits hospitals within nodes as R does, and shows no label", async () => {
 	const fleet = await Fleet.start(3);
 	onTestFinished(() => fleet.end());
 	await fleet.found({

@@ -1,11 +1,11 @@
-/** The fits of a study on real daemons, used as models through the CLI. */
+/** The fits of a study, used as models through the CLI. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { measureGap, runOnnx } from "../src/techniques/boostedSplines/exports/runOnnx.ts";
 import { EXPECTED, PICKED, ROWS, type Row, SCHEMA } from "../src/techniques/study/models/rotterdam.ts";
-import { Fleet } from "./fleet.ts";
 
 const STUDY = {
 	name: "outcomes",
@@ -26,7 +26,7 @@ function formatCsv(rows: readonly Row[], columns = Object.keys(rows[0]!)): strin
 		.join("\n");
 }
 
-it("lists, shows, applies, exports and evaluates a study's fits", { timeout: 300_000 }, async () => {
+it("lists, shows, applies, exports and evaluates a study's fits", async () => {
 	const fleet = await Fleet.start(4);
 	onTestFinished(() => fleet.end());
 	await fleet.found({ privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } });

@@ -2,14 +2,12 @@
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import type { FederationView, PendingRequest } from "../../node/api/federation/membership.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
 import { readInvitation } from "../../node/cli/federation/invitation.ts";
+import { Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet } from "./fleet.ts";
-
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
 
 const NAMES = ["Institute", "North", "South", "East"];
 const SOURCE = "so it uses the schema published by East, North, South.";

@@ -9,11 +9,10 @@ import { prepare } from "../../src/data/schema.ts";
 import { exportOnnx } from "../../src/learning/formats/onnx/onnx.ts";
 import { softmaxRegression } from "../../src/learning/model.ts";
 import { createTrainer } from "../../src/learning/trainer.ts";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 import { eraseAndRetrain, reportAndVerify } from "./registersAndReports.ts";
 
-const TEST_MS = 120_000;
 let fleet: Fleet;
 /** The first job, which goes on from a file. */
 let job = "";
@@ -24,7 +23,7 @@ beforeAll(async () => {
 		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none", "distributed_gaussian"] },
 	});
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -50,7 +49,7 @@ async function trainedFile(path: string): Promise<void> {
 }
 
 describe("a job that goes on from a model", () => {
-	it("of a file at one organization: all have it before the first round", { timeout: TEST_MS }, async () => {
+	it("of a file at one organization: all have it before the first round", async () => {
 		const [first, second] = fleet.nodes as [FleetNode, FleetNode];
 		const path = join(first.directory, "ward.onnx");
 		await trainedFile(path);
@@ -74,7 +73,7 @@ describe("a job that goes on from a model", () => {
 		expect((await first.call("model.show", { job: id })).card).toContain(hash);
 	});
 
-	it("without noise waits for people: a model can be made to tell", { timeout: TEST_MS }, async () => {
+	it("without noise waits for people: a model can be made to tell", async () => {
 		const [first, ...others] = fleet.nodes as [FleetNode, FleetNode, FleetNode];
 		const start = await first.modelHash(job);
 		const spec = {
@@ -93,7 +92,7 @@ describe("a job that goes on from a model", () => {
 		expect(ended[1]?.history[0]?.accuracy).toBeGreaterThan(0.5);
 	});
 
-	it("is refused where the model is not there, or has another network", { timeout: TEST_MS }, async () => {
+	it("is refused where the model is not there, or has another network", async () => {
 		const node = fleet.node(1);
 		const submit = (model: object) => node.call("job.submit", { spec: { ...digitsJob(), model } });
 		await expect(submit({ kind: "softmax_regression", start: "ab".repeat(32) })).rejects.toMatchObject({
@@ -112,11 +111,8 @@ describe("a job that goes on from a model", () => {
 });
 
 describe("the records that such jobs have read", () => {
-	it("are withdrawn, and each model is trained again without them", { timeout: TEST_MS }, () =>
-		eraseAndRetrain(fleet.nodes, job),
-	);
+	it("are withdrawn, and each model is trained again without them", () => eraseAndRetrain(fleet.nodes, job));
 
-	it("are in a report that verifies against the exported log alone", { timeout: TEST_MS }, () =>
-		reportAndVerify(fleet.node(0), fleet.node(1)),
-	);
+	it("are in a report that verifies against the exported log alone", () =>
+		reportAndVerify(fleet.node(0), fleet.node(1)));
 });

@@ -3,8 +3,8 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import type { JsonObject } from "../../node/api/common.ts";
+import { digitsSlice, Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
 const SET = "digits-8x8";
 const PRIVACY = ["--epsilon", "1", "--delta", "1e-6"];
@@ -15,7 +15,7 @@ async function answerOf(node: FleetNode, ...args: string[]) {
 	return JSON.parse(stdout);
 }
 
-it("queries, trees and evaluations take 64 bits without being told to", { timeout: 240_000 }, async () => {
+it("queries, trees and evaluations take 64 bits without being told to", async () => {
 	const fleet = await Fleet.start(3);
 	onTestFinished(() => fleet.end());
 	await fleet.found();

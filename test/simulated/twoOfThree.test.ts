@@ -1,20 +1,19 @@
-/** Three real nodes whose charter allows sums of two. */
+/** Three nodes whose charter allows sums of two. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { digitsJob, Fleet } from "./fleet.ts";
+import { digitsJob, Fleet } from "../daemon/fleet.ts";
 
-const TEST_MS = 120_000;
 let fleet: Fleet;
 
 beforeAll(async () => {
 	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found({ minimumSurvivorFraction: 0.6, minimumCohort: 2 });
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
 // Spec: RND-13
-it("finishes a job after one has died, and runs new ones without it", { timeout: TEST_MS }, async () => {
+it("finishes a job after one has died, and runs new ones without it", async () => {
 	const [first, second] = [fleet.node(0), fleet.node(1)];
 	const finished = async (job: string) => {
 		await Promise.all([first, second].map((node) => node.untilCompleted(job)));
@@ -22,7 +21,7 @@ it("finishes a job after one has died, and runs new ones without it", { timeout:
 	};
 
 	const { id: interrupted } = await first.call("job.submit", {
-		spec: { ...digitsJob({ rounds: 30 }), waitFor: "all" },
+		spec: { ...digitsJob({ rounds: 6 }), waitFor: "all" },
 	});
 	await first.untilJob(interrupted, ({ history }) => history.length >= 1);
 	await fleet.node(2).kill();

@@ -1,13 +1,10 @@
 /** The local trial on three nodes that approve automatically. The second one streams its records. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { createRpcClient } from "../../node/rpc/client.ts";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { TABLES } from "../src/techniques/study/trial/trying.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
 const { age, bili, albumin, protime } = TABLES.pbc as Record<string, (number | null)[]>;
 const lines = age!.map((years, row) => {
@@ -67,7 +64,7 @@ async function althing({ directory }: FleetNode, ...args: string[]): Promise<str
 
 async function clientOf(node: FleetNode, role: "auditor" | "data_scientist" | "privacy_officer") {
 	const { token } = await node.call("token.create", { name: role.replace("_", "-"), role });
-	return createRpcClient({ endpoint: { socketPath: join(node.directory, "rpc.sock") }, token });
+	return node.connect(token);
 }
 
 const completed = (job: string) => fleet.node(0).untilJob(job, ({ state }) => state === "completed");

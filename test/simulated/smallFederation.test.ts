@@ -1,9 +1,8 @@
 /** Three whole nodes: a newcomer confirms its charter, and one member vetoes a lower threshold. */
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 180_000;
 let fleet: Fleet;
 let [a, b, c] = [] as unknown as [FleetNode, FleetNode, FleetNode];
 
@@ -15,7 +14,7 @@ beforeAll(async () => {
 	await althing(c, "federation", "join", "--hold-jobs", ticket);
 	await c.untilFederation("all members", ({ members }) => members.every(({ connected }) => connected));
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -33,7 +32,7 @@ const untilThreshold = (wanted: number) =>
 		),
 	);
 
-it("a newcomer accepts no job by policy until it confirms its charter", { timeout: TEST_MS }, async () => {
+it("a newcomer accepts no job by policy until it confirms its charter", async () => {
 	await c.stop();
 	await c.start();
 	await c.untilFederation("all members", ({ members }) => members.every(({ connected }) => connected));
@@ -61,9 +60,7 @@ it("a newcomer accepts no job by policy until it confirms its charter", { timeou
 	await c.untilJob(id, ({ decision }) => decision === "accepted");
 });
 
-it("a member withholds its share from a lower threshold until it approves", {
-	timeout: TEST_MS,
-}, async () => {
+it("a member withholds its share from a lower threshold until it approves", async () => {
 	const [before] = await untilThreshold(3);
 	const { requestId } = await a.call("keys.reshare", { threshold: 2 });
 	await b.untilFederation("the request", ({ pending }) => pending.length > 0);

@@ -2,10 +2,11 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { buildSchema, COLUMNS } from "../node/training/joint/hashedProposal.ts";
 import { patientsCsv } from "../node/training/joint/patients.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
 /** The fewest that an additive model takes. */
 const ROUNDS = 50;
@@ -61,9 +62,7 @@ async function spentAt(node: FleetNode, dataset: string): Promise<number> {
 	return (await node.call("budget.show", { dataset })).budgets[0]!.epsilonSpent!;
 }
 
-it("measures and trains after one approval each, across restarts, and only once", {
-	timeout: 400_000,
-}, async () => {
+it("measures and trains after one approval each, across restarts, and only once", async () => {
 	const ownFile = await written(a, "a.csv", patientsCsv({ seed: 1 }));
 	const { measurement: job = "", dataset } = await propose(ownFile, { epsilon: 2 });
 	const request = await asked(b, job);
@@ -97,9 +96,6 @@ it("measures and trains after one approval each, across restarts, and only once"
 	});
 
 	const training = await trainingOn(c, dataset);
-	// Each wait has its own deadline, which a busy machine needs.
-	for (let round = 0; round < ROUNDS; round += 5)
-		await c.untilEvent("job.round", ({ job, data }) => job === training && Number(data.round) >= round);
 	const details = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(training)));
 	expect(details.map(({ fileWarnings = [] }) => fileWarnings.length > 0)).toEqual([false, false, true]);
 	expect(details[2]!.fileWarnings!.join("\n")).toMatch(/^(?=.*"weight")(?=.*"sex")/s);
@@ -152,7 +148,7 @@ it("measures and trains after one approval each, across restarts, and only once"
 	await b.call("job.file", { job: next.measurement!, path: join(b.directory, "b.csv") });
 	for (const node of [a, b]) expect(await spentAt(node, next.dataset)).toBeGreaterThan(1.8);
 	await b.call("job.reject", { job: next.measurement! });
-	await expect.poll(async () => (await b.call("data.list", {})).datasets.length, { timeout: 30_000 }).toBe(1);
+	await eventually(async () => expect((await b.call("data.list", {})).datasets).toHaveLength(1));
 	await expect(
 		propose(await written(a, "third.csv", patientsCsv({ seed: 1 })), { epsilon: 100 }),
 	).rejects.toThrow("would be refused");
@@ -172,9 +168,7 @@ it("stops a proposer's file at a code for missing values, even if the schema is 
 	await expect(a.call("train.propose", request)).rejects.toThrow("--missing-values weight=-99");
 });
 
-it("protects persons, and lets a member correct its units before the training is paid for", {
-	timeout: 400_000,
-}, async () => {
+it("protects persons, and lets a member correct its units before the training is paid for", async () => {
 	const fileAt = (node: FleetNode, seed: number) =>
 		written(node, "visits.csv", patientsCsv({ seed, rowsPerPerson: 2, pounds: node === c }));
 	// A client of version 0.4.0 may have kept its outline.

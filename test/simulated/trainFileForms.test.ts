@@ -3,10 +3,9 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST = { timeout: 400_000 };
 const SURVIVAL = ["--time", "days", "--event", "status=dead", "--horizons", "365,730"];
 
 let fleet: Fleet;
@@ -88,62 +87,54 @@ async function predictByWard(job: string, ...wards: string[]): Promise<number[]>
 	return outputs!.map((one) => one.at(-1)!);
 }
 
-it(
-	"refuses --exact before it registers anything, if the charter requires differential privacy",
-	TEST,
-	async () => {
-		const path = await writePatients(a, "refused", 1);
-		const { stderr } = await althing(
-			a,
-			"train",
-			path,
-			"--label",
-			"status",
-			"--exact",
-			"--federation",
-			"--output",
-			join(a.directory, "none"),
-		);
-		expect(stderr).toMatch(/requires differential privacy.*althing federation amend/);
-		expect((await a.call("data.list", {})).datasets).toEqual([]);
-		expect((await a.call("job.list", {})).jobs).toEqual([]);
-	},
-);
+it("refuses --exact before it registers anything, if the charter requires differential privacy", async () => {
+	const path = await writePatients(a, "refused", 1);
+	const { stderr } = await althing(
+		a,
+		"train",
+		path,
+		"--label",
+		"status",
+		"--exact",
+		"--federation",
+		"--output",
+		join(a.directory, "none"),
+	);
+	expect(stderr).toMatch(/requires differential privacy.*althing federation amend/);
+	expect((await a.call("data.list", {})).datasets).toEqual([]);
+	expect((await a.call("job.list", {})).jobs).toEqual([]);
+});
 
-it(
-	"trains a private survival model together, which learns a ward that the proposer lacks",
-	TEST,
-	async () => {
-		const { job, card } = await trainTogether("private", 2, ...SURVIVAL, "--epsilon", "4");
-		const [south, west] = await predictByWard(job, "south", "west");
-		expect(west).toBeGreaterThan(south! + 0.1);
-		expect(card).not.toMatch(/#\d{4}|ward: codes/);
-		expect(card).toContain("only the training job. The model's total privacy cost is epsilon 4");
-		expect((await althing(b, "job", "show", job)).stdout).toContain("part of the training's epsilon 4");
-		expect((await althing(b, "job", "ls")).stdout.match(/private \(measures the columns\)/g)).toHaveLength(1);
-		const rows = join(b.directory, "wards.csv");
-		await writeFile(rows, "age,ward\n50,west\n50,west\n50,attic\n");
-		// Noise can give an empty bucket a weight, in which case there is no warning.
-		expect((await althing(b, "model", "predict", job, rows)).stderr).not.toMatch(/"ward": [23]/);
-		expect((await b.call("job.show", { job })).spec.data).toMatchObject({
-			description: {
-				label: { kind: "survival", horizons: [365, 730] },
-				features: { columns: { length: 2 } },
-			},
-		});
+it("trains a private survival model together, which learns a ward that the proposer lacks", async () => {
+	const { job, card } = await trainTogether("private", 2, ...SURVIVAL, "--epsilon", "4");
+	const [south, west] = await predictByWard(job, "south", "west");
+	expect(west).toBeGreaterThan(south! + 0.1);
+	expect(card).not.toMatch(/#\d{4}|ward: codes/);
+	expect(card).toContain("only the training job. The model's total privacy cost is epsilon 4");
+	expect((await althing(b, "job", "show", job)).stdout).toContain("part of the training's epsilon 4");
+	expect((await althing(b, "job", "ls")).stdout.match(/private \(measures the columns\)/g)).toHaveLength(1);
+	const rows = join(b.directory, "wards.csv");
+	await writeFile(rows, "age,ward\n50,west\n50,west\n50,attic\n");
+	// Noise can give an empty bucket a weight, in which case there is no warning.
+	expect((await althing(b, "model", "predict", job, rows)).stderr).not.toMatch(/"ward": [23]/);
+	expect((await b.call("job.show", { job })).spec.data).toMatchObject({
+		description: {
+			label: { kind: "survival", horizons: [365, 730] },
+			features: { columns: { length: 2 } },
+		},
+	});
 
-		// Only the member that holds the ward can name it, and only when it asks to.
-		expect(await exportAt(b, job, "--own-names")).toMatch(/west \(local\).*Do not share them/s);
-		expect(await drawAt(b, job, true)).toContain("west (local)");
-		for (const text of [card, await exportAt(b, job), await drawAt(b, job), await drawAt(a, job, true)]) {
-			expect(text).toContain("unnamed category");
-			expect(text).not.toMatch(/\bwest\b/);
-		}
-		expect(JSON.stringify(await a.call("job.show", { job }))).not.toMatch(/\bwest\b/);
-	},
-);
+	// Only the member that holds the ward can name it, and only when it asks to.
+	expect(await exportAt(b, job, "--own-names")).toMatch(/west \(local\).*Do not share them/s);
+	expect(await drawAt(b, job, true)).toContain("west (local)");
+	for (const text of [card, await exportAt(b, job), await drawAt(b, job), await drawAt(a, job, true)]) {
+		expect(text).toContain("unnamed category");
+		expect(text).not.toMatch(/\bwest\b/);
+	}
+	expect(JSON.stringify(await a.call("job.show", { job }))).not.toMatch(/\bwest\b/);
+});
 
-it("trains alone, with and without noise", TEST, async () => {
+it("trains alone, with and without noise", async () => {
 	const path = await writePatients(a, "alone", 4);
 	const exact = await trainAt("alone", path, ...SURVIVAL, "--exact");
 	expect(exact.stdout).toMatch(/concordance +0\.[678].*without differential privacy/s);
@@ -154,7 +145,7 @@ it("trains alone, with and without noise", TEST, async () => {
 	expect(noisy.stdout).toMatch(/^features: age, ward$.*^concordance /ms);
 });
 
-it("trains without noise together once the charter allows it, and only once", TEST, async () => {
+it("trains without noise together once the charter allows it, and only once", async () => {
 	const { requestId } = await a.call("federation.amend", {
 		rules: { privacyFloor: { allowExactResults: true } },
 	});

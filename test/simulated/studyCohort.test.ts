@@ -2,8 +2,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { createRpcClient } from "../../node/rpc/client.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
 
 const number = { kind: "number", bounds: [0, 200] };
 const description = { name: "patients", features: { scale: "unit", columns: { x: number, y: number } } };
@@ -11,7 +11,7 @@ const description = { name: "patients", features: { scale: "unit", columns: { x:
 const COHORTS = [40, 10, 9];
 const WARNING = "Your node has counted your records";
 
-it("warns only that node's approver, whose remedy works", { timeout: 120_000 }, async () => {
+it("warns only that node's approver, whose remedy works", async () => {
 	const fleet = await Fleet.start(3, () => ({ policy: { autoApproveJobs: false } }));
 	onTestFinished(() => fleet.end());
 	await fleet.found({ privacyFloor: { allowExactResults: true }, dataRequirements: { minimumRecords: 10 } });
@@ -27,8 +27,7 @@ it("warns only that node's approver, whose remedy works", { timeout: 120_000 }, 
 		const data = { set: "patients", where };
 		const spec = { name: "trend", technique: "study", data, privacy: { mechanism: "none" }, analyses };
 		const { id } = await author.call("job.submit", { spec });
-		for (const node of [enough, few])
-			await expect.poll(() => readRequest(node, id).catch(() => ""), { timeout: 30_000 }).toContain(id);
+		for (const node of [enough, few]) await eventually(() => readRequest(node, id));
 		return id;
 	};
 
@@ -36,7 +35,7 @@ it("warns only that node's approver, whose remedy works", { timeout: 120_000 }, 
 	expect(await readRequest(few, narrow)).toContain(WARNING);
 	expect(await readRequest(enough, narrow)).not.toContain(WARNING);
 	const { token } = await few.call("token.create", { name: "auditor", role: "auditor" });
-	const auditor = createRpcClient({ endpoint: { socketPath: join(few.directory, "rpc.sock") }, token });
+	const auditor = few.connect(token);
 	expect(await readRequest(auditor, narrow)).not.toContain(WARNING);
 	await few.call("job.reject", { job: narrow });
 

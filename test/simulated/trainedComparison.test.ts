@@ -3,8 +3,8 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
 const MARKERS = [..."abcdefghijklmnopqrst"];
 const SCHEMA = {
@@ -94,7 +94,7 @@ beforeAll(async () => {
 	good = await train(fleet.nodes, { kind: "logistic_regression" }, 8, 12);
 	// A network keeps its random start. A regression starts from zero, and ranks well after one step of any size.
 	poor = await train(fleet.nodes, { kind: "multilayer_perceptron", hidden: [4] }, 0.001, 1);
-}, 240_000);
+});
 
 afterAll(() => fleet.end());
 

@@ -6,10 +6,9 @@ import { stringify } from "yaml";
 import { RECORD_KINDS } from "../../node/api/compliance/recordKinds.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
 import type { QueryAnswer } from "../../src/techniques/queries/answer.ts";
+import { digitsSlice, Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { type Run, runCli } from "../node/cli/cli.ts";
-import { digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 90_000;
 const SET = "digits-8x8";
 const DELTA = "1e-6";
 let fleet: Fleet;
@@ -18,7 +17,7 @@ beforeAll(async () => {
 	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 6, delta: 1e-5 } }));
 	await fleet.found();
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -45,9 +44,7 @@ function expectNear(answer: QueryAnswer, truth: number, standardErrors = 7): voi
 }
 
 describe("a query of one organization", () => {
-	it("is answered near the truth with pure epsilon, charged, and recorded for the analyst", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("is answered near the truth with pure epsilon, charged, and recorded for the analyst", async () => {
 		const node = fleet.node(2);
 		const before = await spent(node);
 		const { code, stdout, stderr } = await query(node, "count", "--where", "digit=7", "--epsilon", "0.5");
@@ -61,7 +58,7 @@ describe("a query of one organization", () => {
 		expect(await spent(fleet.node(0))).toBe(0);
 	});
 
-	it("releases several answers chosen by the exponential mechanism", { timeout: TEST_MS }, async () => {
+	it("releases several answers chosen by the exponential mechanism", async () => {
 		const node = fleet.node(1);
 		const file = join(node.directory, "release.yaml");
 		await writeFile(
@@ -89,7 +86,7 @@ describe("a query of one organization", () => {
 		expect(wrong.stderr).toContain("release.yaml:3");
 	});
 
-	it("costs nothing when it cannot be asked", { tags: "extended", timeout: TEST_MS }, async () => {
+	it("costs nothing when it cannot be asked", async () => {
 		const node = fleet.node(2);
 		const before = await spent(node);
 		for (const [wrong, code, what] of [
@@ -107,9 +104,7 @@ describe("a query of one organization", () => {
 });
 
 describe("a query of the federation", () => {
-	it("is answered near the truth, alike at every node, and charged at every node", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("is answered near the truth, alike at every node, and charged at every node", async () => {
 		const asker = fleet.node(0);
 		const { code, stdout, stderr } = await query(
 			asker,
@@ -128,7 +123,7 @@ describe("a query of the federation", () => {
 		}
 	});
 
-	it("has room for ten billion records a site", { timeout: TEST_MS }, async () => {
+	it("has room for ten billion records a site", async () => {
 		const { stdout, stderr } = await query(
 			fleet.node(0),
 			...["count", "--maximum-records", "10000000000", "--epsilon", "0.2", "--delta", DELTA, "--federation"],
@@ -137,7 +132,7 @@ describe("a query of the federation", () => {
 		expectNear(JSON.parse(stdout).answer, 1797);
 	});
 
-	it("answers a histogram over the classes", { timeout: TEST_MS }, async () => {
+	it("answers a histogram over the classes", async () => {
 		const by = "digit=0,1,2,3,4,5,6,7,8,9";
 		const { code, stdout } = await query(
 			fleet.node(1),
@@ -149,10 +144,7 @@ describe("a query of the federation", () => {
 			expect(Math.abs(count - trueCount(String(digit), 0, 1))).toBeLessThan(7 * answer.standardError + 1);
 	});
 
-	it("is refused before anything leaves when the budget does not allow it", {
-		tags: "extended",
-		timeout: TEST_MS,
-	}, async () => {
+	it("is refused before anything leaves when the budget does not allow it", async () => {
 		const before = await spent(fleet.node(2));
 		const { code, stdout } = await query(
 			fleet.node(2),
@@ -163,7 +155,7 @@ describe("a query of the federation", () => {
 		expect(await spent(fleet.node(2))).toBe(before);
 	});
 
-	it("is refused with the key that is wrong", { timeout: TEST_MS }, async () => {
+	it("is refused with the key that is wrong", async () => {
 		const { code, stdout } = await query(
 			fleet.node(0),
 			...["mean", "--column", "digit", "--epsilon", "1", "--delta", DELTA, "--federation"],
@@ -174,9 +166,7 @@ describe("a query of the federation", () => {
 });
 
 describe("a computation on shares", () => {
-	it("comes through a node that is killed, and tells the result on the command line", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("comes through a node that is killed, and tells the result on the command line", async () => {
 		const [asker, lost] = [fleet.node(0), fleet.node(2)];
 		const file = join(asker.directory, "digits.yaml");
 		await writeFile(
@@ -205,9 +195,7 @@ describe("a computation on shares", () => {
 });
 
 describe("the controls after all this", () => {
-	it("find each release accepted and paid for, and each job has its records", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("find each release accepted and paid for, and each job has its records", async () => {
 		for (const node of fleet.nodes) {
 			const { laws } = await node.call("compliance.status", { federation: "fleet" });
 			const checks = laws.flatMap(({ controls }) => controls).flatMap((control) => control.checks);
@@ -232,7 +220,7 @@ describe("the controls after all this", () => {
 				expect((await node.call("compliance.records", { kind, job })).records, kind).not.toEqual([]);
 	});
 
-	it("take an attestation on the command line, and notice a changed file", { timeout: TEST_MS }, async () => {
+	it("take an attestation on the command line, and notice a changed file", async () => {
 		const { directory } = fleet.node(0);
 		const compliance = (...args: string[]) => runCli(["--data-dir", directory, "compliance", ...args]);
 		const file = join(directory, "digits.csv");
@@ -245,7 +233,7 @@ describe("the controls after all this", () => {
 	});
 });
 
-describe("record caps", { tags: "extended" }, () => {
+describe("record caps", () => {
 	const WARDS = "wards";
 	const federated = ["--federation", "--delta", DELTA];
 	const ask = (...args: string[]) =>
@@ -270,9 +258,9 @@ describe("record caps", { tags: "extended" }, () => {
 		// The submitter has the smallest dataset, so its own size is too low a cap.
 		for (const [index, rows] of [300, 2000, 9000].entries())
 			await addWards(fleet.node(index), rows, 2 * rows);
-	}, TEST_MS);
+	});
 
-	it("refuse a stated cap below the public size, before any charge", { timeout: TEST_MS }, async () => {
+	it("refuse a stated cap below the public size, before any charge", async () => {
 		const local = await ask("count", "--maximum-records", "599");
 		expect(local.stderr).toMatch(/public size of 600 records.*--maximum-records.*policy\.many_records/);
 		const job = await ask("count", "--maximum-records", "3999", ...federated);
@@ -282,7 +270,7 @@ describe("record caps", { tags: "extended" }, () => {
 		expectNear(JSON.parse(atEdge.stdout).answer, 200, 12);
 	});
 
-	it("follow the largest size that a participant declares", { timeout: TEST_MS }, async () => {
+	it("follow the largest size that a participant declares", async () => {
 		const { stdout } = await ask("mean", "--column", "age", "--bounds", "0,100", ...federated);
 		const [mean, records] = ["mean", "records"].map((row) =>
 			Number(new RegExp(`^${row} +(\\S+)`, "m").exec(stdout)?.[1]),
@@ -293,7 +281,7 @@ describe("record caps", { tags: "extended" }, () => {
 		expect(stdout).toContain("Values outside 0 to 100 count as the nearest bound.");
 	});
 
-	it("stop a dataset that has outgrown the size it declared", { timeout: TEST_MS }, async () => {
+	it("stop a dataset that has outgrown the size it declared", async () => {
 		const [node, ...others] = fleet.nodes as [FleetNode, FleetNode, FleetNode];
 		const query = { kind: "count", privacy: { epsilon: 1, delta: 1e-6 } };
 		const spec = { name: "outgrown", technique: "query", data: { set: WARDS }, query };
@@ -311,7 +299,7 @@ describe("record caps", { tags: "extended" }, () => {
 		expect(ended.reason).toContain("above the 18000 records that the job was planned for");
 	});
 
-	it("take a true cap that is below the rounded size", { timeout: TEST_MS }, async () => {
+	it("take a true cap that is below the rounded size", async () => {
 		const { stdout } = await ask("count", "--maximum-records", "20001", "--json");
 		expectNear(JSON.parse(stdout).answer, 20_001, 12);
 		expect((await ask("count", "--maximum-records", "18000")).stderr).toContain("policy.many_records");

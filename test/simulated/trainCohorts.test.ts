@@ -2,12 +2,11 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
 /** Each cell of a count has Laplace noise of scale 25. Two cells exceed this bound in 7 of a million runs. */
 const MAX_COUNT_ERROR = 350;
-const TEST = { timeout: 240_000 };
 
 let fleet: Fleet;
 let node: FleetNode;
@@ -15,7 +14,7 @@ let node: FleetNode;
 beforeAll(async () => {
 	fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 24, delta: 1e-4 } }));
 	node = fleet.node(0);
-}, TEST.timeout);
+});
 
 afterAll(() => fleet?.end());
 
@@ -41,7 +40,7 @@ async function althing(...args: string[]) {
 const train = (file: string, ...flags: string[]) =>
 	althing("train", file, "--epsilon", "4", "--output", `${file}.model`, "--force", ...flags);
 
-it("learns per person, and releases nothing of a person with 1,000 extreme rows", TEST, async () => {
+it("learns per person, and releases nothing of a person with 1,000 extreme rows", async () => {
 	const file = await written("visits.csv", visits("P", 1500));
 	const trained = await train(file, "--label", "trend", "--event", "up");
 	expect(trained).toMatchObject({
@@ -100,7 +99,7 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 	expect({ differences, open: charges.open }).toEqual({ differences: [], open: 0 });
 });
 
-it("trains a cohort on a derived label, and its model predicts from the file's columns", TEST, async () => {
+it("trains a cohort on a derived label, and its model predicts from the file's columns", async () => {
 	const rows = Array.from({ length: 4000 }, (_, i) => {
 		const [weight, height] = [50 + ((i * 37) % 61) + (i % 89) / 100, 1.5 + ((i * 13) % 41) / 100];
 		return [
@@ -134,7 +133,7 @@ it("trains a cohort on a derived label, and its model predicts from the file's c
 	expect((await althing("model", "predict", trained.job, asked)).classes).toEqual(["no", "yes"]);
 });
 
-it("trains on the labelled rows, and charges one budget whichever label is chosen", TEST, async () => {
+it("trains on the labelled rows, and charges one budget whichever label is chosen", async () => {
 	const rows = Array.from({ length: 3000 }, (_, i) => {
 		const depth = 100 + i / 7;
 		return [depth, i % 3 === 0 ? "" : depth / 10, i % 5 === 0 ? "NA" : depth > 300 ? "YES" : "NO"].join();
@@ -158,7 +157,7 @@ it("trains on the labelled rows, and charges one budget whichever label is chose
 	expect(dry.budget.spent).toBeGreaterThan(heat.budget.spent + 1);
 });
 
-it("refuses what does not fit a person before any charge", { ...TEST, tags: "extended" }, async () => {
+it("refuses what does not fit a person before any charge", async () => {
 	const lines = visits("Q", 100);
 	const file = await written("few.csv", lines);
 	// One of a patient's 1,001 rows lacks its label, so a draw would almost never find it.

@@ -3,10 +3,9 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { stringify } from "yaml";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 120_000;
 const SET = "digits-8x8";
 let fleet: Fleet;
 
@@ -14,7 +13,7 @@ beforeAll(async () => {
 	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found();
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 // No budget is large enough for all jobs together.
 beforeEach(async () => {
@@ -95,7 +94,7 @@ async function chargesOf(node: FleetNode, job: string): Promise<Charged[]> {
 }
 
 describe.each(jobs)("the job $name", (job) => {
-	it("ends with one model everywhere, paid for within its epsilon", { timeout: TEST_MS }, async () => {
+	it("ends with one model everywhere, paid for within its epsilon", async () => {
 		const [node] = fleet.nodes as [FleetNode, ...FleetNode[]];
 		const { id } = await node.call("job.submit", { spec: job });
 		const details = await Promise.all(fleet.nodes.map((each) => each.untilCompleted(id)));
@@ -124,9 +123,7 @@ describe.each(jobs)("the job $name", (job) => {
 });
 
 describe("tuning", () => {
-	it("tells settings and a score, charged before it began, and again after a restart", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("tells settings and a score, charged before it began, and again after a restart", async () => {
 		const node = fleet.node(0);
 		const job = digitsJob("tuned", {
 			training: { rounds: 4, expectedBatch: 300 },
