@@ -1,23 +1,22 @@
-/** Joining, leaving, expelling, and who may connect at all, between whole nodes. */
+/** Joining, leaving and expelling between whole nodes. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { openKeystore } from "../../node/keystore/keystore.ts";
-import { freePort } from "../../node/network/freePort.ts";
 import {
 	formatTicket,
 	issueTicket,
 	parseTicket,
 	type Ticket,
 } from "../../protocols/federation/charter/ticket.ts";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { readClock, runOn } from "../machines.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 90_000;
 const byHand = { policy: { autoApproveMembers: false } };
 let fleet: Fleet;
 let usedTicket = "";
-let [founder, second, third, fourth, twin, stranger]: FleetNode[] = [];
+let [founder, second, third, fourth, twin]: FleetNode[] = [];
 
 /** One after another the tests build a federation of four and take it apart again. */
 beforeAll(async () => {
@@ -28,11 +27,8 @@ beforeAll(async () => {
 	fourth = await fleet.add(byHand);
 	// A second data directory of the same organization, for tickets made out to it.
 	twin = await fleet.add({ organization: second.organization });
-	stranger = await fleet.add({
-		network: { bootstrap: [`/ip4/127.0.0.1/tcp/${founder.port}/p2p/${founder.peer}`] },
-	});
 	await Promise.all([founder, second].map((node) => node.start()));
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -54,16 +50,16 @@ async function approve(by: FleetNode, subject: FleetNode): Promise<void> {
 
 /** Issues a ticket like `model` under the inviter's key, with changes that `federation invite` would not make. */
 async function forged(inviter: FleetNode, model: string, changes: Partial<Ticket>): Promise<string> {
-	const { identitySeed } = await openKeystore({ directory: inviter.directory, passphrase: fleet.passphrase });
+	const { identitySeed } = await runOn(inviter.directory, () =>
+		openKeystore({ directory: inviter.directory, passphrase: fleet.passphrase }),
+	);
 	const { federation, federationId, organization, addresses, expiresAt } = parseTicket(model);
 	const content = { federation, federationId, organization, addresses, expiresAt, ...changes };
 	return formatTicket(issueTicket(signingKeyFromSeed(identitySeed), content, randomBytes));
 }
 
 describe("admission", () => {
-	it("is not ready before it is a member, and waits until a person approves", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("is not ready before it is a member, and waits until a person approves", async () => {
 		const [a, b] = [present(founder), present(second)];
 		const before = await b.health("/readyz");
 		expect(before.status).toBe(503);
@@ -88,7 +84,7 @@ describe("admission", () => {
 		expect((await b.health("/readyz")).status).toBe(200);
 	});
 
-	it("needs a quorum of approvals, and survives the candidate's restart", { timeout: TEST_MS }, async () => {
+	it("needs a quorum of approvals, and survives the candidate's restart", async () => {
 		const [a, b, c] = [present(founder), present(second), present(third)];
 		await c.start();
 		await fleet.join(a, c);
@@ -108,36 +104,10 @@ describe("admission", () => {
 		await fleet.connected([a, b, c]);
 	});
 
-	it("says that a request reached nobody, at which address and why", { timeout: TEST_MS }, async () => {
+	it("refuses a used ticket, and lets its holder try again with a good one", async () => {
 		const [a, other] = [present(founder), present(twin)];
 		await other.start();
-		const althing = (...args: string[]) => runCli(["--data-dir", other.directory, ...args]);
-		const address = `/ip4/127.0.0.1/tcp/${await freePort()}`;
-		const ticket = await forged(a, usedTicket, { addresses: [address] });
-		const said = `the TCP step failed at ${address}: the connection was refused`;
-		const [joined] = await Promise.all([
-			althing("federation", "join", ticket, "--wait", "1"),
-			other.untilLogged(({ msg }) => msg?.includes(said) === true),
-		]);
-		expect(joined).toMatchObject({ code: 1, stderr: expect.stringMatching(/no member has .* retries/) });
-		const [shown, doctor, peers] = await Promise.all([
-			althing("federation", "show"),
-			althing("doctor"),
-			althing("peers"),
-		]);
-		expect([shown.code, doctor.code]).toEqual([5, 1]);
-		for (const text of [shown.stderr, doctor.stdout, peers.stdout]) {
-			expect(text).toContain(said);
-			expect(text).not.toContain("approval");
-		}
-	});
-
-	it("refuses a used ticket, and lets its holder try again with a good one", {
-		timeout: TEST_MS,
-	}, async () => {
-		const [a, other] = [present(founder), present(twin)];
 		const good = (await a.call("federation.invite", { organization: other.organization })).ticket;
-		// This request replaces the one that reached nobody.
 		await expect(
 			other.call("federation.join", { ticket: usedTicket, waitSeconds: 50 }),
 		).rejects.toMatchObject({
@@ -166,11 +136,11 @@ describe("admission", () => {
 		await other.stop();
 	});
 
-	it("refuses an expired ticket at once and leaves the node free to join", { timeout: TEST_MS }, async () => {
+	it("refuses an expired ticket at once and leaves the node free to join", async () => {
 		const [a, b, c, d] = [present(founder), present(second), present(third), present(fourth)];
 		await d.start();
 		const good = (await a.call("federation.invite", { organization: d.organization })).ticket;
-		const expired = await forged(a, good, { expiresAt: new Date(Date.now() - 60_000).toISOString() });
+		const expired = await forged(a, good, { expiresAt: new Date(readClock() - 60_000).toISOString() });
 		await expect(d.call("federation.join", { ticket: expired })).rejects.toMatchObject({
 			code: "federation.ticket_expired",
 			message: expect.stringContaining("expired at"),
@@ -188,30 +158,8 @@ describe("admission", () => {
 	});
 });
 
-describe("outsiders", () => {
-	it("keeps a node of another federation out, which learns nothing", { timeout: TEST_MS }, async () => {
-		const [a, outsider] = [present(founder), present(stranger)];
-		await outsider.start();
-		await outsider.call("federation.create", { name: "elsewhere" });
-		// It knows a ticket of its own federation that names our address and key, and asks there.
-		const own = parseTicket((await outsider.call("federation.invite", { organization: "nobody" })).ticket);
-		expect(own.federation).toBe("elsewhere");
-		const { healthy, checks } = await outsider.call("node.doctor", {});
-		expect(healthy).toBe(true);
-		expect(checks.find(({ name }) => name === "peers")?.detail).toContain("all 0 other members");
-		const seen = await outsider.call("peer.list", {});
-		expect(seen.peers.filter(({ connected }) => connected)).toEqual([]);
-		const ours = await a.call("peer.list", {});
-		expect(ours.peers.filter(({ connected }) => connected).map(({ peer }) => peer)).not.toContain(
-			outsider.peer,
-		);
-	});
-});
-
 describe("departure", () => {
-	it("disconnects an expelled member and stops its jobs, the others go on", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("disconnects an expelled member and stops its jobs, the others go on", async () => {
 		const [a, b, c, d] = [present(founder), present(second), present(third), present(fourth)];
 		const members = [a, b, c, d];
 		await fleet.addDigits(members);
@@ -253,7 +201,7 @@ describe("departure", () => {
 		await d.stop();
 	});
 
-	it("lets a member leave", { timeout: TEST_MS }, async () => {
+	it("lets a member leave", async () => {
 		const [a, b, c] = [present(founder), present(second), present(third)];
 		await c.call("federation.leave", {});
 		await c.untilEvent("federation.left", ({ data }) => data.expelledFor === undefined);

@@ -1,19 +1,19 @@
-/** Every role calls every method of a real node whose records hold planted values, and only the data's owner finds them. */
+/** Every role calls every method of a node whose records hold planted values, and only the data's owner finds them. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { AlthingError } from "../../crypto/error.ts";
 import type { Role } from "../../node/api/common.ts";
-import { createRpcClient, type RpcClient } from "../../node/rpc/client.ts";
+import type { RpcClient } from "../../node/rpc/client.ts";
 import { type MethodName, methods } from "../../node/rpc/methods/index.ts";
 import { permits } from "../../node/rpc/registry.ts";
 import { roundedCount } from "../../src/data/roundedCount.ts";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { waitFor } from "../machines.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 import { callsFor, GOSSIP_JOB, SET, TRAINING_JOB } from "./plantedValuesCalls.ts";
 
-const TEST_MS = 300_000;
 const ROWS = 9173;
 /** Records whose dose is a code for a missing value. */
 const MISSING_DOSES = 1357;
@@ -77,8 +77,7 @@ async function tokenFor(role: Role): Promise<string> {
 }
 
 async function clientFor(role: Role): Promise<RpcClient> {
-	const endpoint = { socketPath: join(node.directory, "rpc.sock") };
-	return createRpcClient({ endpoint, token: await tokenFor(role) });
+	return node.connect(await tokenFor(role));
 }
 
 async function completed(spec: object): Promise<string> {
@@ -133,18 +132,24 @@ async function callEverything(role: Role) {
 
 async function pastEvents(role: Role) {
 	const last = node.events.findLast(({ type }) => type === "job.approval_wanted")!.id;
-	const events = [];
-	for await (const event of (await clientFor(role)).events({ after: 0 })) {
-		events.push(event);
-		if (event.id >= last) break;
+	const client = await clientFor(role);
+	async function collect() {
+		const events = [];
+		for await (const event of client.events({ after: 0 })) {
+			events.push(event);
+			if (event.id >= last) break;
+		}
+		return events;
 	}
-	return events;
+	return waitFor(collect());
 }
 
 beforeAll(async () => {
 	fleet = await Fleet.start(3, (index) => ({
 		budgets: { epsilon: 24, delta: 1e-5 },
 		policy: { autoApproveJobs: index > 0 },
+		// Its first link would bundle the dashboard in another process, which is not simulated.
+		dashboard: { enabled: false },
 	}));
 	node = fleet.node(0);
 	await fleet.found({ privacyFloor: { techniques: ["distributed_gaussian", "site_gaussian"] } });
@@ -175,10 +180,10 @@ beforeAll(async () => {
 	};
 	expect(exact.metrics.length).toBeGreaterThan(1);
 	expect(exactValuesIn(added)).toEqual(expect.arrayContaining([ROWS, dose.missing]));
-}, TEST_MS);
+});
 afterAll(() => fleet?.end());
 
-describe.each(["auditor", "data_scientist"] as const)("the role %s", { timeout: TEST_MS }, (role) => {
+describe.each(["auditor", "data_scientist"] as const)("the role %s", (role) => {
 	it("finds no planted value in any result or error", async () => {
 		const answers = await callEverything(role);
 		const found = answers.flatMap(({ name, answer }) =>
@@ -190,7 +195,7 @@ describe.each(["auditor", "data_scientist"] as const)("the role %s", { timeout: 
 		const unanswered = [...methods.values()].filter((one) => permits(one, role) && !answered.has(one.name));
 		// These name something that the node does not have, or a job that has ended.
 		const absent =
-			/^(trainer|opening|schedule|approval|mlflow|tuning)\.|^job\.(abort|resume)$|^erasure\.retrain$/;
+			/^(dashboard|trainer|opening|schedule|approval|mlflow|tuning)\.|^job\.(abort|resume)$|^erasure\.retrain$/;
 		expect(unanswered.map(({ name }) => name).filter((name) => !absent.test(name))).toEqual([]);
 	});
 
@@ -232,7 +237,7 @@ it("evaluates a model for an auditor with what its job released, and never by gr
 });
 
 // This comes last, because a privacy officer's calls change the node.
-it("gives a privacy officer the exact values, and no cell", { timeout: TEST_MS }, async () => {
+it("gives a privacy officer the exact values, and no cell", async () => {
 	expect(exactValuesIn(await pastEvents("privacy_officer"))).toContain(exact.metrics[1]);
 
 	const answers = await callEverything("privacy_officer");

@@ -1,21 +1,18 @@
 /** A node is interrupted while it takes a seat, and while it abandons its federation. */
-import { readFile, rm } from "node:fs/promises";
+
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { abandonFederation } from "../../node/backup/abandon.ts";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { storedSeat } from "../../node/federation/seat.ts";
 import { LINKS, storedChain, storeLinks } from "../../node/federation/storedChain.ts";
 import { openKeystore } from "../../node/keystore/keystore.ts";
-import { openStore, rewriteStore, STORE_FOLDER, type Store } from "../../node/store/index.ts";
+import { openStore, STORE_FOLDER, type Store } from "../../node/store/index.ts";
 import { CharterChain } from "../../protocols/federation/index.ts";
-import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
-
-vi.mock(import("../../node/store/index.ts"), async (original) => {
-	const store = await original();
-	return { ...store, rewriteStore: vi.fn(store.rewriteStore) };
-});
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
+import { after, runOn } from "../machines.ts";
+import { runCli, startCli } from "../node/cli/cli.ts";
 
 let fleet: Fleet;
 let [founder, partner] = [] as unknown as [FleetNode, FleetNode];
@@ -28,8 +25,6 @@ beforeEach(async () => {
 
 afterEach(() => fleet?.end());
 
-const passphraseOf = async (node: FleetNode) => (await readFile(node.passphraseFile, "utf8")).trim();
-
 async function althing(node: FleetNode, ...args: string[]): Promise<void> {
 	const { code, stderr } = await runCli(["--data-dir", node.directory, ...args]);
 	expect(code, stderr).toBe(0);
@@ -37,9 +32,11 @@ async function althing(node: FleetNode, ...args: string[]): Promise<void> {
 
 async function withStore<T>(node: FleetNode, use: (store: Store) => Promise<T>): Promise<T> {
 	const { directory } = node;
-	const { storeKey } = await openKeystore({ directory, passphrase: await passphraseOf(node) });
-	const store = await openStore({ directory: join(directory, STORE_FOLDER), key: storeKey });
-	return use(store).finally(() => store.close());
+	return runOn(directory, async () => {
+		const { storeKey } = await openKeystore({ directory, passphrase: fleet.passphrase });
+		const store = await openStore({ directory: join(directory, STORE_FOLDER), key: storeKey });
+		return use(store).finally(() => store.close());
+	});
 }
 
 it("knows where to ask for its seat from a backup made as soon as the partner had joined", async () => {
@@ -48,11 +45,12 @@ it("knows where to ask for its seat from a backup made as soon as the partner ha
 	await rm(founder.directory, { recursive: true });
 	await althing(founder, "restore", join(fleet.base, "backup"), "--passphrase-file", founder.passphraseFile);
 
+	const [address] = (await partner.call("node.status", {})).addresses;
 	const seat = await withStore(founder, async ({ journal }) => storedSeat((await journal.state()).records));
 	expect(seat?.members).toEqual([
 		{
 			peer: partner.peer,
-			addresses: expect.arrayContaining([expect.stringContaining(`/tcp/${partner.port}`)]),
+			addresses: expect.arrayContaining([expect.stringContaining(address!.split("/p2p/")[0]!)]),
 		},
 	]);
 });
@@ -79,9 +77,9 @@ it("gives a successor its seat after a crash between two links of the chain", as
 		await storeLinks(store, CharterChain.verify(chain!.links.slice(0, 1)), undefined);
 	});
 	await founder.start();
-	await expect
-		.poll(async () => (await founder.call("node.status", {})).federation?.charterVersion, { timeout: 60_000 })
-		.toBe(3);
+	await eventually(async () =>
+		expect((await founder.call("node.status", {})).federation?.charterVersion).toBe(3),
+	);
 });
 
 it("starts only once an interrupted abandonment has been repeated", async () => {
@@ -92,12 +90,16 @@ it("starts only once an interrupted abandonment has been repeated", async () => 
 	await Promise.all([founder, partner].map((node) => node.untilCompleted(id)));
 	await partner.stop();
 
-	vi.mocked(rewriteStore).mockRejectedValueOnce(new Error("interrupted"));
-	const options = { dataDirectory: partner.directory, passphrase: await passphraseOf(partner) };
-	await expect(abandonFederation({ ...options, confirm: async () => {} })).rejects.toThrow("interrupted");
+	const abandon = ["federation", "abandon", "--yes", "--passphrase-file", partner.passphraseFile];
+	const command = startCli(["--data-dir", partner.directory, ...abandon]);
+	// The rewriting of the store is the last step.
+	const isRewriting = () => existsSync(join(partner.directory, STORE_FOLDER, "migrating"));
+	const watch = (): unknown => (isRewriting() ? command.signal("SIGKILL") : after(0.5, watch));
+	watch();
+	expect((await command.ended).code).toBeNull();
 
 	await expect(partner.start()).rejects.toThrow("run `althing federation abandon` again");
-	await abandonFederation({ ...options, confirm: async () => {} });
+	await althing(partner, ...abandon);
 	const logged = await withStore(partner, ({ audit }) => audit.latest(9, { types: ["charter.abandoned"] }));
 	expect(logged).toHaveLength(1);
 

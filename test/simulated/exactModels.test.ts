@@ -4,9 +4,10 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { measureGap, runOnnx } from "../src/techniques/boostedSplines/exports/runOnnx.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
 const SCHEMA = {
 	name: "stays",
@@ -115,7 +116,7 @@ describe("a federation's boosted splines", () => {
 		const files: Buffer[] = [];
 		for (const node of fleet.nodes) {
 			const isSigned = async () => (await node.call("model.show", { job })).signature !== undefined;
-			await expect.poll(isSigned, { timeout: 60_000, interval: 500 }).toBe(true);
+			await eventually(async () => expect(await isSigned()).toBe(true));
 			const read = await exportModel(node, job);
 			const [model, statement] = [await read("model.onnx"), await read("signed.txt")];
 			expect(verify(null, statement, await read("federation-key.pem"), await read("signed.txt.sig"))).toBe(
@@ -126,7 +127,7 @@ describe("a federation's boosted splines", () => {
 		}
 		expect(new Set(files.map((file) => hash("sha256", file))).size).toBe(1);
 
-		const { outputs } = await fleet.node(1).call("model.predict", { job, rows: ROWS });
+		const { outputs } = await fleet.node(1).call("model.predict", { job, rows: ROWS, accept: true });
 		const risks = outputs.map(([, risk]) => risk!);
 		expect(risks[1]! - risks[0]!).toBeGreaterThan(0.3);
 		expect(measureGap(await runOnnx(files[0]!, ROWS), risks)).toBeLessThan(5e-6);
@@ -190,7 +191,12 @@ it("one organization's survival model exports its risks at any horizon, and can 
 	const node = fleet.node(0);
 	const id = await submit("local_training", { time: "days", event: "left", horizons: [365] });
 	await node.untilCompleted(id);
-	const { outputs } = await node.call("model.predict", { job: id, rows: ROWS, horizons: [90, 1000] });
+	const { outputs } = await node.call("model.predict", {
+		job: id,
+		rows: ROWS,
+		accept: true,
+		horizons: [90, 1000],
+	});
 	const read = await exportModel(node, id, "--horizons", "90,1000");
 	expect(outputs[0]![0]).toBeLessThan(outputs[1]![0]!);
 	expect(measureGap(await runOnnx(await read("model.onnx"), ROWS), outputs.flat())).toBeLessThan(5e-6);
