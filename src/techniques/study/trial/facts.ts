@@ -46,7 +46,7 @@ interface FactsByCode {
 	/** Parts of two jobs, whose rows differ only because of missing values. */
 	near_jobs: { one: PartName; other: PartName };
 	overlapping_sets: { parts: readonly PartName[] };
-	near_copy: { one: ValueName; other: ValueName };
+	near_copy: { one: ValueName; other: ValueName; isOpposite?: true };
 	near_constant: { value: ValueName };
 	/** `merged` joins levels of the registered column, and `other` is a variable or a condition that separates them. */
 	split_merge: { column: string; merged: ValueName; other: ValueName };

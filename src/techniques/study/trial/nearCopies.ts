@@ -1,4 +1,4 @@
-/** Finds an expression that equals a constant, or another value, in all but a few units. */
+/** Finds an expression that equals a constant, and two values that equal each other, in all but a few units. */
 import type { Coding } from "../recoding/codings.ts";
 import { isBeyond } from "../survival/timeGrid.ts";
 import type { Census } from "./census.ts";
@@ -17,6 +17,8 @@ interface Pair {
 	readonly one: Value;
 	/** Undefined stands for the first one's usual value. */
 	readonly other: Value | undefined;
+	/** Whether one of two indicators is compared with the other's opposite. */
+	readonly isOpposite: boolean;
 	/** The units that have both values, and in which they differ. */
 	readonly differing: number[];
 	/** The rows in which they agree on another value than 0, and than 1. */
@@ -37,7 +39,9 @@ interface Horizon {
 	readonly beyond: number[];
 }
 
-type ValueDifference = Required<Difference> & { readonly values: readonly [Value] | readonly [Value, Value] };
+interface ValueDifference extends Required<Difference>, Pick<Pair, "isOpposite"> {
+	readonly values: readonly [Value] | readonly [Value, Value];
+}
 
 export function* findNearCopies(census: Census): Passes<(Finding & { readonly values: readonly Value[] })[]> {
 	const own = yield* differencesOf(census, () => newPairs(census));
@@ -48,11 +52,17 @@ export function* findNearCopies(census: Census): Passes<(Finding & { readonly va
 	return suspects
 		.filter((one) => !isAlreadyRevealed(one, known))
 		.map((difference) => {
-			const { values, subject } = difference;
+			const { values, subject, isOpposite } = difference;
 			const [one, other] = values;
 			const units = census.countUnits(difference.units);
 			const facts: FindingFacts = other
-				? { code: "near_copy", units, one: nameValue(one), other: nameValue(other) }
+				? {
+						code: "near_copy",
+						units,
+						one: nameValue(one),
+						other: nameValue(other),
+						...(isOpposite && { isOpposite }),
+					}
 				: { code: "near_constant", units, value: nameValue(one) };
 			return {
 				...difference,
@@ -67,29 +77,33 @@ function comparedValues(census: Census, isWanted: (value: Value) => boolean): Va
 	return census.distinctValues(isWanted).filter(({ part }) => census.sizeOf(part).units > census.few);
 }
 
-/** Two registered columns are never compared, but one is compared with itself if only one of the jobs clamps it. */
 function* newPairs(census: Census): Generator<Pair> {
 	const own = comparedValues(census, ({ part }) => part.isNew);
-	const hasExpression = !own.every(isRegistered);
-	const others = comparedValues(census, (value) => hasExpression || !isRegistered(value)).filter(
-		({ part }) => !part.isNew,
-	);
-	const expressions = others.filter((value) => !isRegistered(value));
-	const keepsOutside = own.some(isUnclamped);
-	const twins = comparedValues(
-		census,
-		(value) =>
-			!value.part.isNew && "bounds" in (value.registered ?? {}) && isUnclamped(value) !== keepsOutside,
-	);
-
+	const others = comparedValues(census, () => true).filter(({ part }) => !part.isNew);
 	for (const [index, one] of own.entries()) {
 		if (census.isChosen(one) && !one.isReference) yield pairOf(one, undefined);
-		for (const other of [...own.slice(index + 1), ...(isRegistered(one) ? expressions : others)]) {
-			const isExempt = (isRegistered(one) && isRegistered(other)) || isGuardedMerge(one, other, census);
-			if (other.key !== one.key && !isExempt) yield pairOf(one, other);
-		}
-		for (const twin of one.registered ? twins : []) if (twin.name === one.name) yield pairOf(one, twin);
+		for (const other of [...own.slice(index + 1), ...others])
+			if (other.key !== one.key && !isExempt(one, other, census)) yield* listPairs(one, other);
 	}
+}
+
+function isExempt(one: Value, other: Value, census: Census): boolean {
+	if (!isRegistered(one) || !isRegistered(other)) return isGuardedMerge(one, other, census);
+	// The guards count a column's own levels. It differs from itself if only one of two jobs clamps it.
+	if (one.registered!.name === other.registered!.name)
+		return one.name !== other.name || isUnclamped(one) === isUnclamped(other);
+	// A job of another technique counts as a summary of all its columns, and most wide tables have two that nearly agree.
+	if (one.part.readJob === other.part.readJob && one.part.name.analysis.entry === undefined) return true;
+	// Columns can agree by chance in the few rows that two sets share, whose sums do not subtract.
+	return Math.abs(census.sizeOf(one.part).units - census.sizeOf(other.part).units) > census.few;
+}
+
+/** Two columns can code the same fact either way round, as `died` and `alive` do. */
+function* listPairs(one: Value, other: Value): Generator<Pair> {
+	yield pairOf(one, other);
+	const areColumns = isRegistered(one) && isRegistered(other);
+	const areIndicators = one.groups.length > 0 && other.groups.length > 0;
+	if (areColumns && areIndicators) yield { ...pairOf(one, other), isOpposite: true };
 }
 
 /**
@@ -132,7 +146,7 @@ function* acceptedPairs(census: Census, suspects: readonly ValueDifference[]): G
 		comparedValues(census, (value) => value.key === key && value.part.isAccepted);
 	for (const [first, second] of new Map(suspects.map(({ subject, values }) => [subject, values])).values()) {
 		const others = second ? like(second) : [];
-		for (const one of like(first)) for (const other of others) yield pairOf(one, other);
+		for (const one of like(first)) for (const other of others) yield* listPairs(one, other);
 	}
 }
 
@@ -143,6 +157,7 @@ function pairOf(one: Value, other: Value | undefined): Pair {
 	return {
 		one,
 		other,
+		isOpposite: false,
 		differing: [],
 		notZero: 0,
 		notOne: 0,
@@ -153,7 +168,7 @@ function pairOf(one: Value, other: Value | undefined): Pair {
 
 function* differencesOf(census: Census, candidates: () => Generator<Pair>): Passes<ValueDifference[]> {
 	const near = yield* census.nearPairs(candidates, (pair, slice) => compare(pair, slice, census));
-	return near.flatMap(({ one, other, differing, notZero, notOne, horizon, zeroColumns }) => {
+	return near.flatMap(({ one, other, isOpposite, differing, notZero, notOne, horizon, zeroColumns }) => {
 		const units = differing.length;
 		// The submitter has not chosen these rows. The column itself, as a term, is summed over just the same.
 		if (zeroColumns.size > 0) return [];
@@ -163,12 +178,13 @@ function* differencesOf(census: Census, candidates: () => Generator<Pair>): Pass
 
 		const values: ValueDifference["values"] = other ? [one, other] : [one];
 		const sides = values.map((value) => census.partsWith(value));
-		return { values, sides, units, chosen: differing, subject: [one.key, other?.key].sort().join() };
+		const subject = [one.key, other?.key].sort().join();
+		return { values, sides, units, chosen: differing, subject, isOpposite };
 	});
 }
 
 function compare(pair: Pair, slice: Slice, census: Census): void {
-	const { one, other, differing, horizon } = pair;
+	const { one, other, isOpposite, differing, horizon } = pair;
 	const own = slice.read(one.part);
 	const its = other ? slice.read(other.part) : own;
 	if (!meet(own.isIn, its.isIn)) return;
@@ -179,7 +195,7 @@ function compare(pair: Pair, slice: Slice, census: Census): void {
 		: new Float64Array(slice.rows).fill(census.sizeOf(one.part).values[one.index]!.usual);
 	const differs = (row: number) => {
 		if ((own.isIn[row]! & its.isIn[row]!) === 0) return false;
-		if (!isSame(ones[row]!, others[row]!)) return true;
+		if (!isSame(ones[row]!, isOpposite ? 1 - others[row]! : others[row]!)) return true;
 		pair.notZero += Number(ones[row] !== 0);
 		pair.notOne += Number(ones[row] !== 1);
 		return false;

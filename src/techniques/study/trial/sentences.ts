@@ -53,8 +53,10 @@ function writeSentence(facts: FindingFacts, describe: typeof describeAnalysis): 
 		case "overlapping_sets":
 			return `Adding and subtracting the sums of ${listText(facts.parts.map(part))} could single out ${units}, because they cover overlapping sets of rows.`;
 		case "near_copy": {
-			const sentence = `The values of ${value(facts.one)} and of ${value(facts.other)} differ for only ${units}.`;
-			if (facts.one.name !== facts.other.name) return sentence;
+			const relation = facts.isOpposite ? "are opposite for all but" : "differ for only";
+			const sentence = `The values of ${value(facts.one)} and of ${value(facts.other)} ${relation} ${units}.`;
+			if (facts.one.name !== facts.other.name)
+				return `${sentence} Subtracting the results can reveal how many they are, and their other values.`;
 			return `${sentence} Jobs and analyses can read the same column differently, for example by clamping its values to bounds.`;
 		}
 		case "near_constant":

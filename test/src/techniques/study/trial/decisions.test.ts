@@ -169,7 +169,7 @@ describe("a person's acceptance", () => {
 	])("of one outlier among %i records leaves %j waiting for another", async (rows, flagged) => {
 		const column = (outlier: number) =>
 			Array.from({ length: rows }, (_, row) => (row === outlier ? 9000 : row));
-		const table = { u: column(1), v: column(2) };
+		const table = { u: column(1), v: column(2).map((value) => value + 0.5) };
 		const summary = (name: string) =>
 			jobOf(schemaOf(table), { analyses: [{ kind: "table_one", columns: [name] }] });
 		const { findings } = await tryOn(table, summary("u"));

@@ -167,8 +167,15 @@ describe("a level that the pooled counts may merge", { tags: "slow" }, () => {
 		expect(await findingsOf(other, [one])).toEqual(split);
 	});
 
+	it("is not separated by a column that keeps it with its neighbor, which nearly copies that level", async () => {
+		const oral = whole.route!.map((level) => Number(level === "c" || level === "rare"));
+		expect(await findingsOf({ analyses: [merging("route + oral")] }, [], { ...whole, oral })).toEqual([
+			expect.stringMatching(/`routec` .* `oral` .* differ for only 5/),
+			expect.stringMatching(/`oral` .* `routea` .* opposite for all but 4/),
+		]);
+	});
+
 	it.each([
-		["keeps it with its neighbor", whole.route!.map((level) => Number(level === "c" || level === "rare"))],
 		["is unrelated", whole.route!.map((_, row) => row % 2)],
 		["has one value here", whole.route!.map(() => 0)],
 	])("passes beside a column that %s", async (_, oral) => {
