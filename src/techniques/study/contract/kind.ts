@@ -97,8 +97,6 @@ export interface AnalysisKind<
 	/** Returns what the exact sums add up, for the local trial. ../summedSets.ts builds the usual sets. */
 	summed(spec: Spec, setting: StudySetting): Summed[];
 	readonly smallCells: SmallCells<Result>;
-	/** Set if the gate cannot round its estimates, so that the local trial must flag a near analysis. */
-	readonly staysExact?: true;
 
 	readonly presentation: KindPresentation<Spec, Result>;
 	/** Loads its figures and tidy rows, which only reports need. */

@@ -65,6 +65,8 @@ export interface PrintedCounts {
 	readonly cells?: CellCounts;
 	/** Present in a table that rounds its means if {@link Rules.hasNearSets}. */
 	readonly averaged?: readonly Averaged[];
+	/** Whether a result that is no fit has tests or estimates with all their digits, which do not follow from its counts. */
+	readonly hasFineEstimates?: boolean;
 	/** The total of the records that it prints for sites that it excludes. */
 	readonly externalRecords?: number;
 }

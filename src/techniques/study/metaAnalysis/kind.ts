@@ -33,7 +33,6 @@ export const metaAnalysisKind: AnalysisKind<MetaAnalysisSpec, MetaAnalysis> = {
 		),
 		showsOwnTotals: () => true,
 	},
-	staysExact: true,
 	summed: (spec, setting) => listModelSets(siteModelOf(spec, setting).design, spec, setting),
 	excludesSites: true,
 	smallCells: metaAnalysisCells,

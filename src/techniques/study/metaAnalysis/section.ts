@@ -79,7 +79,7 @@ export function omissionNotes(sites: readonly Site[], context: Context): string[
 function hideSiteCounts(site: FittedSite, { sites, dropped }: MetaAnalysis, rules: Rules) {
 	const fitted = sites.filter((one) => "records" in one);
 	const hidesDropped =
-		rules.setting.hasPersons || rules.flowTexts?.incomplete
+		rules.setting.hasPersons || rules.size || rules.flowTexts?.incomplete
 			? dropped > 0
 			: fitted.some((one) => isFew(one.dropped, rules));
 	return {

@@ -2,7 +2,7 @@
  * Rounds or removes the numbers from which a hidden total follows, at any depth of a result. It goes by the fields' names,
  * which the kinds share, so it also covers a nested fit, a site's part and a new kind.
  */
-import type { AnalysisResult, Pearson } from "../contract/answer.ts";
+import type { AnalysisResult, CoxFit, Pearson } from "../contract/answer.ts";
 import type { ColumnMean } from "../contract/modelTerms.ts";
 import type { Rules } from "../contract/printedCounts.ts";
 import { hidesDegrees, roundPart, SIZE_FIELDS } from "../presentation/sizes.ts";
@@ -26,6 +26,7 @@ export function coarsenParts(result: Pick<AnalysisResult, "records">, rules: Rul
 		if (key === "termTotals") return undefined;
 		if (key === "means" && "coefficients" in this)
 			return value.map((one: ColumnMean) => roundMean(one, totals.records));
+		if (key === "baselineHazard") return { ...value, center: roundCenter(this as CoxFit, totals.records) };
 		if (key === "dropped" && totals.hidesDropped) return null;
 		if (key === "events" && rules.events && typeof value === "number") return null;
 		if (key === "missing" && "column" in this && rules.hiddenMissing?.includes(String(this.column)))
@@ -49,6 +50,14 @@ export function coarsenParts(result: Pick<AnalysisResult, "records">, rules: Rul
 
 function hidePearson({ dispersion, degreesOfFreedom }: Pearson, isOfSite: boolean): Partial<Pearson> {
 	return isOfSite ? { dispersion } : { dispersion, degreesOfFreedom };
+}
+
+/** The center is the mean of the linear predictor, so with the coefficients it gives a total of the terms. */
+function roundCenter({ baselineHazard, coefficients }: CoxFit, records: number): number {
+	// The statistics give the predictor's standard deviation, if about half of the records have an event.
+	const deviation =
+		Math.hypot(...coefficients.map(({ statistic }) => statistic ?? 0)) / Math.sqrt(records / 2);
+	return roundBeyondOne(baselineHazard!.center, deviation / records);
 }
 
 /** With all its digits, a mean gives the column's total, from which that of any other fit could be subtracted. */

@@ -10,7 +10,7 @@ import { nameCountSources } from "../presentation/groupCounts.ts";
 import { type BoundedTotals, boundTotals } from "../presentation/printedTotals.ts";
 import { restoreSetting } from "../recoding/computedColumns.ts";
 import { digestOf } from "../trial/digest.ts";
-import { type Candidate, findFit, findNear, listCandidates, type Near } from "./nearFits.ts";
+import { type Candidate, findNear, listCandidates, type Near } from "./nearFits.ts";
 
 /** The node stores this with its exact counts, and never sends it anywhere. A refused analysis has none. */
 export interface Comparison extends BoundedTotals {
@@ -64,7 +64,7 @@ export function compareAnalyses(
 	const near = findNear(own, earlier, { ...common, hasNearSets });
 
 	const comparisons: (Comparison | null)[] = analyses.map(() => null);
-	for (const [turn, { at, result, key, first, counts, candidates }] of own.entries()) {
+	for (const [turn, { at, key, first, counts, candidates }] of own.entries()) {
 		// What was shown after an analysis must not change its repetition.
 		const before = earlier.slice(0, first && earlier.indexOf(first));
 		const listHidden = (field: "hiddenColumns" | "hiddenMissing") => [
@@ -79,9 +79,11 @@ export function compareAnalyses(
 			hiddenMissing: listHidden("hiddenMissing"),
 			externalRecords: counts.externalRecords,
 		};
-		const isRounded = findFit(result) ? near.has(at) : rules.hasNearSets;
+		// A table rounds its own means, and the gate rounds any other result.
+		const reason = counts.averaged ? undefined : near.get(at);
+		const isRounded = counts.averaged ? rules.hasNearSets : near.has(at);
 		const exact = isRounded ? [] : candidates;
-		comparisons[at] = { ...totals[turn]!, key, rules, near: near.get(at), exact, cells: counts.cells };
+		comparisons[at] = { ...totals[turn]!, key, rules, near: reason, exact, cells: counts.cells };
 	}
 	return comparisons;
 }

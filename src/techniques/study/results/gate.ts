@@ -14,7 +14,6 @@ import { boundOnExcluded, hasFewDropped, isFewDropped, shownEvents } from "../pr
 import { restoreSetting } from "../recoding/computedColumns.ts";
 import { coarsenParts } from "./coarseParts.ts";
 import type { Comparisons } from "./comparisons.ts";
-import { findFit } from "./nearFits.ts";
 import { roundFit } from "./roundedFit.ts";
 
 /** Returns the analyses without their small counts, and without the counts and means from which one could be subtracted. */
@@ -36,7 +35,7 @@ export function gateAnalyses(
 			setting: restoreSetting(setting, job.analyses[at]!, result),
 		};
 		const gated = gateResult(result, own, middles);
-		const shown = near && findFit(gated) ? roundFit(gated, near) : gated;
+		const shown = near ? roundFit(gated, near, job.analyses[at]!) : gated;
 		return { ...shown, bounds: { ...bounds, ...(bounds.size && { sample }) } };
 	}) as AnalysisAnswer[];
 }

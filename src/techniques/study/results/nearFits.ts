@@ -1,10 +1,11 @@
 /** Finds the results from which another could be subtracted, leaving the values of a few records. */
 
 import type { ComparedFit } from "../comparisons/result.ts";
-import type { AnalysisResult, Fit } from "../contract/answer.ts";
+import type { AnalysisResult, Fit, MetaAnalysis, SiteCounts } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { TermTotal } from "../contract/modelTerms.ts";
-import type { Averaged, PrintedCounts, Rules } from "../contract/printedCounts.ts";
+import type { Averaged, GroupCount, PrintedCounts, Rules } from "../contract/printedCounts.ts";
+import { SITE } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
 import {
@@ -27,7 +28,7 @@ export interface Candidate extends Averaged {
 	/** Whether its covariance and estimates give the number of events, as in a logistic model of categories. */
 	readonly givesEvents?: boolean;
 	/** The columns of a model's outcome, however it is written. A table has none. */
-	readonly outcome?: string;
+	readonly outcome?: string | undefined;
 	/** Equal for models with the same kind of ratio and the same weights. */
 	readonly scale?: string;
 	readonly events?: number | undefined;
@@ -37,6 +38,8 @@ export interface Candidate extends Averaged {
 	readonly totals?: readonly NamedTotal[];
 	/** Its records, as a level of each column in its conditions. */
 	readonly asLevels?: readonly NamedTotal[];
+	/** Present if it is the part of a result that describes one organization. */
+	readonly site?: string;
 }
 
 /** The analysis that stays exact, from 1. It has a `job` if it belongs to an earlier study. */
@@ -75,27 +78,44 @@ export function listCandidates(
 		rules,
 	);
 	const groups = listOwnGroups(result, counts);
-	const fit = findFit(result);
+	const [fit, events] = [findFit(result), counts.events[0]];
+	if (counts.hasFineEstimates) {
+		const scale = [result.kind, counts.groups[0]?.sources, spec.weights].join();
+		const { records } = result;
+		return [{ records, total, outcome: events?.column, events: events?.count, scale, givesTotals: false }];
+	}
 	if (fit === undefined)
 		return (counts.averaged ?? []).map(({ parts = [], ...one }) => {
 			const totals = nameTotals(listTableTotals(one, one.means ? parts : groups, rules), rules);
 			return { ...one, total, totals, asLevels, givesTotals: true };
 		});
 
-	const { records, means, ratio, formula, termTotals = [] } = fit;
+	const { records, means, ratio, formula, termTotals = [] } = fit as Partial<Fit> & typeof fit;
 	const columns = namesIn(parseFormula(formula).response).map(({ name }) => name);
 	const [outcome, scale] = [rules.nameSources!(columns), [ratio, spec.weights].join()];
-	const givesEvents = ratio === "odds" && means?.length === 0;
-	const [events, factors] = [counts.events[0]?.count, listFactors(fit)];
+	// A meta-analysis does not tell whether all its terms are categories.
+	const givesEvents = ratio === "odds" && ("pooled" in fit || means?.length === 0);
+	const gives = { givesEvents, givesTotals: givesTotals("pooled" in fit ? { family: fit.model } : fit) };
+	const factors = listFactors(fit, gives.givesTotals);
 	const subgroups = (fit as ComparedFit).subgroups?.by.map(({ term, column }) => column ?? term) ?? [];
 	const levels = listGroupTotals(
 		counts.groups.filter(({ by }) => subgroups.includes(by!)),
 		rules,
 	);
 	const variables = { scale, factors, totals: nameTotals([...termTotals, ...levels], rules), asLevels };
-	return [
-		{ records, means, total, outcome, events, ...variables, givesEvents, givesTotals: givesTotals(fit) },
-	];
+	const whole = { records, means, total, outcome, events: events?.count, ...variables, ...gives };
+	const sites = "sites" in result ? counts.groups.filter(({ by }) => by === SITE) : [];
+	return [whole, ...sites.map((site) => narrowToSite(whole, site, rules))];
+}
+
+/** An organization's own estimates can differ by one record, even if those of all organizations differ by many. */
+function narrowToSite(whole: Candidate, site: GroupCount & Partial<SiteCounts>, rules: Rules): Candidate {
+	const { group, records, persons, events, dropped } = site;
+	const columns = dropped === 0 ? [] : whole.total.columns;
+	const limits = [...whole.total.limits, [SITE, "=", group] as const];
+	const total = { ...whole.total, records, persons, columns, limits, wider: [] };
+	const asLevels = nameTotals(listGroupTotals([site], rules), rules);
+	return { ...whole, site: group, records, events, total, asLevels, means: undefined, totals: [] };
 }
 
 /** Returns the sums of a table's numeric column, and the sizes of the groups for which it gives means. */
@@ -118,11 +138,11 @@ function listGroupTotals(groups: PrintedCounts["groups"], rules: Rules): TermTot
 	}));
 }
 
-function listFactors(fit: Fit & { readonly family?: string }): string[] {
-	if (!givesTotals(fit) && !/[*:]/.test(fit.formula)) return [];
-	// A column of two adjacent integers has no larger deviation.
-	const binary = (fit.means ?? []).filter(({ standardDeviation = 0 }) => standardDeviation <= 0.5);
-	return [...fit.references, ...binary].flatMap(({ column }) => column.match(/[\p{L}\p{N}_.]+/gu) ?? []);
+/** A number that one record changes by at most 1 may be the code of two levels. Some stored fits have no totals. */
+function listFactors(fit: AnyFit, hasTotals: boolean): string[] {
+	if (!hasTotals && !/[*:]/.test(fit.formula)) return [];
+	const levels = (fit as Fit).termTotals?.filter(({ reach = 1 }) => reach <= 1) ?? [];
+	return [...levels.flatMap(({ columns }) => columns), ...fit.references.map(({ column }) => column)];
 }
 
 /**
@@ -134,17 +154,19 @@ export function findNear(
 	earlier: readonly Exact[],
 	rules: Rules,
 ): Map<number, Near> {
-	const own = analyses.flatMap(({ candidates, ...analysis }) =>
-		candidates.map((one) => ({ ...analysis, one })),
-	);
+	const own = analyses.flatMap((one) => (one.candidates[0] ? { ...one, whole: one.candidates[0] } : []));
 	const exact: Exact[] = [];
 	const rounded = new Map<number, Near>();
 	// Rounding costs a table little, so the fits choose first.
-	own.sort((a, b) => Number(!a.one.outcome) - Number(!b.one.outcome) || a.one.records - b.one.records);
-	for (const { at, first, one } of own) {
-		const near = first?.exact.length ? undefined : findReason(one, [...exact, ...earlier], rules);
+	own.sort(({ whole: a }, { whole: b }) => Number(!a.outcome) - Number(!b.outcome) || a.records - b.records);
+	for (const { at, first, candidates, whole } of own) {
+		const reasons = (first?.exact.length ? [] : candidates).values().map((one, place) => {
+			const rowsAbove = { at, exact: whole.outcome ? [] : candidates.slice(0, place) };
+			return findReason(one, [...exact, rowsAbove, ...earlier], rules);
+		});
+		const near = reasons.find(Boolean);
 		if (near) rounded.set(at, near);
-		else exact.push({ at, exact: [one] });
+		else exact.push({ at, exact: candidates });
 	}
 	return rounded;
 }
@@ -160,7 +182,8 @@ function findReason(one: Candidate, others: readonly Exact[], rules: Rules): Nea
 	const near = subtractable.find((other) => differByFew(one, other, rules));
 	if (near) return name(near, near.records);
 
-	for (const { source, read } of listRemainders(one.total, subtractable)) {
+	const ofSameSites = subtractable.filter(({ site }) => site === one.site);
+	for (const { source, read } of listRemainders(one.total, ofSameSites)) {
 		const records = read((other) => other.records);
 		if (isFew(Math.abs(one.records - records), rules)) return { ...name(source, records), isSplit: true };
 	}
@@ -172,10 +195,12 @@ function findReason(one: Candidate, others: readonly Exact[], rules: Rules): Nea
 	return rules.hasNearSets && one.givesEvents ? {} : undefined;
 }
 
-/** Returns the result itself if it is a fit, or else the fit that a validation contains. */
-export function findFit(result: object): (Fit & { readonly family?: string }) | undefined {
+type AnyFit = (Fit & { readonly family?: string }) | MetaAnalysis;
+
+/** Returns the result itself if it is a fit or a meta-analysis, or else the fit that a validation contains. */
+export function findFit(result: object): AnyFit | undefined {
 	const fit = "fit" in result ? (result.fit as object) : result;
-	return "covariance" in fit ? (fit as Fit) : undefined;
+	return "covariance" in fit || "pooled" in fit ? (fit as AnyFit) : undefined;
 }
 
 /**
@@ -230,7 +255,11 @@ function differByFew(one: Candidate, other: Candidate, rules: Rules): boolean {
 	// Another horizon changes only the events.
 	if (shareOutcome(one, other) && isFew(Math.abs(one.events! - other.events!), rules)) return true;
 
-	// Each of the two may lack other records, but equally many.
+	// Each of the two may lack other records, but equally many. Only means can show that they lack the same ones.
+	if (one.outcome && other.outcome && !(one.means && other.means)) {
+		const [own, its] = [new Set(one.total.columns), new Set(other.total.columns)];
+		return !own.isSubsetOf(its) && !its.isSubsetOf(own);
+	}
 	return (other.means ?? []).some(({ column, mean, standardDeviation = mean }) =>
 		one.means?.some(
 			(own) => own.column === column && Math.abs(own.mean - mean) > SAME_MEAN * Math.abs(standardDeviation),

@@ -4,11 +4,15 @@
  */
 import { exp, log } from "#src/statistics/elementary.ts";
 import { cholesky, invertLower, multiply, multiplyVector, transpose } from "#src/statistics/matrices.ts";
-import type { Coefficient, Estimate, Fit } from "../contract/answer.ts";
+import type { Coefficient, Estimate, Fit, FittedSite, MetaAnalysis, SiteCounts } from "../contract/answer.ts";
+import type { AnalysisSpec } from "../contract/kind.ts";
 import { createFinding } from "../findings/shared.ts";
+import { poolTerm } from "../metaAnalysis/pooling.ts";
 import { waldTable } from "../regression/wald.ts";
 import { roundBeyondOne, roundFactor, roundTest, roundTo } from "../rounding.ts";
 import { findFit, type Near } from "./nearFits.ts";
+
+type Part = Partial<Record<"records" | "lower", number | null>>;
 
 /** The steps, as multiples of those contributions. */
 const ESTIMATE_STEP = 2;
@@ -18,31 +22,51 @@ const COVARIANCE_STEP = 4;
 const TOTALS = ["logLikelihood", "aic", "deviance", "nullDeviance"];
 const SCALES =
 	/^(standardError|standardDeviation|dispersion|scale|variance|intraclassCorrelation|predicted)$/;
+/** Concordances and standardized differences, which one of n records moves by about 1/n. */
+const SHARES = ["concordance", "before", "after"];
 
 /**
- * @param gated a fit, or a result that contains one. It has passed the rest of the gate, so that no step depends on a hidden count
+ * @param gated a fit, a result that contains one, or curves or a table with fine estimates. It has passed the rest of the gate, so that no step depends on a hidden count
  */
-export function roundFit(gated: object, near: Near): object {
-	const fit = findFit(gated) as Fit & { readonly events?: number | null };
-	const units = Math.min(fit.persons ?? fit.records, fit.events || Number.POSITIVE_INFINITY);
-	const step = ESTIMATE_STEP / Math.sqrt(units);
-	const rounded = JSON.parse(JSON.stringify(gated), function (this: object, key, value) {
+export function roundFit(gated: object, near: Near, spec: AnalysisSpec): object {
+	const fit = findFit(gated);
+	const { records, persons = records, events } = (fit ?? gated) as SiteCounts;
+	const all = Math.min(persons, events || Number.POSITIVE_INFINITY);
+	// One record moves the estimates of an organization or a group by more than those of the whole.
+	const countUnits = (part: Part) => (all * (part.records || records)) / records;
+	const roundShare = (share: number) => roundBeyondOne(share, 1 / all);
+	const rounded = JSON.parse(JSON.stringify(gated), function (this: Part, key, value) {
 		if (TOTALS.includes(key)) return undefined;
+		if (key === "roc") return value.map((point: number[]) => point.map(roundShare));
+		// The points of a curve are rounded already.
+		if (fit === undefined && (key === "median" || (value?.time !== undefined && !value.group))) return value;
 		if (typeof value?.lower === "number" && typeof value.upper === "number")
-			return roundInterval(value, units, key === "ratio" || value.measure === "ratio");
+			return roundInterval(value, countUnits(this), /ratio$/i.test(key) || value.measure === "ratio");
 		if (typeof value !== "number" || "mean" in this) return value;
-		return SCALES.test(key) ? Number(value.toPrecision(2)) : roundTest(key, value, units);
+		if (SHARES.includes(key)) return roundShare(value);
+		const lacksInterval = key === "estimate" && typeof this.lower !== "number" && !("term" in this);
+		return SCALES.test(key) || lacksInterval ? Number(value.toPrecision(2)) : roundTest(key, value, all);
 	});
 	rounded.warnings.push(createFinding("study.rounded_fit", near));
+	if (fit === undefined) return rounded;
 
-	const entries = Float64Array.from(fit.covariance.flat(), (entry) => entry ?? Number.NaN);
-	const lower = cholesky(entries, 1e-12);
-	// A singular or incomplete covariance has no coordinates to round in.
-	const table = lower
-		? roundTable(fit, roundFactor(lower, COVARIANCE_STEP / units), step)
-		: { covariance: fit.covariance.map((row) => row.map(() => null)) };
+	const table = "pooled" in fit ? roundPooled(fit, spec, countUnits) : roundTable(fit, all);
 	Object.assign(findFit(rounded)!, table);
 	return rounded;
+}
+
+/** Pools the organizations' rounded estimates again, so that no weight or test has further digits of theirs. */
+function roundPooled(analysis: MetaAnalysis, spec: AnalysisSpec, countUnits: (part: Part) => number) {
+	const knappHartung = "knappHartung" in spec && spec.knappHartung === true;
+	const pooled = analysis.pooled.map(({ term, sites }) => {
+		const effects = sites.map(({ site, estimate, standardError, notAdjustedFor }) => {
+			const units = countUnits(analysis.sites.find((one) => one.site === site) as FittedSite);
+			const { estimates, covariance } = roundEstimates([estimate!], Float64Array.of(standardError!), units);
+			return { site, estimate: estimates[0]!, variance: covariance[0]!, notAdjustedFor };
+		});
+		return poolTerm(term, effects, { hasRatio: analysis.ratio !== undefined, knappHartung });
+	});
+	return { pooled };
 }
 
 function roundInterval(interval: Record<keyof Estimate, number>, units: number, isRatio: boolean): Estimate {
@@ -54,12 +78,25 @@ function roundInterval(interval: Record<keyof Estimate, number>, units: number, 
 	return { ...interval, estimate: round(estimate), lower: round(lower), upper: round(upper) };
 }
 
-/** Rounds the estimates in uncorrelated coordinates, so that predictions stay as close as the coefficients do. */
-function roundTable(fit: Fit, factor: Float64Array, step: number): Pick<Fit, "coefficients" | "covariance"> {
-	const exact = Float64Array.from(fit.coefficients, ({ estimate }) => estimate!);
-	const whitened = multiplyVector(invertLower(factor), exact).map((value) => roundTo(value, step));
-	const [estimates, covariance] = [multiplyVector(factor, whitened), multiply(factor, transpose(factor))];
+/**
+ * Rounds the estimates in uncorrelated coordinates, so that predictions stay as close as the coefficients do.
+ * @param lower the Cholesky factor of their covariance
+ */
+function roundEstimates(exact: readonly number[], lower: Float64Array, units: number) {
+	const factor = roundFactor(lower, COVARIANCE_STEP / units);
+	const whitened = multiplyVector(invertLower(factor), Float64Array.from(exact));
+	const rounded = whitened.map((value) => roundTo(value, ESTIMATE_STEP / Math.sqrt(units)));
+	return { estimates: multiplyVector(factor, rounded), covariance: multiply(factor, transpose(factor)) };
+}
 
+function roundTable(fit: Fit, units: number): Partial<Fit> {
+	const entries = Float64Array.from(fit.covariance.flat(), (entry) => entry ?? Number.NaN);
+	const lower = cholesky(entries, 1e-12);
+	// A singular or incomplete covariance has no coordinates to round in.
+	if (!lower) return { covariance: fit.covariance.map((row) => row.map(() => null)) };
+
+	const exact = fit.coefficients.map(({ estimate }) => estimate!);
+	const { estimates, covariance } = roundEstimates(exact, lower, units);
 	const coefficients = fit.coefficients.map((one, at): Coefficient => {
 		const options = {
 			degreesOfFreedom: one.degreesOfFreedom ?? fit.degreesOfFreedom,

@@ -31,7 +31,7 @@ export function isAlreadyRevealed(one: Difference, all: readonly Difference[]): 
 
 /**
  * Returns two parts, one with each set of rows, whose results subtract exactly. One is of the job on trial, and so
- * is the other only if the gate cannot round it. Returns nothing if accepted jobs already allow that subtraction for the same columns.
+ * is the other only if that is no study. Returns nothing if accepted jobs already allow that subtraction for the same columns.
  */
 export function findSubtraction(one: Part, other: Part, census: Census): [Part, Part] | undefined {
 	const [ones, others] = [census.partsLike(one), census.partsLike(other)];

@@ -50,7 +50,7 @@ export interface Part {
 	readonly isCurve: boolean;
 	readonly isFallback: boolean;
 	readonly gives: Summed["gives"];
-	/** Its dataset's name. Absent if the gate cannot round it. */
+	/** Its dataset's name. Absent unless it belongs to a study, which the gate can round. */
 	readonly gated?: string | undefined;
 	readonly values: readonly Value[];
 	/** The registered columns that its values are computed from. */
@@ -189,7 +189,7 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 			sets: summedBy(spec, setting, columns),
 			selection,
 			conditions: conditionsOf(spec, setting),
-			gated: kindOf(spec).staysExact ? undefined : job.data.set,
+			gated: job.data.set,
 			mergesRare: spec.smallLevels !== undefined,
 			weightsFrom,
 		};

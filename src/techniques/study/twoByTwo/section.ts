@@ -9,7 +9,10 @@ import { cellText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
 import type { ExposureGroup, TwoByTwo } from "./twoByTwo.ts";
 
 export const twoByTwoCells: SmallCells<TwoByTwo> = {
-	listCounts: listGroupCounts,
+	listCounts: (result) => ({
+		...listGroupCounts(result),
+		hasFineEstimates: result.groups.some(({ mantelHaenszel }) => mantelHaenszel),
+	}),
 	hideFields(result, rules) {
 		const { hidesRecords, hidesEvents } = findHiddenCounts(result, rules);
 		// The crude measures give the counts.

@@ -50,7 +50,8 @@ export const FIT_SENTENCES = {
 		"Rounding may have moved the estimates or their standard errors by more than 1e-5 standard errors. The fit is almost perfect, or the weights or outcomes are extreme.",
 	"study.rounded_fit": ({ other, job, smallestCell, isSplit, columns }) => {
 		const source = job ? `analysis ${other} of job ${job.slice(0, 12)}` : `analysis ${other}`;
-		const rounded = "This fit is rounded, by about as much as one record changes it, and has no likelihood.";
+		const rounded =
+			"This result is rounded, by about as much as one record changes it, and has no likelihood.";
 		if (other === undefined && job)
 			return `${rounded} This node cannot read job ${job.slice(0, 12)}, an earlier study that may have nearly the same records. Another participant's node may show exact estimates.`;
 		if (other === undefined)

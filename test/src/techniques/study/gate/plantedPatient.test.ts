@@ -8,7 +8,14 @@ import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts
 import { asProposed, traitsOf } from "#src/catalog/techniques.ts";
 import { cholesky, identity, invertLower, multiplyVector, sandwich } from "#src/statistics/matrices.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
-import type { AnalysisAnswer, AnalysisResult, GlmFit } from "#src/techniques/study/contract/answer.ts";
+import type {
+	AnalysisAnswer,
+	AnalysisResult,
+	CoxFit,
+	GlmFit,
+	KaplanMeier,
+	MetaAnalysis,
+} from "#src/techniques/study/contract/answer.ts";
 import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
@@ -92,6 +99,14 @@ function countEvents(result: AnalysisAnswer): number | null | undefined {
 		: (result as { events?: number }).events;
 }
 
+/** Returns the fields that show a long number of the exact result. */
+function listUnrounded(exact: AnalysisAnswer, shown: AnalysisAnswer): string[] {
+	const long = new Set(listNumbers(exact).flatMap(({ value }) => (String(value).length > 12 ? value : [])));
+	const fields = listNumbers(shown).flatMap(({ field, value }) => (long.has(value) ? field : []));
+	// A quartile is no sum, so the difference of two says nothing about the patient's value.
+	return [...new Set(fields)].filter((field) => !/^median$|Quartile$/.test(field));
+}
+
 it("covers every kind of analysis", () => {
 	expect(new Set(Object.values(PAIRS).map(([{ kind }]) => kind))).toEqual(new Set(Object.keys(KINDS)));
 });
@@ -170,12 +185,53 @@ describe.each(Object.entries(PAIRS))("%s in separate studies", (_, [whole, lacki
 	});
 });
 
+// A new kind fails this until the gate rounds or hides its estimates.
+it.each([
+	...Object.values(PAIRS).flat(),
+	{ ...PAIRS["survival curve"]![1], times: [900], restrictedMean: 1800 },
+	{ kind: "meta_analysis", formula: "visits ~ age", family: "poisson" },
+	{ kind: "validation", formula: "pressure ~ age" },
+	{ kind: "glm", formula: "pressure ~ age + (1 | site)" },
+])("shows no estimate with all its digits after the same analysis with the patient: %j", async (analysis) => {
+	const studies = [[analysis], [{ ...analysis, where: "age < 100" }]];
+	const withBmi = { ...ONE, bmi: ONE.bmi!.with(1, 25), obese: ONE.obese!.with(1, "no") };
+	const [first, second] = await runInTurn(withBmi, studies);
+	expect(first!.shown[0]!.records - (second!.exact[0] as AnalysisResult).records).toBe(1);
+	expect(listUnrounded(second!.exact[0]!, second!.shown[0]!)).toEqual([]);
+	for (const { texts } of await fetchAsEachRole(second!.job, second!.answer))
+		expect(texts.join()).not.toMatch(/\bNaN\b|\bundefined\b/);
+});
+
+it("keeps a curve's test exact beside a near table, model or curve of other groups", async () => {
+	const curve = PAIRS["survival curve"]![1];
+	const earlier = [TABLE, PAIRS["Cox model"]![0], { ...curve, by: "arm" }];
+	const { exact, shown } = (await runInTurn(ONE, [earlier, [curve]]))[1]!;
+	expect(shown[0]).toMatchObject({ logRank: (exact[0] as KaplanMeier).logRank! });
+});
+
+it("gives no total of a Cox model's term through the center of its baseline hazard", async () => {
+	const errors = { exact: [] as number[], shown: [] as number[] };
+	for (let seed = SEED; seed < SEED + 9; seed++) {
+		const table = generateCohort(seed, { count: 1, died: 1 });
+		const results = (await runInTurn(table, [[{ kind: "cox", formula: `${SURVIVAL} ~ age` }]]))[0]!;
+		for (const view of ["exact", "shown"] as const) {
+			const { baselineHazard, coefficients } = results[view][0] as CoxFit;
+			const total = (RECORDS * baselineHazard!.center) / coefficients[0]!.estimate!;
+			errors[view].push(Math.abs(total - sumOf(table.age as number[])));
+		}
+	}
+	expect(Math.max(...errors.exact)).toBeLessThan(0.001);
+	// The other patients' standard deviation is 16.
+	expect(Math.hypot(...errors.shown) / 3).toBeGreaterThan(4);
+});
+
 it("no two results of a random sequence of studies give the patient's values", async () => {
 	const analysis = fc.constantFrom(
 		...LINEAR,
 		...PAIRS["Table 1"]!,
 		...PAIRS["Cox model"]!,
 		...PAIRS.performance!,
+		...PAIRS["meta-analysis"]!,
 	);
 	const study = fc.uniqueArray(analysis, { minLength: 1, maxLength: 2 });
 	const property = fc.asyncProperty(fc.array(study, { minLength: 3, maxLength: 4 }), async (studies) => {
@@ -298,6 +354,127 @@ it("rounds a Cox model whose horizon censors only the patient's death", async ()
 	const isRounded = ({ warnings }: AnalysisResult) =>
 		warnings.some(({ code }) => code === "study.rounded_fit");
 	expect(results.map(({ shown }) => isRounded(shown[0]!))).toEqual([false, true, false]);
+});
+
+describe("two results with each hospital's own estimates", () => {
+	const [crude, adjusted] = withFormulas("meta_analysis", "pressure");
+	const listRounded = async (table: Table, studies: readonly (readonly object[])[]) =>
+		(await runInTurn(table, studies)).flatMap(({ shown }) =>
+			shown.map(({ warnings }) => warnings.some(({ code }) => code === "study.rounded_fit")),
+		);
+	const blankFirstHospital = (cells: Table[string]) =>
+		cells.map((cell, row) => (row % SITES === 0 && row < 30 * SITES ? null : cell));
+
+	it("do not give the patient's outcome, even if another hospital drops many records", async () => {
+		const mean = { kind: "meta_analysis", formula: "cd4 ~ 1" };
+		const errors = { exact: [] as number[], shown: [] as number[] };
+		for (let seed = SEED; seed < SEED + 9; seed++) {
+			const cohort = generateCohort(seed, { count: 1, died: 1 });
+			const table = { ...cohort, bmi: blankFirstHospital(cohort.bmi!) };
+			const results = await runInTurn(table, [[mean], [{ ...mean, where: "bmi is not null" }]]);
+			for (const view of ["exact", "shown"] as const) {
+				const [whole, lacking] = results.map((one) => (one[view][0] as MetaAnalysis).pooled[0]!.sites[1]!);
+				const size = RECORDS / SITES;
+				errors[view].push(Math.abs(size * whole!.estimate! - (size - 1) * lacking!.estimate! - PLANTED.cd4));
+			}
+		}
+		expect(Math.max(...errors.exact)).toBeLessThan(0.001);
+		// The other patients' standard deviation is 320.
+		expect(Math.hypot(...errors.shown) / 3).toBeGreaterThan(80);
+	});
+
+	it.each(["meta-analysis", "validation"])(
+		"are rounded if only one hospital's are near: %s",
+		async (name) => {
+			const table = { ...ONE, bmi: blankFirstHospital(ONE.bmi!) };
+			const [whole, lacking] = PAIRS[name]!;
+			expect(await listRounded(table, [[whole], [lacking]])).toEqual([false, true]);
+			expect(await listRounded(table, [[whole, lacking]])).toEqual([true, false]);
+			const complete = { ...table, bmi: table.bmi.with(1, 25) };
+			expect(await listRounded(complete, [[whole], [lacking]])).toEqual([false, false]);
+		},
+	);
+
+	it("hide the hospitals' dropped records, from which their sizes follow", async () => {
+		const bmi = ONE.bmi!.map((cell, row) => (row < 20 * SITES ? null : cell));
+		const risk = blankFirstHospital(bmi).with(1 + 20 * SITES, null);
+		const later = { ...crude, formula: "pressure ~ risk" };
+		const { shown } = (await runInTurn({ ...ONE, bmi, risk }, [[adjusted], [later]]))[1]!;
+		expect(shown[0]).toMatchObject({ sites: [{}, { records: 100, dropped: null }, {}] });
+	});
+
+	it("are rounded if each lacks another patient, of the same or of another hospital", async () => {
+		const pair = [adjusted, { ...crude, formula: "pressure ~ age + risk" }];
+		for (const row of [0, 1 + SITES])
+			expect(await listRounded({ ...ONE, risk: ONE.risk!.with(row, null) }, [pair])).toEqual([false, true]);
+	});
+
+	it("are rounded beside a near pooled fit, and exact on the same records", async () => {
+		expect(await listRounded(ONE, [[LINEAR[0]], [adjusted]])).toEqual([false, true]);
+		expect(await listRounded(ONE, [[adjusted], [LINEAR[0]]])).toEqual([false, true]);
+		const same = [adjusted, LINEAR[1], { ...crude, where: "bmi is not null" }];
+		expect(await listRounded(ONE, [same])).toEqual([false, false, false]);
+	});
+
+	it.each([false, true])("stay close to the exact ones, with knappHartung: %s", async (knappHartung) => {
+		const { exact, shown } = (await runInTurn(ONE, [[{ ...crude, knappHartung }, adjusted]]))[0]!;
+		for (const [at, { random, sites }] of (exact[0] as MetaAnalysis).pooled.entries()) {
+			const rounded = (shown[0] as MetaAnalysis).pooled[at]!;
+			for (const [site, { estimate, standardError }] of sites.entries())
+				expect(Math.abs(rounded.sites[site]!.estimate! - estimate!) / standardError!).toBeLessThan(0.1);
+			const { estimate, upper, standardError } = rounded.random;
+			expect((upper! - estimate!) / standardError!).toBeCloseTo(knappHartung ? 4.3 : 1.96, 2);
+			expect(Math.abs(estimate! - random.estimate!)).toBeLessThan(0.2 * sites[0]!.standardError!);
+		}
+	});
+});
+
+describe("two registered columns that differ only in the patient", () => {
+	const change = (name: string, value: number | string) => ONE[name]!.with(1, value);
+	const partner = ONE.arm!.findIndex((arm, row) => row % SITES === 1 && arm !== ONE.arm![1]);
+	const table: Table = {
+		...ONE,
+		early: change("died", 0),
+		alive: change("died", 0).map((died) => 1 - Number(died)),
+		capped: change("cd4", 1200),
+		// As many patients cross over in each direction, so the groups' sizes are equal.
+		received: change("arm", ONE.arm![partner]!).with(partner, ONE.arm![1]!),
+	};
+	const own = siteOf(table, (row) => row % SITES === 1);
+	const study = (...analyses: object[]) => jobOf(schemaOf(table), { analyses });
+	const flagged = expect.stringMatching(
+		/(only|all but) [12] of your records\. Subtracting the results can reveal/,
+	);
+	const varyOutcome = (kind: string, formula: string, keys = {}) =>
+		["died", "early"].map((name) => ({ kind, formula: formula.replace("EVENT", name), ...keys }));
+	const listFits = (...formulas: string[]) => formulas.map((formula) => ({ kind: "glm", formula }));
+
+	it.each([
+		varyOutcome("glm", "EVENT ~ age + cd4"),
+		varyOutcome("cox", "Surv(days, EVENT) ~ age"),
+		varyOutcome("meta_analysis", "EVENT ~ age"),
+		varyOutcome("two_by_two", "EVENT ~ arm"),
+		varyOutcome("event_rates", "EVENT ~ arm", { personTime: "days" }),
+		["died", "early"].map((event) => ({ kind: "kaplan_meier", time: "days", event })),
+		["died", "early"].map((name) => ({ kind: "table_one", by: "arm", columns: [name] })),
+		listFits("died ~ age", "alive ~ age"),
+		listFits("cd4 ~ age", "capped ~ age"),
+		listFits("pressure ~ arm", "pressure ~ received"),
+	])("wait for a person, in one study or in two: %j, %j", async (one, other) => {
+		const earlier = { title: "job first", isAccepted: true, study: study(one!) };
+		expect((await tryOn(own, study(other!))).findings).toEqual([]);
+		expect((await tryOn(own, study(other!), [earlier])).findings).toEqual([flagged]);
+		const together = await tryOn(own, study(one!, other!));
+		expect(together).toMatchObject({ findings: [flagged], flaggedAnalyses: [1] });
+	});
+
+	it("wait for a person as two rows of one Table 1, unless more than a few patients differ", async () => {
+		const both = study({ kind: "table_one", by: "grade", columns: ["died", "early"] });
+		expect((await tryOn(own, both)).findings).toEqual([flagged]);
+		const early = own.died!.map((died, row) => (row < 10 ? 1 - Number(died) : died));
+		for (const other of [early, own.died!])
+			expect((await tryOn({ ...own, early: other }, both)).findings).toEqual([]);
+	});
 });
 
 describe("a patient with twelve visits", () => {
@@ -622,7 +799,6 @@ describe("two fits whose records differ by the patient", () => {
 		}
 
 		it.each<[string, Job, Job]>([
-			["meta-analyses", study(meta), study({ ...meta, ...COMPLETE })],
 			["two names of the dataset", study(crude), renamed],
 			["rates", study(PAIRS.rates![0]), study(PAIRS.rates![1])],
 			["a table and rates", study({ ...TABLE, columns: ["days"] }), study(PAIRS.rates![1])],
@@ -645,11 +821,6 @@ describe("two fits whose records differ by the patient", () => {
 			expect(await findAfter([one, other], one)).toEqual([]);
 		});
 
-		it("wait for a person if two meta-analyses of one study differ", async () => {
-			const both = jobOf(SCHEMA, { analyses: [meta, { ...meta, ...COMPLETE }] });
-			expect(await findAfter([], both)).toEqual([expect.stringContaining("differ by 1 of your records")]);
-		});
-
 		it.each<[string, Job, Job]>([
 			["linear models", study(crude), study(adjusted)],
 			[
@@ -658,6 +829,7 @@ describe("two fits whose records differ by the patient", () => {
 				study({ ...adjusted, where: "age > 0" }),
 			],
 			["one logistic model", study(logistic[0]), study(logistic[1])],
+			["meta-analyses", study(meta), study({ ...meta, ...COMPLETE })],
 			["tables", study(TABLE), study({ ...TABLE, ...BY_BMI })],
 			["a table and a linear model", study(TABLE), study(adjusted)],
 			["performance", study(PAIRS.performance![0]), study({ ...PAIRS.performance![0], ...COMPLETE })],
