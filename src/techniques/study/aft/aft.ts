@@ -5,7 +5,7 @@ import type { Fit, HypothesisTest } from "../contract/answer.ts";
 import { alongside, pastGuards } from "../contract/composition.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { TEST_NAMES } from "../contract/testNames.ts";
-import { describeMeans } from "../regression/columnMeans.ts";
+import { listMeansAndTotals } from "../regression/columnMeans.ts";
 import { errorsOf } from "../regression/glmFit.ts";
 import { MAX_GUARD_SUMS } from "../regression/guards.ts";
 import { describeSolution } from "../regression/likelihood.ts";
@@ -77,7 +77,7 @@ function* fitGuarded(
 		events,
 		eventLevel: design.response.levels![1],
 		predictor: { columns: [1, ...design.terms.map(({ expression }) => expression)] },
-		...describeMeans(data),
+		...listMeansAndTotals(data),
 		...(tests && { tests }),
 	};
 }

@@ -6,7 +6,7 @@ import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import { pastGuards } from "../contract/composition.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { isRefusal } from "../findings/table.ts";
-import { describeMeans } from "../regression/columnMeans.ts";
+import { listMeansAndTotals } from "../regression/columnMeans.ts";
 import { describeSolution, sumDerivatives } from "../regression/likelihood.ts";
 import { diagonalBasis, MAX_NEWTON_SUMS, newton, newtonLength, type Solution } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
@@ -68,7 +68,7 @@ function* fitGuarded(
 	const model = buildRowModel(data, likelihood);
 	const fit: CategoricalFit = {
 		...(yield* describeSolution(model, solution, reported, { spec, setting, weights })),
-		...describeMeans(guarded),
+		...listMeansAndTotals(guarded),
 		outcome: outcome.name,
 		levels,
 		ratio: "odds",

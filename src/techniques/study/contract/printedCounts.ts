@@ -8,8 +8,12 @@ export interface Range {
 	readonly high: number;
 }
 
+/** The registered columns from which a variable is computed, in alphabetical order. The gate adds them. */
+export type Sources = readonly string[];
+
 export interface EventTotal {
 	readonly column: string;
+	readonly sources?: Sources;
 	/** Present in a Table 1. */
 	readonly level?: string;
 	readonly count: number;
@@ -19,8 +23,7 @@ export interface EventTotal {
 export interface GroupCount {
 	/** The column whose level `group` is, or `site()`. */
 	readonly by: string | undefined;
-	/** The registered columns that `by` is computed from. The gate adds them. */
-	readonly sources?: string;
+	readonly sources?: Sources;
 	readonly group: string;
 	readonly records: number;
 	/** These are events of the first column in {@link PrintedCounts.events}. */
@@ -41,6 +44,7 @@ export interface CellCounts {
 		readonly by: string | undefined;
 		readonly group: string;
 		readonly column: string;
+		readonly sources?: Sources;
 		readonly count: number | undefined;
 	}[];
 	/** The categories that have a hidden cell. */
@@ -108,8 +112,8 @@ export interface Rules extends Bounds {
 	readonly hasNearSets?: boolean;
 	/** The digest of the job's derived columns and cohort. */
 	readonly derivation?: string;
-	/** Names the registered columns from which these are computed, so that derived columns compare under any name. */
-	readonly nameSources?: (columns: readonly string[]) => string;
+	/** With it, derived columns compare under any name. */
+	readonly listSources?: (columns: readonly string[]) => Sources;
 	/** An earlier study that the node cannot read. Every count may be near one of its counts. */
 	readonly unreadJob?: string | undefined;
 	/** As in {@link PrintedCounts}. */

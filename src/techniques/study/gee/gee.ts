@@ -13,7 +13,7 @@ import { parseFormula } from "../formula/parse.ts";
 import type { Design } from "../formula/types.ts";
 import { countRandomClusters } from "../mixed/clusterGuards.ts";
 import { type Cluster, hasClusterTerm } from "../mixed/clusterTerm.ts";
-import { describeMeans } from "../regression/columnMeans.ts";
+import { listMeansAndTotals } from "../regression/columnMeans.ts";
 import { hasScale } from "../regression/dispersedFamilies.ts";
 import { PRECISION } from "../regression/fitEnding.ts";
 import { glmDesign, withFamily } from "../regression/glm.ts";
@@ -115,7 +115,7 @@ function* fitGuarded(problem: GeeProblem, spec: GlmSpec, setting: StudySetting):
 			scale: solution.scale * model.weightUnit,
 		},
 		references: design.references,
-		...describeMeans(data),
+		...listMeansAndTotals(data),
 		warnings: [...data.warnings, ...(error > PRECISION ? [createFinding("study.imprecise")] : [])],
 	};
 }

@@ -4,7 +4,6 @@ import type { Finding } from "../contract/finding.ts";
 import { sumOverBlocks } from "../contract/scan.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { createFinding, createRefusal } from "../findings/shared.ts";
-import { isRefusal } from "../findings/table.ts";
 import { designOf } from "../formula/design.ts";
 import { textOf } from "../formula/syntax.ts";
 import type { Design, Frame } from "../formula/types.ts";
@@ -29,8 +28,6 @@ export interface Subject {
 	/** Those of them that the outcome is computed from, as in a change from baseline. They are never imputed. */
 	readonly required: readonly StudyColumn[];
 }
-
-type RareLevels = Parameters<typeof createRefusal<"study.disclosive/rare_levels">>[1];
 
 interface Level {
 	/** The value that a gap gets. */
@@ -86,17 +83,6 @@ export function surveyLength({ design, setting, columns }: Subject): number {
 
 /** @throws AlthingError `study.unsupported`, and as {@link guard} */
 export function* survey(subject: Subject): Steps<ExactSum, Survey> {
-	try {
-		return yield* guardColumns(subject);
-	} catch (error) {
-		if (!isRefusal(error) || error.finding.facts?.comparison === undefined) throw error;
-		// Imputation reads a column's own levels, so a term that compares them would be refused too.
-		const { comparison: _, variant: __, ...facts } = error.finding.facts;
-		throw createRefusal("study.disclosive/rare_levels", facts as RareLevels);
-	}
-}
-
-function* guardColumns(subject: Subject): Steps<ExactSum, Survey> {
 	const { design, setting, horizon, columns } = subject;
 	const { few, recounts } = yield* findFewGaps(subject);
 	const filled = cachedView((table) => withPlaceholders(table, columns, [...subject.required, ...few]));
@@ -104,7 +90,9 @@ function* guardColumns(subject: Subject): Steps<ExactSum, Survey> {
 
 	const statuses = { length: 2, local: (frame: Frame) => unitsByStatus(censored(frame, horizon)) };
 	const [pool, ...guarded] = (yield* together([
-		overView(guard({ design, setting, extra: statuses }), (table) => filled(eligible(table))),
+		overView(guard({ design, setting, extra: statuses, readsLevels: true }), (table) =>
+			filled(eligible(table)),
+		),
 		...columns.map((column) => overView(guardOne(column, setting), eligible)),
 	])) as [Guarded, ...Guarded[]];
 
@@ -222,7 +210,7 @@ function guardOne(column: StudyColumn, setting: StudySetting): Steps<ExactSum, G
 	];
 	const design = designOfOne(column, setting);
 	return overView(
-		guard({ design, setting, guardsResponse: false, extra: { length: 2, local } }),
+		guard({ design, setting, guardsResponse: false, readsLevels: true, extra: { length: 2, local } }),
 		(table) => ({
 			...table,
 			values: (name) => (name === column.name ? table.values(name) : new Float64Array(table.rows)),

@@ -7,7 +7,7 @@ import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
 import { findColumn } from "../formula/columns.ts";
 import type { Design } from "../formula/types.ts";
-import { describeMeans } from "../regression/columnMeans.ts";
+import { listMeansAndTotals } from "../regression/columnMeans.ts";
 import { uncentering } from "../regression/glmFit.ts";
 import { type GlmModel, lossSize, solve } from "../regression/glmModel.ts";
 import type { GlmSpec } from "../regression/keys.ts";
@@ -67,7 +67,7 @@ export function describeRandomFit(
 		errors: "model",
 		...(family?.ratio && { ratio: family.ratio }),
 		references: data.design.references,
-		...describeMeans(data),
+		...listMeansAndTotals(data),
 	};
 }
 

@@ -4,6 +4,7 @@ import { caseless, normalText } from "#src/data/features/text.ts";
 import type { CohortFlow } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { GroupCount, Range } from "../contract/printedCounts.ts";
+import { areSameSources } from "./groupCounts.ts";
 import { exactly, plus } from "./ranges.ts";
 import { boundOnExcluded, isFew, isFewDropped, type Rules } from "./smallCells.ts";
 
@@ -56,10 +57,11 @@ export function listNearGroups<Group extends GroupCount>(
 	rules: Rules,
 ): Group[] {
 	const columns = listConditionColumns(part.conditions);
-	const sources = columns.map((name) => rules.nameSources!([name]));
+	const sources = columns.map((name) => rules.listSources!([name]));
 	const alike = groups.filter(({ by, group, sources: own }) => {
 		const limits: Limit[] = [[`${rules.derivation} ${by}`, "=", group]];
-		return (columns.includes(by!) || sources.includes(own!)) && mayOverlap(part, { ...part, limits });
+		const isSameColumn = columns.includes(by!) || sources.some((one) => areSameSources(one, own));
+		return isSameColumn && mayOverlap(part, { ...part, limits });
 	});
 	// Balanced groups have close sizes, so a subgroup that is one of them is not compared with the others.
 	if (alike.some(({ records }) => records === part.records)) return [];

@@ -3,18 +3,27 @@
 import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AnalysisResult, Curve, CurveAnalysis, KaplanMeier } from "../contract/answer.ts";
 import { distinctBy } from "../contract/lists.ts";
-import type { EventTotal, GroupCount, PrintedCounts, Rules } from "../contract/printedCounts.ts";
+import type { EventTotal, GroupCount, PrintedCounts, Rules, Sources } from "../contract/printedCounts.ts";
 import { findColumn } from "../formula/columns.ts";
+import { rangeBeside } from "./ranges.ts";
 
 export interface KeyedCount {
 	readonly key: string;
 	readonly count: number;
 	/** Present if it counts the events or values of these columns, and not all records. */
-	readonly column?: string;
+	readonly sources?: Sources;
 }
 
-function keyed(count: number | undefined, key: (string | undefined)[], column?: string): KeyedCount[] {
-	return count ? [{ key: JSON.stringify(key), count, ...(column && { column }) }] : [];
+/** The sizes of the groups into which one variable divides the records. */
+export interface Division {
+	readonly sources: Sources | undefined;
+	readonly sizes: readonly number[];
+	/** Whether the analysis gives figures for each of these groups, and not only their sizes. */
+	readonly isDescribed: boolean;
+}
+
+function keyed(count: number | undefined, key: (string | undefined)[], sources?: Sources): KeyedCount[] {
+	return count ? [{ key: JSON.stringify(key), count, ...(sources && { sources }) }] : [];
 }
 
 /** Returns the persons, and the records of each group, site or level. */
@@ -25,9 +34,14 @@ export function groupSizes({ persons }: AnalysisResult, { groups }: PrintedCount
 	];
 }
 
-/** Returns the groups under a key that any other division of the same records by the same columns shares. */
-export function listDivisions({ groups }: PrintedCounts, all: number): KeyedCount[] {
-	return groups.flatMap(({ by, sources, records }) => (by ? keyed(records, [`${all} by`, sources]) : []));
+export function divideRecords(result: AnalysisResult, counts: PrintedCounts): Division[] {
+	const byVariable = Map.groupBy(counts.groups, ({ by }) => by);
+	byVariable.delete(undefined);
+	return [...byVariable].map(([by, groups]) => ({
+		sources: groups[0]!.sources,
+		sizes: distinctBy(groups, ({ group }) => group).map(({ records }) => records),
+		isDescribed: "by" in result && by === result.by,
+	}));
 }
 
 /** Returns the groups that a table or its curves describe one by one. */
@@ -37,32 +51,21 @@ export function listOwnGroups(result: AnalysisResult, { groups }: PrintedCounts)
 }
 
 /**
- * Whether the sizes of some groups are nearly those of one of the other divisions, and equal to those of none. Unrelated
- * columns can be as close by chance, but so is the assigned treatment to the received one.
+ * Whether a division nearly repeats another of the same records. One close group is enough if both use the same columns.
+ * Otherwise all must be close. Unrelated columns can be that by chance, but so is the assigned treatment to the received one.
  * @param few the number of records that count as too few
  */
-export function isNearDivision(
-	sizes: readonly number[],
-	others: readonly (readonly number[])[],
-	few: number,
-): boolean {
-	const sort = (counts: readonly number[]) => counts.toSorted((a, b) => a - b);
-	const own = sort(sizes);
+export function isNearDivision(own: Division, others: readonly Division[], few: number): boolean {
+	const alike = others.flatMap(({ sources, sizes }) => (areSameSources(sources, own.sources) ? sizes : []));
+	if (own.sizes.some((size) => size > 0 && rangeBeside(size, alike.filter(Boolean), few))) return true;
+
+	const sort = ({ sizes }: Division) => sizes.toSorted((a, b) => a - b);
+	const sizes = sort(own);
 	const gaps = others
-		.filter(({ length }) => length === own.length)
-		.map((other) => Math.max(0, ...sort(other).map((size, at) => Math.abs(size - own[at]!))));
+		.filter((other) => own.isDescribed && other.isDescribed && other.sizes.length === sizes.length)
+		.map((other) => Math.max(0, ...sort(other).map((size, at) => Math.abs(size - sizes[at]!))));
 	const least = Math.min(...gaps);
 	return least > 0 && least < few;
-}
-
-/** Whether two rows of one table divide the records by the same columns, and nearly alike. */
-export function hasNearRows({ groups }: PrintedCounts, smallestCell: number): boolean {
-	const rows = [...Map.groupBy(groups, ({ by }) => by).values()];
-	const listSizes = (row: readonly GroupCount[]) => row.map(({ records }) => records);
-	return rows.some((row) => {
-		const others = rows.filter((other) => other !== row && other[0]!.sources === row[0]!.sources);
-		return isNearDivision(listSizes(row), others.map(listSizes), smallestCell);
-	});
 }
 
 /** Returns the columns of a grouping, which may be a term such as `I(age >= 65)`. */
@@ -75,35 +78,33 @@ export function listTermColumns(term: string, { setting }: Rules): string[] {
 }
 
 /** Whether one variable is computed from all the columns of the other, as a composite outcome is from a component's. */
-export function shareSources(one: string, other: string): boolean {
-	const [fewer, more] = [one, other].map((names) => names.split(", ")).sort((a, b) => a.length - b.length);
-	return fewer!.every((name) => more!.includes(name));
+export function shareSources(one: Sources | undefined, other: Sources | undefined): boolean {
+	const [fewer, more] = [one ?? [], other ?? []].sort((a, b) => a.length - b.length);
+	return fewer!.length === 0 ? more!.length === 0 : fewer!.every((name) => more!.includes(name));
+}
+
+export function areSameSources(one: Sources | undefined, other: Sources | undefined): boolean {
+	return one?.length === other?.length && shareSources(one, other);
 }
 
 /** Two definitions of an event or a grouping are compared, whatever the derived columns are called. */
-export function nameCountSources(counts: PrintedCounts, rules: Rules): PrintedCounts {
-	const { nameSources } = rules;
-	const rename = <One extends { column: string }>(one: One) => ({
-		...one,
-		column: nameSources!([one.column]),
-	});
-	const { events, cells } = counts;
+export function addSources(counts: PrintedCounts, rules: Rules): PrintedCounts {
+	const { listSources } = rules;
+	const add = <One extends { column: string }>(one: One) => ({ ...one, sources: listSources!([one.column]) });
+	const { groups, events, cells } = counts;
 	return {
 		...counts,
-		groups: counts.groups.map((one) => ({
-			...one,
-			sources: nameSources!(listTermColumns(one.by ?? "", rules)),
-		})),
-		events: events.map(rename),
-		...(cells && { cells: { ...cells, levels: cells.levels.map(rename) } }),
+		groups: groups.map((one) => ({ ...one, sources: listSources!(listTermColumns(one.by ?? "", rules)) })),
+		events: events.map(add),
+		...(cells && { cells: { ...cells, levels: cells.levels.map(add) } }),
 	};
 }
 
 /** Returns the events of each group or site. A table of columns does not know which level is the event, so it gives all. */
 export function groupEvents({ groups, events: totals, cells }: PrintedCounts): KeyedCount[] {
 	return [
-		...groups.flatMap(({ by, group, events }) => keyed(events, [by, group], totals[0]?.column)),
-		...(cells?.levels ?? []).flatMap(({ by, group, column, count }) => keyed(count, [by, group], column)),
+		...groups.flatMap(({ by, group, events }) => keyed(events, [by, group], totals[0]?.sources)),
+		...(cells?.levels ?? []).flatMap(({ by, group, sources, count }) => keyed(count, [by, group], sources)),
 	];
 }
 

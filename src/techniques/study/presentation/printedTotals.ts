@@ -14,14 +14,14 @@ import type {
 } from "../contract/printedCounts.ts";
 import { flowTotals, listNearGroups, mayDifferByFewPersons, mayOverlap, type Total } from "./flowTotals.ts";
 import {
+	areSameSources,
+	type Division,
+	divideRecords,
 	groupEvents,
 	groupSizes,
-	hasNearRows,
 	isNearDivision,
 	type KeyedCount,
-	listDivisions,
 	listModelEvents,
-	listOwnGroups,
 	shareSources,
 } from "./groupCounts.ts";
 import { exactly, findMiddle, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
@@ -58,8 +58,7 @@ interface Printed {
 	readonly groups: {
 		total: Total;
 		groups?: readonly GroupCount[];
-		/** Those of the groups that the analysis describes one by one. */
-		ownSizes?: readonly number[];
+		divisions?: readonly Division[];
 		counts: Partial<Record<string, readonly KeyedCount[]>>;
 	}[];
 }
@@ -140,29 +139,26 @@ class PrintedTotals {
 		this.#totals.push(...totals.map((total, at) => ({ total, shown: shown[at]! })));
 
 		const [total, analyzed] = [totals.at(-1)!, shown.at(-1)!];
-		const divisions = listDivisions(counts, total.records);
-		const sizes = [...groupSizes(result, counts), ...divisions];
-		const ownSizes = listOwnGroups(result, counts).map(({ records }) => records);
-		const isRedivided = this.#tellsGroup(divisions, total) || this.#tellsDivision(ownSizes, total);
+		const [sizes, divisions] = [groupSizes(result, counts), divideRecords(result, counts)];
+		const isRedivided = this.#tellsDivision(divisions, total, cells !== undefined);
 		const isRounded =
 			analyzed.unknown !== undefined ||
 			isUnknown ||
 			isRedivided ||
 			this.#tellsGroup(sizes, total) ||
 			(cells !== undefined &&
-				(hasNearRows(counts, this.#rules.setting.smallestCell) ||
-					this.#tellsMissing(cells, total) ||
+				(this.#tellsMissing(cells, total) ||
 					this.#tellsEvents(counts.events, total) ||
 					this.#tellsSubgroup(counts, total) ||
 					this.#tellsGroup(groupEvents(counts), total)));
-		if (!isRounded) this.#addGroups(sizes, total, { groups: counts.groups, ownSizes });
+		if (!isRounded) this.#addGroups(sizes, total, { groups: counts.groups, divisions });
 		if (!isRounded && cells) this.#addTable(counts, cells, total);
 
 		const events = cells ? undefined : this.#addEvents(counts, total, isRedivided);
 		// A model that prints no events gives them by its null deviance or covariance. NaN stands for that count.
 		if (!isRounded && counts.events.length === 0 && "formula" in result) {
 			const { column, count } = listModelEvents({ ...result, events: Number.NaN })[0]!;
-			this.#events.push({ column: this.#rules.nameSources!([column]), count, total });
+			this.#events.push({ column, sources: this.#rules.listSources!([column]), count, total });
 		}
 		const flowTexts = this.#flowTexts(flow, shown);
 		const isOwn = (one: { total: Total }) => totals.includes(one.total);
@@ -188,16 +184,22 @@ class PrintedTotals {
 	#addGroups(
 		counts: readonly KeyedCount[],
 		total: Total,
-		sizes?: Pick<Printed["groups"][number], "groups" | "ownSizes">,
+		sizes?: Pick<Printed["groups"][number], "groups" | "divisions">,
 	): void {
 		this.#groups.push({ total, ...sizes, counts: Object.groupBy(counts, ({ key }) => key) });
 	}
 
-	/** Whether another analysis has divided the same records into nearly these groups, by any column. */
-	#tellsDivision(sizes: readonly number[], own: Total): boolean {
+	/** Whether another analysis, or a row above in the same table, has divided the same records into nearly these groups. */
+	#tellsDivision(divisions: readonly Division[], own: Total, hasRows: boolean): boolean {
 		const same = this.#groups.filter(({ total }) => total.records === own.records && mayOverlap(total, own));
-		const others = same.map(({ ownSizes = [] }) => ownSizes);
-		return isNearDivision(sizes, others, this.#rules.setting.smallestCell);
+		const printed = same.flatMap((one) => one.divisions ?? []);
+		return divisions.some((one, at) =>
+			isNearDivision(
+				one,
+				[...printed, ...divisions.slice(0, hasRows ? at : 0)],
+				this.#rules.setting.smallestCell,
+			),
+		);
 	}
 
 	/** Whether a group's count is close to the same group's in another analysis. */
@@ -208,7 +210,9 @@ class PrintedTotals {
 
 	/** Whether a group has nearly the records of a subgroup whose events were printed earlier, or for a table, whose size was. */
 	#tellsSubgroup({ groups, events, cells }: PrintedCounts, own: Total): boolean {
-		const same = this.#events.filter(({ column }) => events.some((one) => one.column === column));
+		const same = this.#events.filter(({ sources }) =>
+			events.some((one) => areSameSources(one.sources, sources)),
+		);
 		return [...same, ...(cells ? this.#totals.filter(({ shown }) => !shown.unknown) : [])]
 			.filter(({ total }) => mayOverlap(total, own))
 			.some(({ total }) => listNearGroups(total, groups, this.#rules).length > 0);
@@ -225,10 +229,10 @@ class PrintedTotals {
 	}
 
 	/** Returns the printed counts of the same group, and of the same columns or their components. */
-	#listAlike({ key, column = "" }: Omit<KeyedCount, "count">, own: Total): number[] {
+	#listAlike({ key, sources }: Omit<KeyedCount, "count">, own: Total): number[] {
 		return this.#groups
 			.flatMap(({ total, counts }) => (mayOverlap(total, own) ? (counts[key] ?? []) : []))
-			.flatMap((one) => (shareSources(one.column ?? "", column) ? one.count : []));
+			.flatMap((one) => (shareSources(one.sources, sources) ? one.count : []));
 	}
 
 	#addTable(counts: PrintedCounts, cells: CellCounts, total: Total): void {
@@ -271,8 +275,8 @@ class PrintedTotals {
 
 	/** Whether a level of a Table 1 is close to events that were printed earlier. */
 	#tellsEvents(levels: readonly EventTotal[], own: Total): boolean {
-		return this.#events.some(({ total, column, level, count }) => {
-			const counts = levels.flatMap((one) => (shareSources(one.column, column) ? one.count : []));
+		return this.#events.some(({ total, sources, level, count }) => {
+			const counts = levels.flatMap((one) => (shareSources(one.sources, sources) ? one.count : []));
 			return (
 				level === undefined &&
 				mayOverlap(total, own) &&
@@ -368,8 +372,8 @@ class PrintedTotals {
 		const events = counts.events.filter(({ count }) =>
 			shownEvents({ records: own.records, events: count }, this.#rules),
 		);
-		const [range] = events.flatMap(({ column, level, count }) => {
-			const same = this.#events.filter((one) => shareSources(one.column, column));
+		const [range] = events.flatMap(({ sources, level, count }) => {
+			const same = this.#events.filter((one) => shareSources(one.sources, sources));
 			const others = same.filter(({ total }) => mayOverlap(total, own));
 			const remainders = listRemainders(
 				own,
@@ -379,7 +383,7 @@ class PrintedTotals {
 				count: read((one) => one.count),
 			}));
 			const ofGroups = this.#listNearGroups(own).flatMap(({ by, group, records }) =>
-				this.#listAlike({ key: JSON.stringify([by, group]), column }, own).map((count) => ({
+				this.#listAlike({ key: JSON.stringify([by, group]), sources }, own).map((count) => ({
 					count,
 					total: { records },
 				})),

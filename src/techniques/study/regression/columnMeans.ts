@@ -10,24 +10,18 @@ import {
 import { distinctBy } from "../contract/lists.ts";
 import type { ColumnMean, Expression, ModelTerms } from "../contract/modelTerms.ts";
 import type { Guarded } from "./guards.ts";
+import { readLine } from "./lines.ts";
 import { listTermTotals } from "./termTotals.ts";
 
-/** The value `shift + slope × column`. A constant has no column. */
-interface Line {
-	readonly column?: string | undefined;
-	readonly slope: number;
-	readonly shift: number;
-}
-
-export function describeMeans(guarded: Guarded): Pick<ModelTerms, "means" | "termTotals"> {
+export function listMeansAndTotals(guarded: Guarded): Pick<ModelTerms, "means" | "termTotals"> {
 	return { means: listMeans(guarded), termTotals: listTermTotals(guarded) };
 }
 
 /** A column is left out unless a term is linear in it, or a spline of such a value. */
 function listMeans({ design, terms: moments }: Guarded): ColumnMean[] {
 	const ofLines = design.terms.flatMap(({ expression }, j): ColumnMean[] => {
-		const line = readLine(expression);
-		if (line?.column === undefined || line.slope === 0) return [];
+		const line = readColumnLine(expression);
+		if (line === undefined) return [];
 		const { column, slope, shift } = line;
 		const { mean, spread } = moments[j]!;
 		return [{ column, mean: (mean - shift) / slope, standardDeviation: spread / Math.abs(slope) }];
@@ -39,9 +33,9 @@ function listMeans({ design, terms: moments }: Guarded): ColumnMean[] {
 			: [],
 	);
 	const ofSplines = [...Map.groupBy(bases, ({ label }) => label).values()].flatMap((basis): ColumnMean[] => {
-		const line = readLine(basis[0]!.spline);
+		const line = readColumnLine(basis[0]!.spline);
 		const mean = recoverMean(basis[0]!.knots, basis);
-		if (line?.column === undefined || line.slope === 0 || mean === undefined) return [];
+		if (line === undefined || mean === undefined) return [];
 		return [{ column: line.column, mean: (mean - line.shift) / line.slope }];
 	});
 
@@ -65,32 +59,9 @@ function recoverMean(
 	return knots[0]! + dot(weights, means);
 }
 
-/** Returns undefined unless the expression is a constant, or linear in one column that has no levels. */
-function readLine(expression: Expression): Line | undefined {
-	if (typeof expression === "number") return { slope: 0, shift: expression };
-	if ("column" in expression)
-		return expression.levels ? undefined : { column: expression.column, slope: 1, shift: 0 };
-	if (!("call" in expression) || expression.of.length !== 2) return undefined;
-
-	const [left, right] = expression.of.map(readLine);
-	if (left === undefined || right === undefined || (left.column && right.column)) return undefined;
-	const column = left.column ?? right.column;
-	switch (expression.call) {
-		case "+":
-			return { column, slope: left.slope + right.slope, shift: left.shift + right.shift };
-		case "-":
-			return { column, slope: left.slope - right.slope, shift: left.shift - right.shift };
-		case "*":
-			return {
-				column,
-				slope: left.slope * right.shift + right.slope * left.shift,
-				shift: left.shift * right.shift,
-			};
-		case "/":
-			return right.column
-				? undefined
-				: { column, slope: left.slope / right.shift, shift: left.shift / right.shift };
-		default:
-			return undefined;
-	}
+/** Returns undefined unless the expression is linear in one column that has no levels. */
+function readColumnLine(expression: Expression) {
+	const { variable, slope, shift } = readLine(expression);
+	if (!variable || !("column" in variable) || variable.levels || slope === 0) return undefined;
+	return { column: variable.column, slope, shift };
 }

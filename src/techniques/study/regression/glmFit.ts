@@ -8,7 +8,7 @@ import type { StudySetting } from "../contract/table.ts";
 import { createFinding, createRefusal } from "../findings/shared.ts";
 import { isRefusal } from "../findings/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
-import { describeMeans } from "./columnMeans.ts";
+import { listMeansAndTotals } from "./columnMeans.ts";
 import { findFamily } from "./dispersedFamilies.ts";
 import { estimateDispersion, estimateModel } from "./estimation.ts";
 import type { GlmFamily } from "./families.ts";
@@ -144,7 +144,7 @@ export function* fitModel(
 		...(pearson && { pearson }),
 		...(theta && { theta }),
 		references: data.design.references,
-		...describeMeans(data),
+		...listMeansAndTotals(data),
 		warnings: [...data.warnings, ...warnings.filter((warning) => warning !== false)],
 	};
 	const isQuasi = pearson !== undefined && family?.profileLikelihood === undefined;

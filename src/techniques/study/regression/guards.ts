@@ -46,6 +46,8 @@ export interface GuardOptions {
 	readonly guardsResponse?: boolean;
 	/** Whether the rules also apply at each organization. By default they do if a term is `site()`. */
 	readonly perOrganization?: boolean;
+	/** Whether the analysis reads each factor's own levels, so that a term that compares them is no remedy for a rare one. */
+	readonly readsLevels?: boolean;
 	/** Further partitions of the rows in which no part may be small. */
 	readonly partitions?: readonly Partition[];
 	/** Further counts to add with those of the levels. */
@@ -135,7 +137,7 @@ function* countUnits({ design, weights, setting }: GuardOptions): Steps<ExactSum
 
 function* count(options: GuardOptions) {
 	const { design, weights, extra } = options;
-	const factors = [...factorPartitions(design), ...(options.partitions ?? [])];
+	const factors = [...factorPartitions(design, options.readsLevels), ...(options.partitions ?? [])];
 	const partitions = [...factors, ...listOf(variablesOf(options)).map(nonzeroPartition)];
 	const faults = design.time?.faults ?? NO_FAULTS;
 	const lengths = [

@@ -64,7 +64,10 @@ export function unitsByPart<Rows extends Pick<Frame, "unitStarts">>(
 }
 
 /** Returns each factor's levels, in the design's order, and then the cells of each interaction of factors. */
-export function factorPartitions({ factors, terms }: Design): (Partition & { readonly factors: number[] })[] {
+export function factorPartitions(
+	{ factors, terms }: Design,
+	readsLevels = false,
+): (Partition & { readonly factors: number[] })[] {
 	const crossed = terms
 		.map(({ levels }) => levels.map(({ factor }) => factor))
 		.filter((set) => set.length > 1);
@@ -77,7 +80,7 @@ export function factorPartitions({ factors, terms }: Design): (Partition & { rea
 			parts: set.reduce((cells, f) => cells * factors[f]!.levels.length, 1),
 			refuse: (smallestCell, units) =>
 				set.length === 1
-					? refuseRareLevels(factors[set[0]!]!, units, smallestCell)
+					? refuseRareLevels(factors[set[0]!]!, units, smallestCell, readsLevels)
 					: createRefusal("study.disclosive/rare_combination", { subject, smallestCell }),
 			partOf: (frame, row) =>
 				set.reduce((cell, f) => cell * factors[f]!.levels.length + frame.levels[f]![row]!, 0),
@@ -86,9 +89,14 @@ export function factorPartitions({ factors, terms }: Design): (Partition & { rea
 }
 
 /** Names the rare levels of a factor, whose counts the participants have seen. */
-function refuseRareLevels(factor: DesignFactor, units: Float64Array, smallestCell: number): StudyRefusal {
+function refuseRareLevels(
+	factor: DesignFactor,
+	units: Float64Array,
+	smallestCell: number,
+	readsLevels: boolean,
+): StudyRefusal {
 	const { name, levels } = factor;
-	const comparison = suggestComparison(factor, units, smallestCell);
+	const comparison = readsLevels ? undefined : suggestComparison(factor, units, smallestCell);
 	const rare = levels.filter((_, level) => isSmall(units[level]!, smallestCell));
 	return createRefusal("study.disclosive/rare_levels", {
 		subject: name,

@@ -6,6 +6,7 @@ import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
 import type { Bounds } from "../formula/types.ts";
 import type { Guarded } from "./guards.ts";
+import { readLine } from "./lines.ts";
 import type { Moments } from "./moments.ts";
 
 /** Leaves out interactions and the bases of curves, whose totals would often be close by chance. */
@@ -33,14 +34,9 @@ export function listTermTotals({ design, terms: moments, response, records }: Gu
 
 /** Undoes a change of unit or origin, so that `pmin(age, 90) / 10` is compared with `age`. */
 function unscale(own: TermTotal, expression: Expression, records: number): TermTotal {
-	if (typeof expression !== "object" || !("call" in expression)) return own;
-	const [inner, constant] = expression.of;
-	if (typeof constant !== "number" || constant === 0) return own;
-	const lines = { "+": [1, constant], "-": [1, -constant], "*": [constant, 0], "/": [1 / constant, 0] };
-	const [slope, shift] = lines[expression.call as keyof typeof lines] ?? [];
-	if (slope === undefined) return own;
-	const [total, reach] = [(own.total - shift! * records) / slope, own.reach! / Math.abs(slope)];
-	return unscale({ ...own, total, reach }, inner!, records);
+	const { slope, shift } = readLine(expression);
+	if (slope === 0) return own;
+	return { ...own, total: (own.total - shift * records) / slope, reach: own.reach! / Math.abs(slope) };
 }
 
 /** The reference level has the remaining records. */

@@ -6,7 +6,7 @@ import type { CellCounts, Rules } from "../contract/printedCounts.ts";
 import { kindOf } from "../job/analyses.ts";
 import { recallSetting } from "../job/storedSetting.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
-import { nameCountSources } from "../presentation/groupCounts.ts";
+import { addSources } from "../presentation/groupCounts.ts";
 import { type BoundedTotals, boundTotals } from "../presentation/printedTotals.ts";
 import { restoreSetting } from "../recoding/computedColumns.ts";
 import { digestOf } from "../trial/digest.ts";
@@ -41,7 +41,7 @@ export function compareAnalyses(
 	const compared = shown.filter(({ isPart }) => isPart || setting.earlier === undefined);
 	const unreadJob = isPrivate || setting.earlier ? undefined : firstUnread;
 	const derivation = digestOf(derivationKeysOf(job.data.description));
-	const common = { setting, isPrivate, unreadJob, derivation, nameSources: buildSourceNamer(job) };
+	const common = { setting, isPrivate, unreadJob, derivation, listSources: buildSourceLister(job) };
 	// A private analysis adds nothing to what a reader can subtract, and neither does a rounded repetition.
 	const earlier = compared.flatMap(({ job, comparisons }) =>
 		comparisons.flatMap((one, at) => (one?.printed || one?.exact.length ? { ...one, job, at } : [])),
@@ -50,7 +50,7 @@ export function compareAnalyses(
 		if ("refused" in result) return [];
 		const spec = job.analyses[at]!;
 		const rules = { ...common, setting: restoreSetting(setting, spec, result) };
-		const counts = nameCountSources(kindOf(result).smallCells.listCounts(result, rules), rules);
+		const counts = addSources(kindOf(result).smallCells.listCounts(result, rules), rules);
 		const candidates = listCandidates(result, spec, counts, rules);
 		const key = digestOf([spec, job.smallestCell, result.flow, counts, candidates]);
 		const first = earlier.find((one) => one.key === key);
@@ -88,14 +88,11 @@ export function compareAnalyses(
 	return comparisons;
 }
 
-function buildSourceNamer({ data }: ResolvedStudyJob): NonNullable<Rules["nameSources"]> {
+function buildSourceLister({ data }: ResolvedStudyJob): NonNullable<Rules["listSources"]> {
 	const { from, columns: derived } = data.description.derivation ?? {};
 	const compiled = derived?.length ? compileDerivation({ from: from!, columns: derived }) : undefined;
 	return (columns) => {
 		const read = compiled ? withSources(compiled, columns) : new Set(columns);
-		return [...read]
-			.filter((name) => !compiled?.derived.has(name))
-			.sort()
-			.join(", ");
+		return [...read].filter((name) => !compiled?.derived.has(name)).sort();
 	};
 }

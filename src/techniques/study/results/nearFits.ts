@@ -4,7 +4,7 @@ import type { ComparedFit } from "../comparisons/result.ts";
 import type { AnalysisResult, Fit, MetaAnalysis, SiteCounts } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { TermTotal } from "../contract/modelTerms.ts";
-import type { Averaged, GroupCount, PrintedCounts, Rules } from "../contract/printedCounts.ts";
+import type { Averaged, GroupCount, PrintedCounts, Rules, Sources } from "../contract/printedCounts.ts";
 import { SITE } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { namesIn } from "../formula/syntax.ts";
@@ -15,7 +15,7 @@ import {
 	mayOverlap,
 	type Total,
 } from "../presentation/flowTotals.ts";
-import { listOwnGroups, listTermColumns, shareSources } from "../presentation/groupCounts.ts";
+import { areSameSources, listOwnGroups, listTermColumns, shareSources } from "../presentation/groupCounts.ts";
 import { listRemainders } from "../presentation/remainders.ts";
 import { isFew } from "../presentation/smallCells.ts";
 import { totalNumber } from "../regression/termTotals.ts";
@@ -28,7 +28,7 @@ export interface Candidate extends Averaged {
 	/** Whether its covariance and estimates give the number of events, as in a logistic model of categories. */
 	readonly givesEvents?: boolean;
 	/** The columns of a model's outcome, however it is written. A table has none. */
-	readonly outcome?: string | undefined;
+	readonly outcome?: Sources | undefined;
 	/** Equal for models with the same kind of ratio and the same weights. */
 	readonly scale?: string;
 	readonly events?: number | undefined;
@@ -82,7 +82,7 @@ export function listCandidates(
 	if (counts.hasFineEstimates) {
 		const scale = [result.kind, counts.groups[0]?.sources, spec.weights].join();
 		const { records } = result;
-		return [{ records, total, outcome: events?.column, events: events?.count, scale, givesTotals: false }];
+		return [{ records, total, outcome: events?.sources, events: events?.count, scale, givesTotals: false }];
 	}
 	if (fit === undefined)
 		return (counts.averaged ?? []).map(({ parts = [], ...one }) => {
@@ -92,7 +92,7 @@ export function listCandidates(
 
 	const { records, means, ratio, formula, termTotals = [] } = fit as Partial<Fit> & typeof fit;
 	const columns = namesIn(parseFormula(formula).response).map(({ name }) => name);
-	const [outcome, scale] = [rules.nameSources!(columns), [ratio, spec.weights].join()];
+	const [outcome, scale] = [rules.listSources!(columns), [ratio, spec.weights].join()];
 	// A meta-analysis does not tell whether all its terms are categories.
 	const givesEvents = ratio === "odds" && ("pooled" in fit || means?.length === 0);
 	const gives = { givesEvents, givesTotals: givesTotals("pooled" in fit ? { family: fit.model } : fit) };
@@ -189,7 +189,7 @@ function findReason(one: Candidate, others: readonly Exact[], rules: Rules): Nea
 	}
 	for (const other of subtractable) {
 		const columns = findNearVariable(one, other, rules) ?? findNearVariable(other, one, rules);
-		if (columns !== undefined) return { ...other.name, columns };
+		if (columns !== undefined) return { ...other.name, columns: columns.join(", ") };
 	}
 	if (rules.unreadJob) return { job: rules.unreadJob };
 	return rules.hasNearSets && one.givesEvents ? {} : undefined;
@@ -214,7 +214,7 @@ function canSubtract(one: Candidate, other: Candidate): boolean {
 }
 
 function shareOutcome(one: Candidate, other: Candidate): boolean {
-	return one.scale === other.scale && shareSources(one.outcome ?? "", other.outcome ?? "");
+	return one.scale === other.scale && shareSources(one.outcome, other.outcome);
 }
 
 /** Whether a subgroup is a level of another fit, and only one of the two needs a column that a few records lack. */
@@ -227,7 +227,7 @@ function isNearLevel({ total: part }: Candidate, { total: whole, factors = [] }:
 }
 
 /** Returns the columns of a variable whose totals in the two results differ by those of a few records. */
-function findNearVariable(one: Candidate, other: Candidate, { setting }: Rules): string | undefined {
+function findNearVariable(one: Candidate, other: Candidate, { setting }: Rules): Sources | undefined {
 	if (!mayOverlap(one.total, other.total)) return undefined;
 	const { records, persons = records } = one.total;
 	const few = (setting.smallestCell * records) / persons;
@@ -244,7 +244,11 @@ function findNearVariable(one: Candidate, other: Candidate, { setting }: Rules):
 
 /** Whether `one` is a numeric row of a table, and `other` has no total of that column. */
 function isMeanOfOtherColumn({ outcome, means, totals }: Candidate, other: Candidate): boolean {
-	return !outcome && Boolean(means) && !other.totals?.some(({ sources }) => sources === totals?.[0]?.sources);
+	return (
+		!outcome &&
+		Boolean(means) &&
+		!other.totals?.some(({ sources }) => areSameSources(sources, totals?.[0]?.sources))
+	);
 }
 
 function differByFew(one: Candidate, other: Candidate, rules: Rules): boolean {

@@ -4,19 +4,19 @@
  */
 import { distinctBy } from "../contract/lists.ts";
 import type { TermTotal } from "../contract/modelTerms.ts";
-import type { Rules } from "../contract/printedCounts.ts";
-import { isNearDivision, shareSources } from "../presentation/groupCounts.ts";
+import type { Rules, Sources } from "../contract/printedCounts.ts";
+import { areSameSources, isNearDivision, shareSources } from "../presentation/groupCounts.ts";
 
 /** The share of one record's reach by which two sums over the same records may differ. */
 const SAME_TOTAL = 1e-6;
 
-/** A {@link TermTotal} under the name of the registered columns that it is computed from. */
+/** A {@link TermTotal} with the registered columns that it is computed from. */
 export interface NamedTotal extends Omit<TermTotal, "columns"> {
-	readonly sources: string;
+	readonly sources: Sources;
 }
 
-export function nameTotals(totals: readonly TermTotal[], { nameSources }: Rules): NamedTotal[] {
-	return totals.map(({ columns, ...total }) => ({ ...total, sources: nameSources!(columns) }));
+export function nameTotals(totals: readonly TermTotal[], { listSources }: Rules): NamedTotal[] {
+	return totals.map(({ columns, ...total }) => ({ ...total, sources: listSources!(columns) }));
 }
 
 /**
@@ -27,12 +27,12 @@ export function findNearTotal(
 	totals: readonly NamedTotal[],
 	others: readonly NamedTotal[],
 	few: number,
-): string | undefined {
+): Sources | undefined {
 	return totals.find((own) => {
 		const alike = others.filter(
 			({ sources, reach }) =>
 				typeof reach === typeof own.reach &&
-				(reach === undefined ? shareSources(sources, own.sources) : sources === own.sources),
+				(reach === undefined ? shareSources(sources, own.sources) : areSameSources(sources, own.sources)),
 		);
 		// Balanced groups have close sizes, so a level that both results name is compared only with itself.
 		const same = alike.filter(({ level }) => level !== undefined && level === own.level);
@@ -49,18 +49,17 @@ export function findReplacedFactor(
 	totals: readonly NamedTotal[],
 	others: readonly NamedTotal[],
 	few: number,
-): string | undefined {
+): Sources | undefined {
 	const listUnshared = (own: readonly NamedTotal[], its: readonly NamedTotal[]) => {
 		const levels = own.filter(
-			({ reach, sources }) => reach === undefined && !its.some((one) => one.sources === sources),
+			({ reach, sources }) => reach === undefined && !its.some((one) => areSameSources(one.sources, sources)),
 		);
-		return [...Map.groupBy(levels, ({ sources }) => sources).values()];
+		return [...Map.groupBy(levels, ({ sources }) => JSON.stringify(sources)).values()].map((factor) => ({
+			sources: factor[0]!.sources,
+			sizes: distinctBy(factor, (one) => one.level ?? one).map(({ total }) => total),
+			isDescribed: true,
+		}));
 	};
-	const listSizes = (levels: readonly NamedTotal[]) =>
-		distinctBy(levels, (one) => one.level ?? one).map(({ total }) => total);
-	const replaced = listUnshared(others, totals).map(listSizes);
-	const near = listUnshared(totals, others).find((levels) =>
-		isNearDivision(listSizes(levels), replaced, few),
-	);
-	return near?.[0]?.sources;
+	const replaced = listUnshared(others, totals);
+	return listUnshared(totals, others).find((factor) => isNearDivision(factor, replaced, few))?.sources;
 }

@@ -5,7 +5,7 @@ import { dot, identity, invertPositiveDefinite, multiplyVector, sandwich } from 
 import type { CoxFit, HypothesisTest } from "../contract/answer.ts";
 import { TEST_NAMES } from "../contract/testNames.ts";
 import { createFinding } from "../findings/shared.ts";
-import { describeMeans } from "../regression/columnMeans.ts";
+import { listMeansAndTotals } from "../regression/columnMeans.ts";
 import { nameErrors } from "../regression/fitEnding.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Solution } from "../regression/newton.ts";
@@ -69,7 +69,7 @@ export function coxResult(fitted: Fitted): CoxFit {
 		ratio: "hazard",
 		references: design.references,
 		// The means of a split frame are over periods, and not over records.
-		...(!model.split && describeMeans(pool)),
+		...(!model.split && listMeansAndTotals(pool)),
 		...(model.competing && { competing: model.competing.levels }),
 		...(model.split && describePeriods(design, model.split, table, !model.spec.ridge)),
 		logLikelihood: scale * (solution.logLikelihood - summary.eventWeight * log(scale)),
