@@ -11,7 +11,7 @@ export interface KeyedCount {
 	readonly key: string;
 	readonly count: number;
 	/** Present if it counts the events or values of these columns, and not all records. */
-	readonly sources?: Sources;
+	readonly sources?: Sources | undefined;
 }
 
 /** The sizes of the groups into which one variable divides the records. */

@@ -157,7 +157,7 @@ function presentValues({ records, rows }: TableOne, rules: Rules): CellCounts["p
 	});
 }
 
-function levelTotals(row: TableOneRow): Required<EventTotal>[] {
+function levelTotals(row: TableOneRow): (EventTotal & { level: string })[] {
 	if (row.kind !== "category") return [];
 	return row.overall.levels.flatMap(({ level, count, withMissing }) => {
 		const shown = withMissing?.count ?? count;

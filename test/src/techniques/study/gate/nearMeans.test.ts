@@ -81,7 +81,8 @@ it("rounds a score's performance on all records and on the complete ones", () =>
 it("rounds the larger of two validated models", () => {
 	const crude = { kind: "validation", formula: "died ~ age" };
 	const { exact, shown } = runStudy(COHORTS[0]!, [crude, { ...crude, formula: "died ~ age + bmi" }]);
-	const listTerms = (results: AnalysisResult[]) => results.map((one) => findFit(one)!.coefficients);
+	const listTerms = (results: AnalysisResult[]) =>
+		results.map((one) => (findFit(one) as GlmFit).coefficients);
 	expect(listTerms(shown)[0]).not.toEqual(listTerms(exact)[0]);
 	expect(listTerms(shown)[1]).toEqual(listTerms(exact)[1]);
 	expect(shown[0]!.warnings.map(({ code }) => code)).toContain("study.rounded_fit");

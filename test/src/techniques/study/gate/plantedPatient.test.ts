@@ -449,7 +449,7 @@ describe("two registered columns that differ only in the patient", () => {
 		["died", "early"].map((name) => ({ kind, formula: formula.replace("EVENT", name), ...keys }));
 	const listFits = (...formulas: string[]) => formulas.map((formula) => ({ kind: "glm", formula }));
 
-	it.each([
+	it.each<object[]>([
 		varyOutcome("glm", "EVENT ~ age + cd4"),
 		varyOutcome("cox", "Surv(days, EVENT) ~ age"),
 		varyOutcome("meta_analysis", "EVENT ~ age"),
