@@ -2,6 +2,7 @@
  * Rounds or removes the numbers from which a hidden total follows, at any depth of a result. It goes by the fields' names,
  * which the kinds share, so it also covers a nested fit, a site's part and a new kind.
  */
+import { sumOf } from "#src/statistics/sumOf.ts";
 import type { AnalysisResult, CoxFit, Pearson } from "../contract/answer.ts";
 import type { ColumnMean } from "../contract/modelTerms.ts";
 import type { Rules } from "../contract/printedCounts.ts";
@@ -55,8 +56,8 @@ function hidePearson({ dispersion, degreesOfFreedom }: Pearson, isOfSite: boolea
 /** The center is the mean of the linear predictor, so with the coefficients it gives a total of the terms. */
 function roundCenter({ baselineHazard, coefficients }: CoxFit, records: number): number {
 	// The statistics give the predictor's standard deviation, if about half of the records have an event.
-	const deviation =
-		Math.hypot(...coefficients.map(({ statistic }) => statistic ?? 0)) / Math.sqrt(records / 2);
+	const squares = sumOf(coefficients.map(({ statistic }) => (statistic ?? 0) * (statistic ?? 0)));
+	const deviation = Math.sqrt(squares / (records / 2));
 	return roundBeyondOne(baselineHazard!.center, deviation / records);
 }
 
