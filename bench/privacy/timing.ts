@@ -14,6 +14,7 @@ import { sumRecords } from "#src/techniques/queries/streamedSums.ts";
 import { seededWordsForTests } from "#test/src/privacy/seededWordsForTests.ts";
 import { type Bench, median, quantile } from "../bench.ts";
 import { amount, type Cells, describeRun, record } from "../results/results.ts";
+import { prepareStudy, prepareTrees, type TimedWork } from "./timedRounds.ts";
 
 /** A larger |t| counts as a leak. */
 const MAX_T = 4.5;
@@ -23,8 +24,7 @@ const ROWS = 2000;
 const SEEDS = 2000;
 const WARM_UP_RUNS = 500;
 
-/** Prepares a run of one of the two classes. Only the function that it returns is timed. */
-type Prepare = (side: number) => () => unknown;
+type Prepare = TimedWork["prepare"];
 
 export const timing: Bench<{ releases: readonly number[]; record: string }> = {
 	name: "timing",
@@ -37,22 +37,29 @@ export const timing: Bench<{ releases: readonly number[]; record: string }> = {
 	notes: [
 		`Each figure is the largest |t| of ${CROPS.length} crops. Above ${MAX_T} is a leak, which the unpadded control must show.`,
 		`A release is a count of ${ROWS} records in memory, with a slot that is rehearsed on this machine.`,
+		"A round of a study or of trees reads as many records, and has the slot that a node gives it.",
 	],
 	async run(options) {
 		const [releases = 0] = options.releases;
 		const run = describeRun();
-		const secrets: Record<string, Prepare> = {
-			"Small or large Laplace noise": prepareNoise({ epsilon: 1 }),
-			"Small or large Gaussian noise": prepareNoise({ epsilon: 1, delta: 1e-6 }),
-			"Empty or full cohort": prepareCohort(),
+		const secrets: Record<string, TimedWork> = {
+			"Small or large Laplace noise": { prepare: prepareNoise({ epsilon: 1 }) },
+			"Small or large Gaussian noise": { prepare: prepareNoise({ epsilon: 1, delta: 1e-6 }) },
+			"Empty or full cohort": { prepare: prepareCohort() },
+			"Empty or full cohort of a study": prepareStudy(ROWS),
+			"Empty or full cohort of trees": prepareTrees(ROWS),
 		};
 		const rows: Cells[] = [];
 		let hasPassed = true;
-		for (const [secret, prepare] of Object.entries(secrets)) {
-			for (let i = 0; i < WARM_UP_RUNS; i++) prepare(i % 2)();
+		for (const [secret, { prepare, pad }] of Object.entries(secrets)) {
+			for (let i = 0; i < WARM_UP_RUNS; i++) await prepare(i % 2)();
 			const rehearsedMs = await new Padding().rehearsedMs(secret, async () => prepare(1)());
 			const control = await timeClasses(prepare, releases, async (work) => work());
-			const hidden = await timeClasses(prepare, releases, (work) => padded(rehearsedMs, async () => work()));
+			const hidden = await timeClasses(
+				prepare,
+				releases,
+				pad ?? ((work) => padded(rehearsedMs, async () => work())),
+			);
 			const [controlT, hiddenT] = [findLargestT(control), findLargestT(hidden)];
 			hasPassed &&= controlT > MAX_T && hiddenT < MAX_T;
 			rows.push({
