@@ -71,8 +71,10 @@ export function requireSamePersons(
 		const problem = `The file is registered as dataset ${detail.name}, which identifies persons by "${registered}"`;
 		if (column === undefined)
 			throw misuse(`${problem}. Its budget protects persons from now on, so omit --no-person.`);
+		const mapped =
+			registered === schema.person ? "" : " Pass --schema with a --mapping that keeps that column.";
 		throw misuse(
-			`${problem} instead of "${column}". Its budget cannot combine charges for two different person identifiers. If the registration is wrong, run \`althing data rm ${detail.name}\`.`,
+			`${problem} instead of "${column}". Its budget cannot combine charges for two different person identifiers.${mapped} If the registration is wrong, run \`althing data rm ${detail.name}\`.`,
 		);
 	}
 }
