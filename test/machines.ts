@@ -7,6 +7,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createRpcClient, type RpcClient } from "#node/rpc/client.ts";
 import { builtProgram } from "#scripts/builtPackage.ts";
+import { quoteForShell } from "#src/shell.ts";
 
 /** A preloaded module changes sources, so it needs the program that runs from them. */
 const PROGRAM_FROM_SOURCE = join(import.meta.dirname, "../bin/althing.mjs");
@@ -23,6 +24,10 @@ export interface LaunchOptions {
 	readonly program?: string | undefined;
 	/** A command that replaces itself with the one in its arguments, such as `nsenter`. */
 	readonly launcher?: readonly string[] | undefined;
+}
+
+export interface ShellOptions extends Pick<LaunchOptions, "cwd" | "onOutput"> {
+	readonly env: NodeJS.ProcessEnv;
 }
 
 export interface Launched {
@@ -44,6 +49,28 @@ export function launch(args: readonly string[], options: LaunchOptions): Launche
 	return {
 		ended: once(child, "close").then(([code, signal]) => ({ code, signal })),
 		signal: (name) => child.kill(name),
+	};
+}
+
+/** The text of the program `althing` that {@link launchShell} needs on its PATH. */
+export const ALTHING_SCRIPT = `#!/bin/sh
+exec ${quoteForShell(process.execPath)} ${quoteForShell(builtProgram("althing.mjs"))} "$@"
+`;
+
+/** Runs a line in `sh`, until a command fails. A signal reaches the shell and all of its commands. */
+export function launchShell(line: string, { env, cwd, onOutput }: ShellOptions): Launched {
+	const child = spawn("sh", ["-ec", line], { env, cwd, detached: true, stdio: ["ignore", "pipe", "pipe"] });
+	for (const stream of ["stdout", "stderr"] as const)
+		child[stream].setEncoding("utf8").on("data", (text: string) => onOutput(stream, text));
+	return {
+		ended: once(child, "close").then(([code, signal]) => ({ code, signal })),
+		signal(name) {
+			try {
+				return process.kill(-child.pid!, name);
+			} catch {
+				return false;
+			}
+		},
 	};
 }
 

@@ -5,17 +5,20 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { main } from "#node/cli/main.ts";
 import { createRpcClient, type RpcClient } from "#node/rpc/client.ts";
-import type { Launched, LaunchOptions } from "../../machines.ts";
+import type { Launched, LaunchOptions, ShellOptions } from "../../machines.ts";
+import { startCommand } from "./commands.ts";
+import { runShell } from "./shell.ts";
 import { Simulation } from "./simulation.ts";
 import type { Site } from "./site.ts";
-import { SimulatedProcess } from "./system/process.ts";
+import { SimulatedProcess, type Surroundings } from "./system/process.ts";
 
 const EPOCH_MS = Date.parse("2027-01-15T12:00:00Z");
 const LATENCY_MS = [1, 3] as const;
 /** A wait that lasts longer has hung. */
 const LONGEST_WAIT_MS = 2 * 3_600_000;
+/** A real command takes this long to load. Without it, the commands of a script would exceed the node's rate limit. */
+const SHELL_DELAY_MS = 500;
 
 class Machines {
 	readonly folder = mkdtempSync(join(tmpdir(), "althing-machines-"));
@@ -75,24 +78,34 @@ export function discardMachines(): void {
 }
 
 export function launch(args: readonly string[], options: LaunchOptions): Launched {
+	return launchAfter(0, args, options);
+}
+
+function launchAfter(delayMs: number, args: readonly string[], options: LaunchOptions): Launched {
 	const { env, cwd = process.cwd(), input = "" } = options;
 	if (options.preload ?? options.program ?? options.launcher)
 		throw new Error("A simulated process runs this checkout unchanged. This test belongs in test/daemon.");
 
-	const flag = args.indexOf("--data-dir");
-	const directory = flag < 0 ? (env.ALTHING_DATA_DIR ?? `${env.HOME}/.althing`) : args[flag + 1]!;
-	const site = findMachines().findOperator(resolve(cwd, directory)).host as Site;
-	const command = new SimulatedProcess(site);
-	command.surroundings = { env: { ...env }, cwd, input };
+	const command = startCommand(findSite({ args, env, cwd }), { args, env: { ...env }, cwd, input }, delayMs);
 	command.onOutput = options.onOutput;
-	command.onEnd(() => site.internet.closeEndpoints(site));
-	command.after(0, async () => command.end(await main(args)));
 	return {
 		ended: command.ended.then((exit) =>
 			typeof exit === "number" ? { code: exit, signal: null } : { code: null, signal: exit },
 		),
 		signal: (name) => send(command, name),
 	};
+}
+
+function findSite({ args, env, cwd }: Omit<Surroundings, "input">): Site {
+	const flag = args.lastIndexOf("--data-dir");
+	const directory = flag < 0 ? (env.ALTHING_DATA_DIR ?? `${env.HOME}/.althing`) : args[flag + 1]!;
+	return findMachines().findOperator(resolve(cwd, directory)).host as Site;
+}
+
+export { ALTHING_SCRIPT } from "./shell.ts";
+
+export function launchShell(line: string, options: ShellOptions): Launched {
+	return runShell(line, options, (...given) => launchAfter(SHELL_DELAY_MS, ...given));
 }
 
 function send(command: SimulatedProcess, name: NodeJS.Signals): boolean {

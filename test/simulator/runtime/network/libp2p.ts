@@ -180,13 +180,21 @@ class NodeNetwork implements Network, Endpoint {
 
 	addresses = () => [formatAddress(this.host, this.self)];
 	members = () => this.options.membership.members();
-	isLinked = (peer: PeerId) => this.#network.peers().some((state) => state.peer === peer && state.connected);
+	isLinked = (peer: PeerId) =>
+		this.#isCandidateAt(peer) ||
+		this.#network.peers().some((state) => state.peer === peer && state.connected);
 	routesTo = async (peer: PeerId) => this.prober.findAddresses(peer);
 	allAddressesOf = this.routesTo;
 	connectionsTo = (peer: PeerId) => (this.isLinked(peer) ? this.prober.listConnections(peer) : []);
 	configuredConnectionsTo = (peer: PeerId) => (this.detours.carrierOf(peer) ? [] : this.connectionsTo(peer));
 	encryption = () => ["/noise"];
 	learn(): void {}
+
+	/** The simulated world reports only the links between members, but a candidate has one to its inviter too. */
+	#isCandidateAt(peer: PeerId): boolean {
+		const standing = this.#internet.endpoints.get(peer)?.options.membership.classify(this.self);
+		return standing === "candidate" && this.#internet.world.reach(this.self, peer) !== undefined;
+	}
 
 	/** A node that is turned away keeps dialing, and each hello introduces it again. */
 	#introduce(

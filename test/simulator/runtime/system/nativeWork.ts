@@ -1,5 +1,6 @@
 /** Makes work on native threads end in a fixed order, and in no simulated time. */
 import crypto from "node:crypto";
+import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import zlib from "node:zlib";
 import { currentProcess, intercept } from "./process.ts";
@@ -17,6 +18,22 @@ function runInEvent<Target extends object>(
 	});
 }
 
+/** The functions in which DuckDB resolves paths. */
+const RUNS_SQL = /^(?:query|prepare|prepare_extracted_statement|execute_\w+|fetch_chunk)$/;
+const realDirectory = process.cwd();
+let callsElsewhere = 0;
+
+/** Native code knows only the real working directory, so that is the command's own until the call has ended. */
+function runInWorkingDirectory(call: () => Promise<unknown>): Promise<unknown> {
+	const folder = process.cwd();
+	if (folder === realDirectory || !existsSync(folder)) return call();
+	process.chdir(folder);
+	callsElsewhere++;
+	return Promise.try(call).finally(() => {
+		if (--callsElsewhere === 0) process.chdir(realDirectory);
+	});
+}
+
 /** DuckDB has no synchronous calls. The clock waits for each one, and an event then hands over its result. */
 function awaitDuckDb(): void {
 	const require = createRequire(import.meta.url);
@@ -27,7 +44,8 @@ function awaitDuckDb(): void {
 		bindings[name] = value;
 		if (typeof value !== "function") continue;
 		bindings[name] = (...given: unknown[]) => {
-			const result = value.apply(addon, given);
+			const call = () => value.apply(addon, given);
+			const result = RUNS_SQL.test(name) ? runInWorkingDirectory(call) : call();
 			const process = result instanceof Promise ? currentProcess() : undefined;
 			if (process === undefined) return result;
 			awaitNative(result).catch(() => {});

@@ -38,6 +38,16 @@ export interface System {
 /** An exit code, or the signal that ended the process. */
 export type Exit = number | "SIGKILL" | "SIGTERM" | "SIGINT";
 
+/** What a command has in place of the real process's arguments, environment, working directory and standard input. */
+export interface Surroundings {
+	readonly args: readonly string[];
+	readonly env: Record<string, string>;
+	readonly cwd: string;
+	readonly input: string;
+	/** Its channel to the command that has started it. */
+	readonly send?: (message: unknown, sent: () => void) => void;
+}
+
 const context = new AsyncLocalStorage<SimulatedProcess>();
 
 /** Returns the process or thread that the running code belongs to, or undefined outside a scenario. */
@@ -60,10 +70,7 @@ export class SimulatedProcess {
 	readonly listeners = new EventEmitter();
 	readonly ended: Promise<Exit>;
 	exit: Exit | undefined;
-	/** What it has in place of the real process's environment, working directory and standard input. */
-	surroundings:
-		| { readonly env: Record<string, string>; readonly cwd: string; readonly input: string }
-		| undefined;
+	surroundings: Surroundings | undefined;
 	onOutput: (stream: "stdout" | "stderr", text: string) => void = () => {};
 	/** Receives an uncaught error for which the code has no listener. */
 	onUncaught = (error: unknown): void => {

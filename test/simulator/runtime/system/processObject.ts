@@ -2,7 +2,7 @@
 import os from "node:os";
 import { createSystemError, currentProcess, intercept } from "./process.ts";
 
-const OWN_EVENTS = new Set(["SIGTERM", "SIGINT", "SIGHUP", "uncaughtException", "exit"]);
+const OWN_EVENTS = new Set(["SIGTERM", "SIGINT", "SIGHUP", "uncaughtException", "exit", "message"]);
 
 export function simulateProcessObject(): void {
 	const { pid } = process;

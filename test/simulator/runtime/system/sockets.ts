@@ -2,6 +2,7 @@
  * In-memory sockets, over which the admin RPC runs with its real HTTP server and client. No code in a scenario can open a
  * real socket: connections to anything but a simulated listener on the same host are refused.
  */
+import dgram from "node:dgram";
 import { rmSync, writeFileSync } from "node:fs";
 import http from "node:http";
 import net from "node:net";
@@ -172,6 +173,11 @@ export function simulateSockets(): void {
 			this.emit("close");
 			closed();
 		});
+		return this;
+	});
+	// `freePort` reserves its port in this way. A real port that is taken would make it draw another random number.
+	intercept(dgram.Socket.prototype, "bind", function (process) {
+		process.after(0, () => this.emit("listening"));
 		return this;
 	});
 	for (const name of ["connect", "createConnection"] as const)

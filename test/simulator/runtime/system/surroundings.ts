@@ -1,4 +1,4 @@
-/** Gives a simulated command its own environment, working directory and standard input. */
+/** Gives a simulated command its own arguments, environment, working directory and standard input. */
 import fs from "node:fs";
 import os from "node:os";
 import { isAbsolute, join } from "node:path";
@@ -14,6 +14,9 @@ const PATH_ARGUMENTS = {
 	unlinkSync: 1, utimesSync: 1,
 } as const;
 
+/** The script that a simulated command finds in `process.argv`. */
+export const PROGRAM = "althing";
+
 function findSurroundings() {
 	return currentProcess()?.main.surroundings;
 }
@@ -24,6 +27,22 @@ export function simulateSurroundings(): void {
 		get: () => findSurroundings()?.env ?? env,
 		set: (replacement) => {
 			env = replacement;
+		},
+	});
+	let { argv, send } = process;
+	Object.defineProperty(process, "argv", {
+		get() {
+			const args = findSurroundings()?.args;
+			return args === undefined ? argv : [process.execPath, PROGRAM, ...args];
+		},
+		set: (replacement) => {
+			argv = replacement;
+		},
+	});
+	Object.defineProperty(process, "send", {
+		get: () => (currentProcess() === undefined ? send : findSurroundings()?.send),
+		set: (replacement) => {
+			send = replacement;
 		},
 	});
 	const stdin = Object.getOwnPropertyDescriptor(process, "stdin")!.get!;
