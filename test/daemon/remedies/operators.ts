@@ -1,10 +1,8 @@
 /** Shells for the operators of nodes that are quick to unlock. The first node is the shell's own. */
-import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
 import { onTestFinished } from "vitest";
-import { killNodesIn } from "../../backgroundNodes.ts";
 import { Fleet } from "../fleet.ts";
-import { Shell } from "./shell.ts";
+import type { Step } from "./remedy.ts";
+import { endBackgroundNodes, Shell } from "./shell.ts";
 
 export const START = "althing start --detach";
 export const STOP = "althing stop";
@@ -21,8 +19,8 @@ export async function prepareNodes(...organizations: string[]): Promise<Fleet> {
 }
 
 export async function endNodes(fleet: Fleet): Promise<void> {
-	// A remedy may have started a node in the background.
-	killNodesIn(fleet.base);
+	await Promise.all(fleet.nodes.map((node) => node.kill()));
+	await endBackgroundNodes(fleet.base);
 	await fleet.end();
 }
 
@@ -52,12 +50,7 @@ export function configure(shell: Shell, key: string, value: unknown): void {
 	shell.setKey(locateConfig(shell), key, value);
 }
 
-/** Listens on a free loopback port until the test ends, and sets `$TAKEN` to it. */
-export async function occupyPort(shell: Shell): Promise<number> {
-	const server = createServer().listen(0, "127.0.0.1");
-	onTestFinished(() => void server.close());
-	await once(server, "listening");
-	const { port } = server.address() as AddressInfo;
-	shell.variables.TAKEN = String(port);
-	return port;
+/** Makes the shell's node listen on its own port, at this address. */
+export function listenOn(host: string, key = "network.listen"): Step {
+	return (shell) => configure(shell, key, [`/ip4/${host}/tcp/${shell.variables.PORT}`]);
 }

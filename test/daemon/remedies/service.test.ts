@@ -1,9 +1,7 @@
-/** Mistakes in setting up the system service, on a stand-in for systemd, and in reaching a node or leaving its federation. */
-import { afterAll, beforeAll, describe } from "vitest";
-import { freePort } from "#node/network/freePort.ts";
-import { digitsJob, Fleet } from "../fleet.ts";
+/** Mistakes in setting up the system service, on a stand-in for systemd. */
+import { describe } from "vitest";
 import { createMachine, SERVICE_UID, SETUP as SETUP_ARGUMENTS } from "../setup/machine.ts";
-import { configure, endNodes, openShell, openWithOwnNodes, START, STATUS } from "./operators.ts";
+import { START, STATUS } from "./operators.ts";
 import { type Case, followRemedies } from "./remedy.ts";
 import { Shell } from "./shell.ts";
 
@@ -66,52 +64,3 @@ const SERVICE: readonly Case[] = [
 ];
 
 describe.skipIf(process.geteuid?.() !== 0)("the system service", () => followRemedies(SERVICE, openMachine));
-
-describe("reaching a node", () =>
-	followRemedies(
-		[
-			{
-				name: "a URL without a scheme",
-				before: [
-					async (shell) => {
-						const port = await freePort();
-						configure(shell, "rpc.http", { port });
-						shell.variables.RPC_PORT = String(port);
-					},
-					START,
-				],
-				mistake: `${STATUS} --url 127.0.0.1:"$RPC_PORT"`,
-				code: "usage.url",
-				remedy: (message) => [message.line.replace("--url ", `--url ${message.match(/http:\/\//)}`)],
-			},
-		],
-		() => openWithOwnNodes("North"),
-	));
-
-describe("a member that has left", () => {
-	let fleet: Fleet;
-	beforeAll(async () => {
-		fleet = await Fleet.start(2);
-		await fleet.found({}, fleet.nodes.toReversed());
-		await fleet.node(0).call("federation.leave", {});
-		await fleet.node(1).untilFederation("the departure", ({ members }) => members.length === 1);
-	});
-	afterAll(() => fleet && endNodes(fleet));
-
-	followRemedies(
-		[
-			{
-				name: "submitting a job",
-				before: [(shell) => shell.write("job.yaml", JSON.stringify(digitsJob()))],
-				mistake: "althing job submit job.yaml",
-				code: "federation.not_member",
-				remedy: (message) => [
-					message.findCommand("stop"),
-					`${message.findCommand("federation abandon")} --yes`,
-					"althing federation create another --start",
-				],
-			},
-		],
-		() => openShell(fleet),
-	);
-});

@@ -1,14 +1,11 @@
-/** A user's shell in a new folder, with the built package's `althing` on its PATH. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
+/** A user's shell in a new folder. The `althing` on its PATH is the built package's, or a simulated one in test/simulated. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { onTestFinished } from "vitest";
 import { parseDocument } from "yaml";
-import { builtProgram } from "#scripts/builtPackage.ts";
-import { quoteForShell } from "#src/shell.ts";
 import { killNodesIn } from "../../backgroundNodes.ts";
+import { ALTHING_SCRIPT, type Launched, launchShell, runOn, waitFor } from "../../machines.ts";
 
 const SHOWN_CHARACTERS = 3000;
 
@@ -16,20 +13,25 @@ type Variables = Readonly<Record<string, string>>;
 
 interface Outcome {
 	readonly exitCode: number | null;
-	/** Standard output and standard error, in the order of arrival. */
+	/** Standard output and standard error. */
 	readonly text: string;
+}
+
+/** Kills the nodes that commands have started within a folder. */
+export function endBackgroundNodes(folder: string): Promise<void> {
+	return runOn(tmpdir(), async () => killNodesIn(folder));
 }
 
 /** Create it within a test. Its processes and its folder end with that test. */
 export class Shell {
 	readonly folder = mkdtempSync(join(tmpdir(), "althing-remedy-"));
 	readonly variables: NodeJS.ProcessEnv;
-	readonly #running = new Set<ChildProcess>();
+	readonly #running = new Set<Launched>();
+	#hasEnded = false;
 
 	/** Unless `variables` name another data directory, the shell has its own in `node`. */
 	constructor(variables: Variables) {
-		const program = [process.execPath, builtProgram("althing.mjs")].map(quoteForShell).join(" ");
-		this.write("bin/althing", `#!/bin/sh\nexec ${program} "$@"\n`, 0o700);
+		this.write("bin/althing", ALTHING_SCRIPT, 0o700);
 		// With npm's variables, messages would suggest `npx althing`.
 		const inherited = Object.entries(process.env).filter(([name]) => !/^(?:ALTHING|npm|SUDO)_/.test(name));
 		this.variables = {
@@ -61,22 +63,18 @@ export class Shell {
 
 	/** Runs a line in `sh`, whatever its exit code. */
 	async attempt(line: string): Promise<Outcome> {
-		// A process group of its own lets the test end the shell together with its commands.
-		const child = spawn("sh", ["-ec", line], {
+		let text = "";
+		const running = launchShell(line, {
 			cwd: this.folder,
 			env: this.variables,
-			detached: true,
-			stdio: ["ignore", "pipe", "pipe"],
-		});
-		this.#running.add(child);
-		let text = "";
-		for (const stream of [child.stdout, child.stderr])
-			stream.setEncoding("utf8").on("data", (chunk: string) => {
+			onOutput(_, chunk) {
 				text += chunk;
-			});
-		const [exitCode] = await once(child, "close");
-		this.#running.delete(child);
-		return { exitCode, text };
+			},
+		});
+		this.#running.add(running);
+		const { code } = await waitFor(running.ended);
+		this.#running.delete(running);
+		return { exitCode: code, text };
 	}
 
 	/** Runs a line that must succeed, and returns its output. */
@@ -90,20 +88,15 @@ export class Shell {
 	/** Runs a line that the test need not await. If it fails before the test ends, its output is logged. */
 	async start(line: string): Promise<void> {
 		const { exitCode, text } = await this.attempt(line);
-		if (exitCode) console.error(`\`${line}\` exited with ${exitCode}:\n${text.slice(-SHOWN_CHARACTERS)}`);
+		if (exitCode && !this.#hasEnded)
+			console.error(`\`${line}\` exited with ${exitCode}:\n${text.slice(-SHOWN_CHARACTERS)}`);
 	}
 
 	async #end(): Promise<void> {
-		const closed = [...this.#running].map((child) => once(child, "close"));
-		for (const { pid } of this.#running) {
-			try {
-				process.kill(-pid!, "SIGKILL");
-			} catch {
-				// It has just ended.
-			}
-		}
-		await Promise.all(closed);
-		killNodesIn(this.folder);
+		this.#hasEnded = true;
+		for (const running of this.#running) running.signal("SIGKILL");
+		await waitFor(Promise.all([...this.#running].map(({ ended }) => ended)));
+		await endBackgroundNodes(this.folder);
 		rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
 	}
 }

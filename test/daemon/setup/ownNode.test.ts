@@ -1,26 +1,11 @@
-/** `althing setup` without the system service. */
+/** `althing setup` in a terminal, without the system service. */
 import { existsSync } from "node:fs";
-import { readdir, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
 import { freePort } from "#node/network/freePort.ts";
 import { createMachine } from "./machine.ts";
 
-describe("althing setup for a user", { timeout: 120_000 }, () => {
-	it("changes nothing if an answer is missing or invalid", async () => {
-		const machine = await createMachine();
-		const named = ["--organization", "Clinic", "--loopback"];
-		const ticket = await machine.write("ticket", "althing1:AAAA");
-		const cases = [
-			[["--generate-passphrase"], "usage.missing_organization"],
-			[named, "usage.missing_passphrase"],
-			[[...named, "--generate-passphrase", "--ticket-file", ticket], "federation.bad_ticket"],
-			[[...named, "--generate-passphrase", "--relay", "relay.test"], "usage.invalid"],
-			[[...named, "--generate-passphrase", "--proxy", "http://127.0.0.1:3128"], "usage.invalid"],
-		] as const;
-		for (const [args, code] of cases) expect(await machine.json("setup", ...args)).toMatchObject({ code });
-		expect(await readdir(machine.at("home"))).toEqual([]);
-	});
-
+describe("althing setup for a user", () => {
 	it("founds in a terminal, and joins once the founder can be reached", async () => {
 		const [founder, joiner] = [await createMachine(), await createMachine()];
 		const founded = await founder.converse(

@@ -7,7 +7,7 @@ import { loadConfig } from "#node/config/loadConfig.ts";
 import { identity } from "../../node/outbound/fixtures.ts";
 import { createMachine, SERVICE_UID, SETUP, writeTable } from "./machine.ts";
 
-describe.skipIf(process.geteuid?.() !== 0)("althing setup for the service", { timeout: 120_000 }, () => {
+describe.skipIf(process.geteuid?.() !== 0)("althing setup for the service", () => {
 	it("finishes after a failed start, and then changes only what is asked", async () => {
 		const machine = await createMachine(true);
 		expect((await machine.run(["status"])).stderr).toContain("sudo althing setup");
