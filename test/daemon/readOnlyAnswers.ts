@@ -22,7 +22,11 @@ export type Arguments = Readonly<Record<string, readonly unknown[]>>;
 /** By method and parameters. */
 export type Answers = Map<string, unknown>;
 
-export async function readOnlyAnswers(client: RpcClient, given: Arguments, only = /./): Promise<Answers> {
+export async function readOnlyAnswers(
+	client: Pick<RpcClient, "call">,
+	given: Arguments,
+	only = /./,
+): Promise<Answers> {
 	const answers: Answers = new Map();
 	for (const { name, params } of methods.values()) {
 		const word = name.split(".")[1]!;

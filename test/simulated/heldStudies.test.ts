@@ -1,12 +1,13 @@
 /** Studies of which one analysis is flagged at one of four nodes. The other three would be enough to run a job. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
+import { readClock, runOn } from "../machines.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { type ScriptedPostgres, scriptedPostgres } from "../node/data/scriptedPostgres.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+import { simulateClientSockets } from "../simulator/runtime/system/clientSockets.ts";
 
 const number = { kind: "number", bounds: [0, 200] };
 const description = { name: "patients", features: { scale: "unit", columns: { x: number, y: number } } };
@@ -37,7 +38,9 @@ async function addTable(rows: string[][]): Promise<void> {
 		["x", "integer"],
 		["y", "integer"],
 	] as const;
-	database = await scriptedPostgres({ password: "reads", table: { columns, rows: rowsOfRegistry } });
+	database = await runOn(registry.directory, () =>
+		scriptedPostgres({ password: "reads", table: { columns, rows: rowsOfRegistry } }),
+	);
 
 	const [credentials, schema] = [
 		join(registry.directory, "reader.yaml"),
@@ -60,6 +63,7 @@ async function addTable(rows: string[][]): Promise<void> {
 }
 
 beforeAll(async () => {
+	simulateClientSockets();
 	fleet = await Fleet.start(4, (index) => ({
 		organization: NAMES[index]!,
 		policy: { autoApproveJobs: false, exactResultsPerYear: 5 },
@@ -76,7 +80,7 @@ beforeAll(async () => {
 		else await node.call("data.add", { name: "patients", path, description, accept: true });
 	}
 
-	const until = new Date(Date.now() + 30 * 86_400_000).toISOString().slice(0, 10);
+	const until = new Date(readClock() + 30 * 86_400_000).toISOString().slice(0, 10);
 	const terms = {
 		purpose: "Trend",
 		members: ["University"],
@@ -96,7 +100,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
 	await fleet?.end();
-	await database?.close();
+	if (database !== undefined) await runOn(registry.directory, () => database.close());
 });
 
 function submit(name: string, outlier: number, purpose = "Trend"): Promise<string> {
@@ -190,7 +194,7 @@ it("gives the other analyses without a person, and keeps them if the officer rej
 		held: { message: expect.stringContaining("produced no result") },
 		partialAnswer: { analyses: [{ records: 400 }, HELD, { records: 400 }] },
 	});
-	await expect.poll(() => used(hospital), { timeout: 60_000 }).toBe(2);
+	await eventually(async () => expect(await used(hospital)).toBe(2));
 });
 
 it("lets an officer approve without the flagged analysis, and asks nobody twice", async () => {
@@ -261,7 +265,7 @@ it("runs what one officer approves after another has declined an analysis, and c
 			analyses: (first.partialAnswer!.analyses as object[]).with(1, HELD).with(2, { records: 395 }),
 		},
 	});
-	await expect.poll(() => used(registry), { timeout: 60_000 }).toBe(usedBefore + 2);
+	await eventually(async () => expect(await used(registry)).toBe(usedBefore + 2));
 	const { jobs } = await author.call("job.list", {});
 	expect(jobs.slice(0, 3)).toMatchObject([{ id: job }, { partOf: job }, { partOf: job }]);
 });

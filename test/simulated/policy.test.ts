@@ -4,9 +4,8 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { AlthingError } from "../../crypto/error.ts";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
-import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
+import { digitsJob, digitsSlice, Fleet, type FleetNode } from "../daemon/fleet.ts";
 
-const TEST_MS = 300_000;
 const SET = "digits-8x8";
 let fleet: Fleet;
 
@@ -24,7 +23,7 @@ beforeAll(async () => {
 	}));
 	await fleet.found({ minimumSurvivorFraction: 0.6 });
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -35,7 +34,7 @@ afterEach(async () => {
 		if (!["completed", "aborted", "rejected"].includes(state))
 			await fleet.node(0).call("job.abort", { job: id });
 	await Promise.all(fleet.nodes.map((node) => setBudget(node, 24)));
-}, TEST_MS);
+});
 
 async function submit(options: Parameters<typeof digitsJob>[0], changes: Record<string, unknown> = {}) {
 	const { id } = await fleet.node(0).call("job.submit", { spec: { ...digitsJob(options), ...changes } });
@@ -77,7 +76,7 @@ async function spent(node: FleetNode): Promise<number> {
 }
 
 describe("a job outside the rules", () => {
-	it("is refused by the charter before anybody hears of it", { timeout: TEST_MS }, async () => {
+	it("is refused by the charter before anybody hears of it", async () => {
 		await expect(submit({ epsilon: 9 })).rejects.toMatchObject({
 			code: "job.below_privacy_floor",
 			message: expect.stringContaining("epsilon 9 exceeds the maximum of 8"),
@@ -92,7 +91,7 @@ describe("a job outside the rules", () => {
 		expect((await fleet.node(0).call("job.list", {})).jobs).toEqual([]);
 	});
 
-	it("goes on without the organization whose policy it breaks", { timeout: TEST_MS }, async () => {
+	it("goes on without the organization whose policy it breaks", async () => {
 		const strict = fleet.node(STRICT);
 		const job = await approved(await submit({ epsilon: 6, rounds: 2 }));
 		expect(await refusalOf(job, strict)).toContain("our policy allows epsilon up to 5");
@@ -102,9 +101,7 @@ describe("a job outside the rules", () => {
 		expect((await strict.call("job.show", { job })).state).toBe("rejected");
 	});
 
-	it("is refused for a model that is too large, and for data that nobody has", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("is refused for a model that is too large, and for data that nobody has", async () => {
 		const large = await submit({ epsilon: 2 }, { model: { kind: "multilayer_perceptron", hidden: [64] } });
 		expect(await refusalOf(large, fleet.node(STRICT))).toMatch(
 			/model has \d+ parameters, but our policy allows 1000/,
@@ -119,7 +116,7 @@ describe("a job outside the rules", () => {
 		expect(detail?.reason).toContain("we have no dataset named mine");
 	});
 
-	it("is refused for a technique that the organization does not allow", { timeout: TEST_MS }, async () => {
+	it("is refused for a technique that the organization does not allow", async () => {
 		const node = fleet.node(STRICT);
 		await node.configure({ budgets: { epsilon: 24, delta: 1e-5 }, policy: { techniques: ["query"] } });
 		await node.stop();
@@ -137,7 +134,7 @@ describe("a job outside the rules", () => {
 });
 
 describe("a person", () => {
-	it("rejects a job for the organization; the others go on", { timeout: TEST_MS }, async () => {
+	it("rejects a job for the organization; the others go on", async () => {
 		const node = fleet.node(BY_HAND);
 		const job = await submit({ epsilon: 2, rounds: 2 });
 		await node.untilEvent("job.approval_wanted", (event) => event.job === job);
@@ -150,7 +147,7 @@ describe("a person", () => {
 		expect((await node.call("job.show", { job })).state).toBe("rejected");
 	});
 
-	it("aborts its own job for everybody", { timeout: TEST_MS }, async () => {
+	it("aborts its own job for everybody", async () => {
 		const job = await approved(await submit({ epsilon: 2, rounds: 40 }));
 		await fleet.node(1).untilJob(job, ({ history }) => history.length >= 1);
 		await fleet.node(0).call("job.abort", { job, reason: "a mistake in the file" });
@@ -159,28 +156,21 @@ describe("a person", () => {
 		await expect(fleet.node(0).call("job.resume", { job })).rejects.toMatchObject({ code: "job.ended" });
 	});
 
-	it("stops another's job only here, and for good", { tags: "jobs", timeout: TEST_MS }, async () => {
+	it("stops another's job only here, and for good", async () => {
 		const node = fleet.node(1);
-		const job = await approved(await submit({ epsilon: 2, rounds: 24 }));
+		const job = await approved(await submit({ epsilon: 2, rounds: 8 }));
 		await node.untilJob(job, ({ history }) => history.length >= 1);
 		await node.call("job.abort", { job, reason: "we need the machine" });
 		await node.stop();
-		await fleet.startInMidJob(node);
-		const rounds = (await fleet.node(0).call("job.show", { job })).history.length;
-		await fleet.node(0).untilJob(job, ({ history }) => history.length > rounds + 1);
+		await node.start();
+		const others = fleet.nodes.filter((other) => other !== node);
+		const [done] = await everywhere(job, "completed", others);
+		expect(done?.history.at(-1)?.survivors).not.toContain(node.peer);
 		expect(await node.call("job.show", { job })).toMatchObject({
 			state: "aborted",
 			reason: "we need the machine",
 		});
-		expect((await fleet.node(0).call("job.show", { job })).history.at(-1)?.survivors).not.toContain(
-			node.peer,
-		);
 		await expect(node.call("job.resume", { job })).rejects.toMatchObject({ code: "job.ended" });
-		await everywhere(
-			job,
-			"completed",
-			fleet.nodes.filter((other) => other !== node),
-		);
 	});
 });
 
@@ -199,10 +189,8 @@ async function exhaust(node: FleetNode): Promise<void> {
 	throw new Error("rounds were charged faster than the budget could be set");
 }
 
-/** So many that the job is still running when a budget is changed in its first rounds. */
-const BUDGET_ROUNDS = 16;
-/** On a busy machine a node must not be left out as too slow: who is asked for nothing is refused nothing. */
-const LASTING = { epsilon: 4, rounds: BUDGET_ROUNDS, phaseTimeoutMs: 2500 };
+/** So many rounds that the job is still running when a budget is changed in its first ones. */
+const LASTING = { epsilon: 4, rounds: 8 };
 
 /** Once this node's own contribution was in a sum, and so was charged. */
 async function untilContributed(node: FleetNode, job: string): Promise<void> {
@@ -210,7 +198,7 @@ async function untilContributed(node: FleetNode, job: string): Promise<void> {
 }
 
 describe("a budget", () => {
-	it("that does not cover a job refuses it, naming data set and limit", { timeout: TEST_MS }, async () => {
+	it("that does not cover a job refuses it, naming data set and limit", async () => {
 		const node = fleet.node(1);
 		const limit = (await spent(node)) + 0.01;
 		await setBudget(node, limit);
@@ -221,7 +209,7 @@ describe("a budget", () => {
 		await fleet.node(0).call("job.abort", { job });
 	});
 
-	it("that runs out midway takes the organization out; the others go on", { timeout: TEST_MS }, async () => {
+	it("that runs out midway takes the organization out; the others go on", async () => {
 		const node = fleet.node(1);
 		const job = await approved(await submit(LASTING));
 		await untilContributed(node, job);
@@ -240,9 +228,7 @@ describe("a budget", () => {
 		});
 	});
 
-	it("that runs out at too many makes the job wait, until it is raised", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("that runs out at too many makes the job wait, until it is raised", async () => {
 		const [first, second] = [fleet.node(1), fleet.node(2)];
 		const job = await approved(await submit(LASTING));
 		for (const node of [first, second]) {
@@ -264,9 +250,7 @@ describe("a budget", () => {
 });
 
 describe("a data file", () => {
-	it("that is gone when a job starts withdraws the organization", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("that is gone when a job starts withdraws the organization", async () => {
 		const node = fleet.node(1);
 		const path = join(node.directory, "digits.csv");
 		await rename(path, `${path}.away`);

@@ -1,22 +1,19 @@
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { parse } from "yaml";
 import { RECORD_KINDS } from "../../node/api/compliance/recordKinds.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
-import { createRpcClient } from "../../node/rpc/client.ts";
-import { runCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import {
 	type Answers,
 	type Arguments,
 	differences,
 	ROUND_STATISTICS,
 	readOnlyAnswers,
-} from "./readOnlyAnswers.ts";
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+} from "../daemon/readOnlyAnswers.ts";
+import { runCli } from "../node/cli/cli.ts";
 
 const SET = "simulated-trial";
 const NAMES = ["North Clinic", "Harbor Hospital", "Lakeside"];
@@ -138,7 +135,7 @@ async function replaceDisk(backup: string): Promise<string> {
 }
 
 async function expectSameResults(): Promise<void> {
-	const after = await readOnlyAnswers(harbor.client, asked, /^(job\.(?!list)|model\.)/);
+	const after = await readOnlyAnswers(harbor, asked, /^(job\.(?!list)|model\.)/);
 	const ofJobs = new Map([...before].filter(([call]) => after.has(call)));
 	expect(differences(ofJobs, after).filter((line) => !ROUND_STATISTICS.test(line))).toEqual([]);
 }
@@ -160,13 +157,13 @@ it("restores a node in place, with every answer that it does not list as differe
 		"job.rounds first": [0, 1],
 		kind: RECORD_KINDS,
 	};
-	before = await readOnlyAnswers(harbor.client, asked);
+	before = await readOnlyAnswers(harbor, asked);
 	expect(await althing(harbor, "backup", join(fleet.base, "backup"))).not.toContain("omits");
 	await completed(north, { ...COUNT, name: "after-the-backup" });
 
 	const printed = await replaceDisk("backup");
 
-	const found = differences(before, await readOnlyAnswers(harbor.client, asked));
+	const found = differences(before, await readOnlyAnswers(harbor, asked));
 	const excuses = Object.entries(PRINTED).flatMap(([subject, paths]) =>
 		printed.includes(`${subject}:`) ? paths : [],
 	);
@@ -181,8 +178,7 @@ it("shows the results, and lets nobody continue or reuse anything", async () => 
 	expect(await althing(harbor, "job", "show", jobs[1]!.slice(0, 8))).toContain("Lakeside");
 
 	await expect(harbor.call("job.resume", { job: jobs[0]! })).rejects.toMatchObject({ code: "job.ended" });
-	const socketPath = join(harbor.directory, "rpc.sock");
-	const auditor = createRpcClient({ endpoint: { socketPath }, token: auditorToken });
+	const auditor = harbor.connect(auditorToken);
 	await expect(auditor.call("node.status", {})).rejects.toMatchObject({ code: "rpc.unauthenticated" });
 	const ask = harbor.call("query.ask", { dataset: SET, query: COUNT.query as never });
 	await expect(ask).rejects.toMatchObject({ code: "budget.frozen" });

@@ -8,18 +8,17 @@ import { stringify } from "yaml";
 import { importLayersModel } from "../../src/learning/formats/layersModelImport.ts";
 import { importOnnx } from "../../src/learning/formats/onnx/onnx.ts";
 import { importSafetensors } from "../../src/learning/formats/safetensors.ts";
+import { digitsJob, digitsSlice, Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { type Run, runCli } from "../node/cli/cli.ts";
 import { amendmentCases } from "./amendmentCases.ts";
-import { digitsJob, digitsSlice, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 90_000;
-const ROUNDS = 12;
+const ROUNDS = 6;
 let fleet: Fleet;
 let job = "";
 
 beforeAll(async () => {
 	fleet = await Fleet.start(3);
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -36,7 +35,7 @@ async function json(node: FleetNode, ...args: string[]): Promise<any> {
 }
 
 describe("the command line", () => {
-	it("says what is missing before there is a federation", { timeout: TEST_MS }, async () => {
+	it("says what is missing before there is a federation", async () => {
 		const node = fleet.node(0);
 		const shown = await althing(node, "--json", "federation", "show");
 		expect(shown.code).toBe(5);
@@ -46,7 +45,7 @@ describe("the command line", () => {
 		expect(listed.stderr).toContain("not a member");
 	});
 
-	it("founds a federation, invites and joins", { timeout: TEST_MS }, async () => {
+	it("founds a federation, invites and joins", async () => {
 		const founder = fleet.node(0);
 		const founded = await json(founder, "federation", "create", "fleet");
 		expect(founded).toMatchObject({ name: "fleet", charterVersion: 1, standing: "member", quorum: 1 });
@@ -74,7 +73,7 @@ describe("the command line", () => {
 		expect(text.stdout).toMatch(/may be down:\s+1/);
 	});
 
-	it("examines the node and lists its peers", { timeout: TEST_MS }, async () => {
+	it("examines the node and lists its peers", async () => {
 		const node = fleet.node(1);
 		const report = await json(node, "doctor");
 		expect(report.healthy).toBe(true);
@@ -92,7 +91,7 @@ describe("the command line", () => {
 		expect(await json(node, "status")).toMatchObject({ ready: true, connectedPeers: 2, peer: node.peer });
 	});
 
-	it("adds data, trains, and shows what was done", { timeout: TEST_MS }, async () => {
+	it("adds data, trains, and shows what was done", async () => {
 		for (const [index, node] of fleet.nodes.entries()) {
 			const path = join(node.directory, "digits.csv");
 			await writeFile(path, digitsSlice(index, 3));
@@ -128,9 +127,7 @@ describe("the command line", () => {
 		expect(await althing(node, "job", "show", "ffffffff")).toMatchObject({ code: 5 });
 	});
 
-	it("exports the model in each format, and every file loads as the same model", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("exports the model in each format, and every file loads as the same model", async () => {
 		const node = fleet.node(1);
 		await node.untilCompleted(job);
 		const { models } = await json(node, "model", "ls");
@@ -167,7 +164,7 @@ describe("the command line", () => {
 		expect(again.code).not.toBe(0);
 	});
 
-	it("predicts far better than chance", { timeout: TEST_MS }, async () => {
+	it("predicts far better than chance", async () => {
 		const node = fleet.node(2);
 		await node.untilCompleted(job);
 		const lines = digitsSlice(0, 6).trim().split("\n").slice(1, 201);
@@ -186,7 +183,7 @@ describe("the command line", () => {
 });
 
 describe("the federation's key", () => {
-	it("signs the charter and the model, for anybody to verify", { timeout: TEST_MS }, async () => {
+	it("signs the charter and the model, for anybody to verify", async () => {
 		const node = fleet.node(1);
 		const isSigned = async () => {
 			const { signature } = await node.call("federation.show", {});
@@ -220,7 +217,7 @@ describe("the federation's key", () => {
 		}
 	});
 
-	it("compares a model with one that is given by name", { timeout: TEST_MS }, async () => {
+	it("compares a model with one that is given by name", async () => {
 		const node = fleet.node(0);
 		const { name } = await node.call("job.show", { job });
 		const against = (other: string) => json(node, "model", "evaluate", job, "--against", other);
@@ -228,7 +225,7 @@ describe("the federation's key", () => {
 		expect((await althing(node, "model", "evaluate", job, "--against", "no")).stderr).toMatch(/no job no\./);
 	});
 
-	it("opens a sealed model when another organization agrees", { timeout: TEST_MS }, async () => {
+	it("opens a sealed model when another organization agrees", async () => {
 		const [sealer, asker, other] = fleet.nodes as [FleetNode, FleetNode, FleetNode];
 		const sealed = join(sealer.directory, "model.sealed");
 		const { name } = await sealer.call("job.show", { job });
@@ -271,9 +268,7 @@ describe("the federation's key", () => {
 });
 
 describe("the audit log as evidence", () => {
-	it("verifies with no node, by what another member knows, until it is edited", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("verifies with no node, by what another member knows, until it is edited", async () => {
 		const [node, witness] = [fleet.node(0), fleet.node(1)];
 		const at = (name: string) => join(fleet.base, name);
 		await node.call("audit.checkpoint", {});
@@ -302,7 +297,7 @@ describe("the audit log as evidence", () => {
 });
 
 describe("health endpoints", () => {
-	it("are ready, count what happens, and answer nothing else", { timeout: TEST_MS }, async () => {
+	it("are ready, count what happens, and answer nothing else", async () => {
 		const node = fleet.node(0);
 		expect(JSON.parse((await node.health("/readyz")).body)).toEqual({
 			ready: true,
@@ -315,7 +310,7 @@ describe("health endpoints", () => {
 	});
 });
 
-describe("an amendment", { timeout: TEST_MS }, () => amendmentCases(() => fleet));
+describe("an amendment", () => amendmentCases(() => fleet));
 
 function named(names: readonly string[], pattern: RegExp): string {
 	const name = names.find((known) => pattern.test(known));

@@ -1,6 +1,6 @@
 /** A node with `jobs.drainSeconds` that is told to stop while it trains. Every sum here needs all three members. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
 
 const ROUNDS = 60;
 const LEFT = "rounds did not end";
@@ -45,7 +45,9 @@ it("takes no new job, ends the round in flight, and pays for no further one", as
 		});
 		return { ended };
 	});
-	expect(await ended).toMatchObject({ code: 0, stderr: expect.not.stringContaining(LEFT) });
+	const { code, stderr } = await ended;
+	expect(code, stderr).toBe(0);
+	expect(stderr).not.toContain(LEFT);
 	// So many are certified; the sum of the next, which has this number, is decided.
 	const { round } = await fleet.node(0).untilJob(job, (seen) => seen.state === "waiting" && seen.round >= 1);
 	expect(await node.untilLogged(({ msg }) => msg === "job drained")).toMatchObject({

@@ -2,10 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { digitsJob, Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 120_000;
 const ROUNDS = 8;
 let fleet: Fleet;
 
@@ -13,7 +12,7 @@ beforeAll(async () => {
 	fleet = await Fleet.start(3);
 	await fleet.found({ privacyFloor: { requireDifferentialPrivacy: false, techniques: ["none"] } });
 	await fleet.addDigits();
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -85,7 +84,7 @@ describe("what an organization keeps for itself", () => {
 		).toBeGreaterThan(0.001);
 	});
 
-	it("outlives a kill in mid-job, beside one common model everywhere", { timeout: TEST_MS }, async () => {
+	it("outlives a kill in mid-job, beside one common model everywhere", async () => {
 		const [first, victim] = fleet.nodes as [FleetNode, FleetNode, FleetNode];
 		const jobs = [
 			job("scaffold", { algorithm: "scaffold" }, { method: "ditto", epochs: 2 }),

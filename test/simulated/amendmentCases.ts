@@ -2,8 +2,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { digitsJob, type Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { digitsJob, type Fleet } from "./fleet.ts";
 
 const EXACT = {
 	...digitsJob(),

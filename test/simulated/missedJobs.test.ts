@@ -2,15 +2,12 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import { parse } from "yaml";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
-import { until } from "../../testnet/deadline.ts";
-import { killNodesIn } from "../backgroundNodes.ts";
-import { runCli, startCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
+import { runCli } from "../node/cli/cli.ts";
 
 const SET = "simulated-trial";
 const NAMES = ["North Clinic", "Harbor Hospital", "Lakeside"];
@@ -72,10 +69,7 @@ beforeAll(async () => {
 	spentBeforeLoss = await spentAtHarbor();
 });
 
-afterAll(async () => {
-	if (fleet !== undefined) killNodesIn(fleet.base);
-	await fleet?.end();
-});
+afterAll(() => fleet?.end());
 
 async function completed(submitter: FleetNode, spec: object): Promise<void> {
 	const { id } = await submitter.call("job.submit", { spec: spec as never });
@@ -99,13 +93,21 @@ async function loseDisk(backup: string): Promise<string[]> {
 	return ["restore", join(fleet.base, backup), "--passphrase-file", harbor.passphraseFile];
 }
 
-async function approve(member: FleetNode): Promise<string> {
-	const { requestId } = await member.until(
-		"the request",
-		async () => (await member.call("federation.pending", {})).pending[0],
-	);
-	await member.call("federation.approve", { requestId });
-	return requestId;
+async function findRequest(member: FleetNode): Promise<string> {
+	return (await member.untilFederation("the request", ({ pending }) => pending.length > 0)).pending[0]!
+		.requestId;
+}
+
+async function approve(member: FleetNode): Promise<void> {
+	await member.call("federation.approve", { requestId: await findRequest(member) });
+}
+
+function untilCollected() {
+	return eventually(async () => {
+		const view = await harbor.call("budget.missed", {});
+		expect(view.stage).toBe("collected");
+		return view;
+	});
 }
 
 const doctor = async (node: FleetNode) => (await node.call("node.doctor", {})).checks;
@@ -118,19 +120,22 @@ async function refusalBy(member: FleetNode, submitter: FleetNode, spec: object):
 	return participants.find(({ organization }) => organization === member.organization)?.reason;
 }
 
-it("is back after one command and one approval from each member, and has charged what it missed", async () => {
-	const restoring = startCli(["--data-dir", harbor.directory, ...(await loseDisk("backup")), "--start"]);
-	await restoring.noted("althing federation approve");
-	const [request] = await Promise.all([approve(north), approve(lakeside)]);
+it("is back after one approval from each member, and has charged what it missed", async () => {
+	await althing(harbor, ...(await loseDisk("backup")));
+	await harbor.start();
+	const request = await findRequest(north);
+	await eventually(async () =>
+		expect(await althing(harbor, "budget", "missed")).toContain(`althing federation approve ${request}`),
+	);
+	await Promise.all([approve(north), approve(lakeside)]);
 
-	const { code, stdout, stderr } = await restoring.ended;
-	expect(code, stderr).toBe(0);
-	expect(stderr).toContain(`althing federation approve ${request}`);
+	await untilCollected();
+	const stdout = await althing(harbor, "budget", "missed");
 	expect(stdout).toMatch(/patients .* epsilon 1 .*\n.*risk .* epsilon 1 .*\n.*survival .* an exact result/);
 	expect(stdout).not.toContain(" before ");
 	expect(stdout).toContain("althing budget unfreeze organization");
 
-	await althing(harbor, "stop");
+	await harbor.stop();
 	await harbor.start();
 	expect(await spentAtHarbor()).toBeCloseTo(spentBeforeLoss, 6);
 	expect(await althing(harbor, "job", "ls")).toMatch(/risk +missed +accepted/);
@@ -186,9 +191,7 @@ it("has gained no exact result and no budget at the others, which are told of th
 	expect(JSON.stringify(await doctor(north))).toContain("no longer covers Harbor Hospital");
 });
 
-it("charges nothing twice after a second loss, and freezes again if it was unfrozen before its return", async ({
-	signal,
-}) => {
+it("charges nothing twice after a second loss, and freezes again if it was unfrozen before its return", async () => {
 	await althing(harbor, "backup", join(fleet.base, "second"));
 	await completed(north, count("between"));
 	for (const [index, { client }] of fleet.nodes.entries())
@@ -206,11 +209,7 @@ it("charges nothing twice after a second loss, and freezes again if it was unfro
 	expect((await unfreeze()).notice).toContain("freezes again");
 
 	await Promise.all([approve(north), approve(lakeside)]);
-	const collected = async () => {
-		const view = await harbor.call("budget.missed", {});
-		return view.stage === "collected" ? view : undefined;
-	};
-	const { jobs, frozen } = await until(collected, { what: "the reports", timeoutMs: 60_000, signal });
+	const { jobs, frozen } = await untilCollected();
 	expect(frozen).toEqual(["organization"]);
 	expect(jobs.flatMap(({ name, epsilon }) => (epsilon ? name : []))).toEqual(["between", "renamed"]);
 	// The split of a job on an unknown name is unknown too, which costs a little more.

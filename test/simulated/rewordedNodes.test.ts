@@ -1,37 +1,43 @@
-/** Four daemons, of which two run a copy of the sources in which every sentence of the current table is changed. */
-import { appendFile, mkdir } from "node:fs/promises";
-import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { builtProgram } from "../../scripts/builtPackage.ts";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import type { StudyAnswer } from "../../src/techniques/study/contract/answer.ts";
-import { buildAltered } from "./alteredBuild.ts";
-import { Fleet } from "./fleet.ts";
-import { completePinnedStudy, omitSentences, STUDY_RULES, STUDY_SETTINGS } from "./generatedStudies.ts";
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+import { SENTENCES } from "../../src/techniques/study/findings/shared.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import {
+	completePinnedStudy,
+	omitSentences,
+	STUDY_RULES,
+	STUDY_SETTINGS,
+} from "../daemon/generatedStudies.ts";
+import { runOn } from "../machines.ts";
+import { currentProcess } from "../simulator/runtime/system/process.ts";
 
 const REWORDED = "This sentence was reworded.";
-// The sentences must stay distinct, because a study lists equal warnings only once.
-const REWORDING = `for (const [key, word] of Object.entries(SENTENCES))
-	SENTENCES[key] = (...facts) => ${JSON.stringify(`${REWORDED} `)} + word(...facts);\n`;
+const ORIGINAL = { ...SENTENCES };
 
 let fleet: Fleet;
 
-beforeAll(async () => {
-	fleet = await Fleet.empty();
-	const copy = join(fleet.base, "copy");
-	await mkdir(copy);
-	const reworded = await buildAltered(copy, () =>
-		appendFile(join(copy, "src/techniques/study/findings/shared.ts"), REWORDING),
-	);
+/** Simulated nodes share their modules, so each sentence asks on which machine it is worded. */
+async function rewordAt(nodes: readonly FleetNode[]): Promise<void> {
+	const findHost = () => currentProcess()?.host;
+	const hosts = await Promise.all(nodes.map(({ directory }) => runOn(directory, async () => findHost())));
+	for (const [key, word] of Object.entries(ORIGINAL)) {
+		// The sentences must stay distinct, because a study lists equal warnings only once.
+		const reword = (...facts: unknown[]) =>
+			(hosts.includes(findHost()) ? `${REWORDED} ` : "") + Reflect.apply(word, undefined, facts);
+		Object.assign(SENTENCES, { [key]: reword });
+	}
+}
 
-	for (const program of [builtProgram("althing.mjs"), reworded])
-		for (let count = 0; count < 2; count++) await fleet.add({ ...STUDY_SETTINGS, program });
-	await Promise.all(fleet.nodes.map((node) => node.start()));
+beforeAll(async () => {
+	fleet = await Fleet.start(4, () => STUDY_SETTINGS);
+	await rewordAt(fleet.nodes.slice(2));
 	await fleet.found(STUDY_RULES);
 });
 
-afterAll(() => fleet?.end());
+afterAll(async () => {
+	Object.assign(SENTENCES, ORIGINAL);
+	await fleet?.end();
+});
 
 /** Returns the sentences of the refusals, and those of the warnings that the certified state holds. */
 function listSentences({ analyses }: StudyAnswer): { refusals: string[]; warnings: string[] } {
