@@ -151,7 +151,9 @@ class MpcRun extends ChannelRun {
 	override view(): RunView {
 		const { learned } = this.#machine;
 		if (learned.size < this.job.plan.rounds) return {};
-		const answer = this.#computation.result(Array.from(learned, ([, result]) => result));
+		// After a restart or a lost message, a stage may be opened later than the next one.
+		const byStage = Array.from({ length: learned.size }, (_, stage) => learned.get(stage) as Uint8Array);
+		const answer = this.#computation.result(byStage);
 		return { answer: JSON.parse(JSON.stringify(answer)) as JsonObject };
 	}
 
