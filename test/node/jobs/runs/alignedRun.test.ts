@@ -1,4 +1,4 @@
-/** A finished job of release 0.1, whose journal has no comparison of keys. Others are in test/daemon/vertical.test.ts. */
+/** A finished job of release 0.1, whose journal has no comparison of keys. Others are in test/simulated/vertical.test.ts. */
 import { expect, it } from "vitest";
 import { aligned } from "#node/jobs/runs/psi/alignedRun.ts";
 import type { Run, StartedJob } from "#node/jobs/runs/run.ts";

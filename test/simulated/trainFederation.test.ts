@@ -6,8 +6,9 @@ import type { Session } from "../../node/cli/common/session.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
 import { train } from "../../node/cli/train/train.ts";
 import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
+import { Fleet } from "../daemon/fleet.ts";
+import { runOn } from "../machines.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet } from "./fleet.ts";
 
 const description = {
 	name: "patients",
@@ -70,7 +71,7 @@ it("trains after one approval, within epsilon at every node, and exports the mod
 	} as const;
 	const approver = fleet.node(2);
 	const [trained] = await Promise.all([
-		train(session, fleet.node(0).client, undefined, options),
+		runOn(fleet.node(0).directory, () => train(session, fleet.node(0).client, undefined, options)),
 		approver
 			.until("a proposal", async () => (await approver.call("job.list", {})).jobs[0]?.id)
 			.then((job) => approver.call("job.approve", { job })),

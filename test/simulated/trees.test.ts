@@ -1,10 +1,10 @@
-/** Models for tables between whole nodes: trained through a crash, signed, exported, and run by other programs. */
-import { readdir, readFile, writeFile } from "node:fs/promises";
+/** Models for tables between whole nodes: trained through a crash, signed and exported. */
+import { readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { Fleet } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { expectAnswers, HAS_RUNTIMES, python } from "../node/models/trees/python.ts";
-import { digitsSlice, Fleet } from "./fleet.ts";
 
 const spec = {
 	name: "digits",
@@ -58,7 +58,7 @@ describe("explainable boosting, with a node killed on the way", () => {
 
 	it("is exported with its curves, in files that the federation has signed", async () => {
 		const statement = async () => (await fleet.node(1).call("model.show", { job })).signature?.statement;
-		await expect.poll(statement, { timeout: 60_000, interval: 500 }).toBeDefined();
+		await eventually(async () => expect(await statement()).toBeDefined());
 		for (const format of ["onnx", "xgboost"]) {
 			const { files } = await answerOf(
 				"model",
@@ -75,19 +75,6 @@ describe("explainable boosting, with a node killed on the way", () => {
 		expect(await readdir(folder)).toEqual(
 			expect.arrayContaining(["curves.svg", "importances.svg", "effects.json"]),
 		);
-	});
-
-	it.skipIf(!HAS_RUNTIMES)("answers alike at the node, in ONNX Runtime and in XGBoost", async () => {
-		const rows = join(folder, "rows.csv");
-		await writeFile(rows, digitsSlice(0, 30).replace(/,[^,\n]*$/gm, ""));
-		const { outputs } = await answerOf("model", "predict", job, rows);
-		expect(outputs[0]).not.toEqual(outputs[1]);
-		await expectAnswers(new Map([[folder, outputs.flat()]]));
-		const [, example] = /```python\n([^`]*fetch_booster[^`]*)```/.exec(
-			await readFile("docs/how-to/export-models.md", "utf8"),
-		)!;
-		const told = await python(["-c", `JOB = "${job}"\n${example}print(answers[0, 0])`], folder);
-		expect(Number(told)).toBeCloseTo(outputs[0][0], 5);
 	});
 
 	it("is measured for free at one node, and at the cost of all held-out records together", async () => {

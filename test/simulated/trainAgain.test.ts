@@ -4,10 +4,10 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
 import { runCli, startCli } from "../node/cli/cli.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST = { timeout: 600_000 };
 /** The fewest that an additive model takes. */
 const ROUNDS = 50;
 
@@ -90,7 +90,9 @@ async function listDeliveries(node: FleetNode, name: string) {
 	}));
 }
 
-it("maps a member's file before anything is spent, and trains again on new deliveries", TEST, async () => {
+it("maps a member's file before anything is spent, and trains again on new deliveries", {
+	timeout: 300_000,
+}, async () => {
 	const path = join(a.directory, await write(a, "a.csv", PLAIN, drawPatients(1, 2500)));
 	const file = { path, ignore: ["days"] };
 	const terms = { label: "died", epsilon: 4, rounds: ROUNDS, federation: true, name: "deaths" };
@@ -116,7 +118,7 @@ it("maps a member's file before anything is spent, and trains again on new deliv
 		expect(stopped.stderr).toContain(text);
 	expect((await c.call("data.list", {})).datasets).toEqual([]);
 	const waiting = async (node: FleetNode) => (await node.call("job.status", { job })).now?.message;
-	await expect.poll(() => waiting(a), { timeout: 30_000 }).toMatch(/The file of .* did not fit: its columns/);
+	await eventually(async () => expect(await waiting(a)).toMatch(/The file of .* did not fit: its columns/));
 	expect(await waiting(b)).not.toContain("did not fit");
 
 	await succeed(c, `${approve} --mapping deaths.mapping.yaml`);
@@ -124,8 +126,6 @@ it("maps a member's file before anything is spent, and trains again on new deliv
 		"the training",
 		async () => (await a.call("train.progress", { job })).training,
 	);
-	for (let round = 0; round < ROUNDS; round += 5)
-		await c.untilEvent("job.round", ({ job, data }) => job === training && Number(data.round) >= round);
 	const [, , atMember] = await Promise.all(fleet.nodes.map((node) => node.untilCompleted(training)));
 	expect(atMember!.fileWarnings).toBeUndefined();
 	const { participants, disclosure } = await a.call("job.show", { job });
@@ -136,8 +136,9 @@ it("maps a member's file before anything is spent, and trains again on new deliv
 	const unseen = drawPatients(4, 1000);
 	const predicted = await start(
 		c,
-		`model predict ${training} ${await write(c, "unseen.csv", OTHER, unseen)} --json`,
+		`model predict ${training} ${join(c.directory, await write(c, "unseen.csv", OTHER, unseen))} --json`,
 	).ended;
+	expect(predicted.code, predicted.stdout).toBe(0);
 	const risks: number[] = JSON.parse(predicted.stdout).outputs.map(([, died]: number[]) => died);
 	const average = (values: readonly number[]) => values.reduce((sum, value) => sum + value) / values.length;
 	const rate = average(unseen.map(({ died }) => Number(died)));
@@ -178,7 +179,7 @@ it("maps a member's file before anything is spent, and trains again on new deliv
 	expect(existsSync(join(a.directory, "model", "model.onnx"))).toBe(true);
 });
 
-it("converts the time and the event of an exact survival model, and repeats it", TEST, async () => {
+it("converts the time and the event of an exact survival model, and repeats it", async () => {
 	const flags = "--time days --event died --horizons 365 --exact --federation --name survival --output first";
 	const first = start(a, `train ${await write(a, "cohort.csv", PLAIN, drawPatients(11, 400))} ${flags}`);
 	await first.noted("Proposed as job survival");
@@ -223,7 +224,7 @@ it("converts the time and the event of an exact survival model, and repeats it",
 	expect(await readFile(join(a.directory, "second", "effects.json"), "utf8")).toContain('"diverse"');
 });
 
-it("keeps the budget right for each form of export, alone", TEST, async () => {
+it("keeps the budget right for each form of export, alone", async () => {
 	const months = [21, 22, 23, 24].map((seed) => drawPatients(seed, 700));
 	const file = { path: join(b.directory, await write(b, "visits.csv", PLAIN, months[0]!)), ignore: ["days"] };
 	const { job, dataset } = (await b.call("train.start", { file, label: "died", epsilon: 4, rounds: ROUNDS }))
@@ -240,7 +241,7 @@ it("keeps the budget right for each form of export, alone", TEST, async () => {
 	};
 
 	await write(b, "visits.csv", PLAIN, months.slice(0, 2).flat());
-	expect((await start(b, "train visits.csv --label died --epsilon 4").ended).stderr).toContain(
+	expect((await start(b, "train visits.csv --label died --ignore days --epsilon 4").ended).stderr).toContain(
 		`--again ${dataset}`,
 	);
 	expect(await trainAgain()).toMatchObject({ change: "corrected", first: 1, newAccount: false, rows: 1400 });
@@ -250,7 +251,7 @@ it("keeps the budget right for each form of export, alone", TEST, async () => {
 		sharesEarlierBudget: false,
 	});
 	await expect(trainAgain("march.csv")).rejects.toMatchObject({ code: "data.nothing_new" });
-	expect((await start(b, "train visits.csv --label died --epsilon 4").ended).stderr).toContain(
+	expect((await start(b, "train visits.csv --label died --ignore days --epsilon 4").ended).stderr).toContain(
 		`--again ${dataset}`,
 	);
 

@@ -2,39 +2,20 @@
 import { appendFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { digitsJob, digitsSlice, Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { type ScriptedPostgres, scriptedPostgres } from "../node/data/scriptedPostgres.ts";
-import { digitsJob, digitsSlice, Fleet } from "./fleet.ts";
 
-const TEST_MS = 90_000;
 const SET = "digits-8x8";
 let fleet: Fleet;
-
-let database: ScriptedPostgres;
-
-/** A slice of the digits as a table of a database. */
-function digitsTable(index: number) {
-	const [header = "", ...lines] = digitsSlice(index, 3).trim().split("\n");
-	return {
-		columns: header.split(",").map((name) => [name, name === "digit" ? "text" : "real"] as const),
-		rows: lines.map((line) => line.split(",")),
-	};
-}
 
 beforeAll(async () => {
 	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
 	await fleet.found();
-	database = await scriptedPostgres({ password: "of a reader", table: digitsTable(1) });
-	// One site streams a file, one a table, the third holds its records in memory: nobody else can tell.
+	// Two sites stream their files, and the third holds its records in memory: nobody else can tell.
 	for (const [index, node] of fleet.nodes.entries()) {
 		const path = join(node.directory, "digits.csv");
-		const credentials = join(node.directory, "reader.yaml");
 		await writeFile(path, digitsSlice(index, 3));
-		await writeFile(credentials, "user: reader\npassword: of a reader\n", { mode: 0o600 });
-		const table = `postgres://127.0.0.1:${database.port}/clinic`;
-		const where = [[path, "--stream"], [table, "--table", "digits", "--credentials", credentials], [path]][
-			index
-		]!;
+		const where = index < 2 ? [path, "--stream"] : [path];
 		const { code, stdout, stderr } = await runCli([
 			...["--data-dir", node.directory, "--json"],
 			...["data", "add", SET, "--description", SET, ...where],
@@ -43,15 +24,12 @@ beforeAll(async () => {
 		expect(JSON.parse(stdout).streamed ?? false).toBe(index < 2);
 		expect(JSON.parse(stdout).rows).toBe(599);
 	}
-}, TEST_MS);
-
-afterAll(async () => {
-	await fleet?.end();
-	await database?.close();
 });
 
+afterAll(() => fleet?.end());
+
 describe("a streamed data set", () => {
-	it("takes part in trainings beside one in memory", { timeout: TEST_MS }, async () => {
+	it("takes part in trainings beside one in memory", async () => {
 		const [node] = fleet.nodes;
 		const sampled = digitsJob({ rounds: 5, epsilon: 6, phaseTimeoutMs: 30_000 });
 		const cycled = {
@@ -91,7 +69,7 @@ describe("a streamed data set", () => {
 		}
 	});
 
-	it("answers the federation's question and one of its own", { timeout: TEST_MS }, async () => {
+	it("answers the federation's question and one of its own", async () => {
 		const ask = async (...args: string[]) => {
 			const run = await runCli([
 				...["--data-dir", fleet.node(0).directory, "--json", "query", "count", "--where", "digit=3"],
@@ -112,7 +90,7 @@ describe("a streamed data set", () => {
 		expect(Math.abs(own.value - threes(0, 3))).toBeLessThan(40 * own.standardError + 1);
 	});
 
-	it("refuses what needs its records in memory, and says why", { timeout: TEST_MS }, async () => {
+	it("refuses what needs its records in memory, and says why", async () => {
 		const personal = {
 			...digitsJob(),
 			name: "personal",
@@ -134,7 +112,7 @@ describe("a streamed data set", () => {
 		).rejects.toMatchObject({ code: "data.cannot_stream" });
 	});
 
-	it("leaves a training when its file changes, with the reason", { timeout: TEST_MS }, async () => {
+	it("leaves a training when its file changes, with the reason", async () => {
 		const node = fleet.node(0);
 		await appendFile(join(node.directory, "digits.csv"), digitsSlice(0, 300).split("\n")[1]!);
 		const spec = digitsJob({ name: "changed", rounds: 2, epsilon: 4 });

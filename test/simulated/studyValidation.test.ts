@@ -2,10 +2,10 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { STUDY_RULES, STUDY_SETTINGS } from "../daemon/generatedStudies.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { ROWS, type Row, SCHEMA } from "../src/techniques/study/models/rotterdam.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
-import { STUDY_RULES, STUDY_SETTINGS } from "./generatedStudies.ts";
 
 const FEATURES = ["age", "nodes", "size", "pgr"];
 const LOGISTIC = `
@@ -27,7 +27,7 @@ const slice = (remainder: number) => ROWS.filter((_, row) => row % 8 === remaind
 const [VISITS, LATER] = [[0, 1, 2, 3].map(slice), [4, 5, 6, 7].map(slice)];
 
 let fleet: Fleet;
-let [splines, survival, network, pooled] = ["", "", "", ""];
+let [splines, network, pooled] = ["", "", ""];
 const seen = new Set<string>();
 
 const attempt = (node: FleetNode, ...args: string[]) => runCli(["--data-dir", node.directory, ...args]);
@@ -53,7 +53,7 @@ async function register(at: number, name: string, rows: readonly Row[], ...flags
 async function complete(spec: object, nodes = fleet.nodes.slice(0, 3)): Promise<string> {
 	const { id } = await fleet.node(0).call("job.submit", { spec: spec as never });
 	await approve(id);
-	await Promise.all(nodes.map((node) => node.untilCompleted(id, 240_000)));
+	await Promise.all(nodes.map((node) => node.untilCompleted(id)));
 	return id;
 }
 
@@ -118,9 +118,8 @@ beforeAll(async () => {
 
 	const training = { technique: "federated_learning" };
 	const data = { set: "visits", features: FEATURES };
-	splines = await complete({ ...training, name: "splines", data, privacy: { mechanism: "none" } });
 	const timed = { ...data, features: ["age", "nodes"], time: "dtime", event: "death", horizons: [1825] };
-	survival = await complete({ ...training, name: "survival", data: timed, privacy: { mechanism: "none" } });
+	splines = await complete({ ...training, name: "splines", data: timed, privacy: { mechanism: "none" } });
 	network = await complete({
 		...training,
 		name: "network",
@@ -136,29 +135,26 @@ beforeAll(async () => {
 	await register(2, "later", LATER[2]!, "--schema", schema);
 	await register(3, "later", LATER[3]!, "--schema", schema);
 	await register(3, "visits", VISITS[3]!, "--schema", schema);
-}, 600_000);
+});
 
 afterAll(() => fleet?.end());
 
 it("validates a model on later records, also at a member that did not train it", async () => {
 	expect((await fleet.node(3).call("model.list", {})).models).toEqual([]);
-	const question = ["--by", "age:18,55,100", "--thresholds", "0.3,0.5", "--where", "age >= 30"];
-	const found = await validate(splines, "--data", "later", "--exact", "--sites", ...question);
-	const local = await onPooledFile(splines, ...question);
-
-	expect(found).toMatchObject({ records: local.records, events: local.events, bySite: [{}, {}, {}, {}] });
+	const found = await validate(splines, "--data", "later", "--exact");
+	const local = await onPooledFile(splines);
+	expect(found).toMatchObject({ records: local.records, events: local.events });
 	expectSame(found, local);
-	for (const at of [0, 1]) expectSame(found.groups[at], local.groups[at]);
-	expect(found.thresholds[1].sensitivity.value).toBeCloseTo(local.thresholds[1].sensitivity.value, 6);
+
 	const { stdout } = await attempt(fleet.node(3), "job", "show", found.job);
 	expect(stdout).toContain("all records of another dataset");
 	expect(stdout).toContain("also to members that did not take part");
 });
 
 it("uses only the trainers' test sets of the training dataset, with the fit that never saw them", async () => {
-	const found = await validate(survival, "--exact");
+	const found = await validate(splines, "--exact");
 	expect(found.horizons).toMatchObject([{ time: 1825, measures: { auc: {} } }]);
-	const own = await Promise.all([0, 1, 2].map((at) => answer(fleet.node(at), "model", "evaluate", survival)));
+	const own = await Promise.all([0, 1, 2].map((at) => answer(fleet.node(at), "model", "evaluate", splines)));
 	expect(found.records).toBe(own.reduce((sum, { records }) => sum + records, VISITS[3]!.length));
 	expect((await attempt(fleet.node(0), "job", "show", found.job)).stdout).toContain("a second model");
 
@@ -182,8 +178,14 @@ it("validates a network, with and without noise", async () => {
 
 it("validates published coefficients, with and without noise", async () => {
 	const logistic = ["--coefficients", await write("logistic.yaml", LOGISTIC)];
-	const local = await onPooledFile(...logistic);
-	expectSame(await validate(...logistic, "--data", "later", "--exact"), local);
+	const question = ["--by", "age:18,55,100", "--thresholds", "0.3,0.5"];
+	const cohort = [...logistic, "--where", "age >= 30"];
+	const found = await validate(...cohort, "--data", "later", "--exact", "--sites", ...question);
+	const local = await onPooledFile(...cohort, ...question);
+	expect(found).toMatchObject({ records: local.records, events: local.events, bySite: [{}, {}, {}, {}] });
+	expectSame(found, local);
+	for (const at of [0, 1]) expectSame(found.groups[at], local.groups[at]);
+	expect(found.thresholds[1].sensitivity.value).toBeCloseTo(local.thresholds[1].sensitivity.value, 6);
 
 	const cox = ["--coefficients", await write("cox.yaml", COX)];
 	const [federated, ofFile] = [
@@ -195,7 +197,7 @@ it("validates published coefficients, with and without noise", async () => {
 		ofFile.horizons[0].measures.meanPredicted.value,
 		6,
 	);
-	expectCovered(await validate(...logistic, "--data", "later", "--epsilon", "6"), local, "auc");
+	expectCovered(await validate(...cohort, "--data", "later", "--epsilon", "6"), local, "auc");
 });
 
 it("validates a column of points, with and without noise", async () => {

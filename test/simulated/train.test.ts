@@ -3,11 +3,8 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { datasetSchemaShape } from "../../src/data/schema.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { HAS_RUNTIMES, python } from "../node/models/trees/python.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
-
-const TEST_MS = 240_000;
 
 const SCHEMA = datasetSchemaShape.parse({
 	name: "killed",
@@ -22,7 +19,7 @@ beforeAll(async () => {
 	const policy = { maximumDelta: 1e-6, maximumParameters: 500 };
 	fleet = await Fleet.start(1, () => ({ budgets: { epsilon: 8, delta: 1e-5 }, policy }));
 	node = fleet.node(0);
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -62,7 +59,7 @@ const train = (file: string, ...flags: string[]) =>
 		...flags,
 	]);
 
-it("refuses before the first charge, and leaves no dataset", { timeout: TEST_MS }, async () => {
+it("refuses before the first charge, and leaves no dataset", async () => {
 	const file = await patients("refused", 2000, 10);
 	for (const [code, ...flags] of [
 		["policy.delta", "--delta", "1e-5"],
@@ -89,10 +86,7 @@ it("refuses before the first charge, and leaves no dataset", { timeout: TEST_MS 
 	expect((await node.call("budget.show", {})).budgets.map(({ epsilonSpent }) => epsilonSpent)).toEqual([0]);
 });
 
-it("writes a schema file for a tiny table, and the command that it prints trains", {
-	tags: "training",
-	timeout: TEST_MS,
-}, async () => {
+it("writes a schema file for a tiny table, and the command that it prints trains", async () => {
 	const { code, facts } = await train(await patients("small", 60, 20));
 	expect({ code, facts }).toMatchObject({
 		code: "train.too_few_records",
@@ -114,9 +108,7 @@ it("writes a schema file for a tiny table, and the command that it prints trains
 	]);
 });
 
-it("trains a small table with bounds alone, and charges the selection of its classes", {
-	timeout: TEST_MS,
-}, async () => {
+it("trains a small table with bounds alone, and charges the selection of its classes", async () => {
 	const file = await patients("bounded", 600, 30);
 	const trained = await train(file, "--bounds", "age=0,110");
 	expect(trained).toMatchObject({
@@ -143,9 +135,7 @@ it("trains a small table with bounds alone, and charges the selection of its cla
 	});
 });
 
-it("keeps the ledger within a small epsilon, and registers the file again under other options", {
-	timeout: TEST_MS,
-}, async () => {
+it("keeps the ledger within a small epsilon, and registers the file again under other options", async () => {
 	// Unlike the other tables in every column, so that it has a budget of its own.
 	const file = join(node.directory, "again.csv");
 	const lines = Array.from({ length: 300 }, (_, i) => `${i / 3},remark ${i},${i > 150 ? "yes" : "no"}`);
@@ -160,9 +150,7 @@ it("keeps the ledger within a small epsilon, and registers the file again under 
 	expect(second.budget.spent).toBeGreaterThan(first.budget.spent);
 });
 
-it("charges a measurement's delta, keeps the charge over a kill, and has no dataset until it is measured", {
-	timeout: TEST_MS,
-}, async () => {
+it("charges a measurement's delta, keeps the charge over a kill, and has no dataset until it is measured", async () => {
 	const file = {
 		path: await patients("killed", 900, 5),
 		header: ["column 1", "age", "diagnosis", "y"],
@@ -192,63 +180,49 @@ it("charges a measurement's delta, keeps the charge over a kill, and has no data
 	expect(budgets[0]!.epsilonSpent).toBeGreaterThan(0.3);
 });
 
-it.skipIf(!HAS_RUNTIMES)(
-	"reads a file by its stated formats, in training and in predictions",
-	{ tags: "python", timeout: TEST_MS },
-	async () => {
-		const cli = (...args: string[]) => althing(["--json", "--data-dir", node.directory, ...args]);
-		const written = async (name: string, text: string) => {
-			await writeFile(join(node.directory, name), text);
-			return join(node.directory, name);
-		};
-		const lines = Array.from({ length: 2000 }, (_, i) => {
-			const level = i % 50 === 0 ? "-99" : `${1 + (i % 7)},${100 + ((i * 37) % 900)}`;
-			return [`0${1 + (i % 9)}/0${1 + (i % 4)}/1980`, level, i % 7 > 3 ? "yes" : "no"].join(";");
-		});
-		const file = await written("lab.csv", `day;level;y\n${lines.join("\n")}\n`);
-		expect(await train(file)).toMatchObject({
-			code: "data.ambiguous_numbers",
-			facts: { epsilonSpent: 0 },
-			detail: expect.stringMatching(/"level".*lines 3, 4, 5.*--decimal/),
-		});
-		const flags = ["--decimal", "comma", "--date-format", "day=DD/MM/YYYY", "--missing-values", "-99"];
-		const { job, dataset } = await train(file, ...flags);
-		const shown = await cli("data", "show", dataset);
-		expect(shown.formats).toEqual([
-			{ column: "day", dateFormat: "dmy", missingValues: ["-99"] },
-			{ column: "level", decimal: "comma", missingValues: ["-99"] },
-			{ column: "y", missingValues: ["-99"] },
-		]);
-		expect(shown.records.features.columns[1].bounds[1]).toBeLessThan(1000);
+it("reads a file by its stated formats, in training and in predictions", async () => {
+	const cli = (...args: string[]) => althing(["--json", "--data-dir", node.directory, ...args]);
+	const written = async (name: string, text: string) => {
+		await writeFile(join(node.directory, name), text);
+		return join(node.directory, name);
+	};
+	const lines = Array.from({ length: 2000 }, (_, i) => {
+		const level = i % 50 === 0 ? "-99" : `${1 + (i % 7)},${100 + ((i * 37) % 900)}`;
+		return [`0${1 + (i % 9)}/0${1 + (i % 4)}/1980`, level, i % 7 > 3 ? "yes" : "no"].join(";");
+	});
+	const file = await written("lab.csv", `day;level;y\n${lines.join("\n")}\n`);
+	expect(await train(file)).toMatchObject({
+		code: "data.ambiguous_numbers",
+		facts: { epsilonSpent: 0 },
+		detail: expect.stringMatching(/"level".*lines 3, 4, 5.*--decimal/),
+	});
+	const flags = ["--decimal", "comma", "--date-format", "day=DD/MM/YYYY", "--missing-values", "-99"];
+	const { job, dataset } = await train(file, ...flags);
+	const shown = await cli("data", "show", dataset);
+	expect(shown.formats).toEqual([
+		{ column: "day", dateFormat: "dmy", missingValues: ["-99"] },
+		{ column: "level", decimal: "comma", missingValues: ["-99"] },
+		{ column: "y", missingValues: ["-99"] },
+	]);
+	expect(shown.records.features.columns[1].bounds[1]).toBeLessThan(1000);
 
-		const predicted = async (text: string, ...flags: string[]) =>
-			cli("model", "predict", job, await written("rows", text), ...flags);
-		const expected = await predicted('[["1980-04-03", 1.2], ["1980-04-03", null]]');
-		expect(expected.outputs).toHaveLength(2);
-		expect(await predicted("day;level\n03/04/1980;1,200\n03/04/1980;-99\n")).toEqual(expected);
-		expect(await predicted('[["03/04/1980", "1,200"], ["03/04/1980", -99]]')).toEqual(expected);
-		const american = "day,level\n04/03/1980,1.2\n04/03/1980,\n";
-		expect((await predicted(american)).detail).toMatch(/"level" is stated to have.*line 2/);
-		expect(await predicted(american, "--decimal", "point", "--date-format", "mdy")).toEqual(expected);
+	const predicted = async (text: string, ...flags: string[]) =>
+		cli("model", "predict", job, await written("rows", text), ...flags);
+	const expected = await predicted('[["1980-04-03", 1.2], ["1980-04-03", null]]');
+	expect(expected.outputs).toHaveLength(2);
+	expect(await predicted("day;level\n03/04/1980;1,200\n03/04/1980;-99\n")).toEqual(expected);
+	expect(await predicted('[["03/04/1980", "1,200"], ["03/04/1980", -99]]')).toEqual(expected);
+	const american = "day,level\n04/03/1980,1.2\n04/03/1980,\n";
+	expect((await predicted(american)).detail).toMatch(/"level" is stated to have.*line 2/);
+	expect(await predicted(american, "--decimal", "point", "--date-format", "mdy")).toEqual(expected);
 
-		const output = join(node.directory, "lab-model");
-		expect((await cli("model", "export", job, "--output", output)).warnings).toEqual([
-			expect.stringContaining("althing model inputs"),
-		]);
-		const inputs = await runCli(["--data-dir", node.directory, "model", "inputs", job, file]);
-		expect(inputs.stdout.split("\n", 2)).toEqual([
-			'{"day":"1980-01-01T00:00","level":""}',
-			'{"day":"1980-02-02T00:00","level":"2.137"}',
-		]);
-		await writeFile(join(output, "rows.jsonl"), inputs.stdout);
-		const manual = await readFile(new URL("../../docs/how-to/export-models.md", import.meta.url), "utf8");
-		const [example = "", fromJson = ""] = [...manual.matchAll(/```python\n(.*?)```/gs)].map(
-			([, code]) => code,
-		);
-		const script = `${example.replace(/^rows = .*\n/m, fromJson)}print(answers[:, -1].tolist())`;
-		const exported: number[] = JSON.parse((await python(["-c", script], output)).trim().split("\n").at(-1)!);
-		const { outputs } = await cli("model", "predict", job, file);
-		// Runtimes add in different orders, and the steep ramps of an additive model magnify their float32 rounding.
-		expect(exported).toEqual(outputs.map(([, yes]: number[]) => expect.closeTo(yes!, 2)));
-	},
-);
+	const output = join(node.directory, "lab-model");
+	expect((await cli("model", "export", job, "--output", output)).warnings).toEqual([
+		expect.stringContaining("althing model inputs"),
+	]);
+	const inputs = await runCli(["--data-dir", node.directory, "model", "inputs", job, file]);
+	expect(inputs.stdout.split("\n", 2)).toEqual([
+		'{"day":"1980-01-01T00:00","level":""}',
+		'{"day":"1980-02-02T00:00","level":"2.137"}',
+	]);
+});

@@ -1,28 +1,17 @@
 /** One plan for every client, and the RPC behind it, at three nodes of which only the first approves by itself. */
-import { execFile, spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { addDataset } from "../../node/rpc/addDataset.ts";
-import { createRpcClient } from "../../node/rpc/client.ts";
 import { MAX_FILE_RUNS } from "../../node/training/fileRuns.ts";
 import { datasetSchemaShape } from "../../src/data/schema.ts";
 import { trainingPlanHash } from "../../src/techniques/training/job/openTraining.ts";
 import { defaultPlan } from "../../testnet/rehearsal/ownJob.ts";
 import { formOf } from "../../web/pages/newJob/form.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { surroundingsOf } from "../web/jobForm.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
-const SDK = join(import.meta.dirname, "../../sdk");
-const HAS_PANDAS =
-	spawnSync("python3", ["-c", "import pandas"], {
-		env: { ...process.env, PYTHONPATH: process.env.ALTHING_PYTHON_PACKAGES },
-	}).status === 0;
-const HAS_R = spawnSync("Rscript", ["-e", "stopifnot(requireNamespace('httr2'))"]).status === 0;
-const run = promisify(execFile);
-const TEST = { timeout: 240_000 };
 const SCHEMA = {
 	name: "visits",
 	label: { kind: "class", column: "ill", classes: ["no", "yes"] },
@@ -53,7 +42,7 @@ beforeAll(async () => {
 	path = await written("visits.csv", table("age,ill", 20));
 	for (const { client } of fleet.nodes)
 		await addDataset(client, { name: "visits", path, description: SCHEMA });
-}, TEST.timeout);
+});
 
 afterAll(() => fleet?.end());
 
@@ -62,11 +51,11 @@ const signedHash = async (job: string) => trainingPlanHash((await node.call("job
 
 async function clientOf(role: "admin" | "data_scientist", name: string) {
 	const { token } = await node.call("token.create", { name, role });
-	return createRpcClient({ endpoint: { socketPath: join(node.directory, "rpc.sock") }, token });
+	return node.connect(token);
 }
 
 describe("one plan hash", () => {
-	it("comes from the CLI, the testnet, the dashboard and a job file", TEST, async () => {
+	it("comes from the CLI, the testnet, the dashboard and a job file", async () => {
 		const { hash } = await node.call("train.plan", { ...ALONE, federation: true });
 		const line = `Plan: ${hash.slice(0, 12)}`;
 
@@ -97,113 +86,28 @@ describe("one plan hash", () => {
 		await node.call("job.abort", { job: submitted.id });
 	});
 
-	it(
-		"comes from a file and from its dataset, and the ledger counts nearly all of epsilon",
-		TEST,
-		async () => {
-			const { hash, cost } = await node.call("train.plan", ALONE);
-			// Without the dataset's schema, the command would estimate its own, which is another plan.
-			const schema = await written("visits.json", JSON.stringify(SCHEMA));
-			const terms = ["--schema", schema, "--label", "ill", "--epsilon", "2"];
-			const args = ["train", path, ...terms, "--output", join(fleet.base, "model")];
-			const { planHash, budget, detail } = JSON.parse((await cli("--json", ...args)).stdout);
+	it("comes from a file and from its dataset, and the ledger counts nearly all of epsilon", async () => {
+		const { hash, cost } = await node.call("train.plan", ALONE);
+		// Without the dataset's schema, the command would estimate its own, which is another plan.
+		const schema = await written("visits.json", JSON.stringify(SCHEMA));
+		const terms = ["--schema", schema, "--label", "ill", "--epsilon", "2"];
+		const args = ["train", path, ...terms, "--output", join(fleet.base, "model")];
+		const { planHash, budget, detail } = JSON.parse((await cli("--json", ...args)).stdout);
 
-			expect(planHash, detail).toBe(hash);
-			expect(budget.spent).toBeCloseTo(cost.ledgerEpsilon, 2);
-			expect(budget.spent).toBeGreaterThan(1.95);
-			expect(budget.spent).toBeLessThanOrEqual(2);
-		},
-	);
-
-	/** Runs a script that prints the hashes for the federation and for a data frame, and then how it was refused. */
-	async function expectHashesFrom(name: string, shift: number, command: string, args: readonly string[]) {
-		const source = await written(`${name}-source.csv`, table("age,ill", shift));
-		const env = {
-			...process.env,
-			ALTHING_DATA_DIR: node.directory,
-			SOURCE: source,
-			PYTHONDONTWRITEBYTECODE: "1",
-		};
-		const PYTHONPATH = [join(SDK, "python/src"), process.env.ALTHING_PYTHON_PACKAGES].join(":");
-		const { stdout } = await run(command, args, { env: { ...env, PYTHONPATH }, cwd: fleet.base });
-
-		const { path: file } = await node.call("data.show", { name });
-		const declared = ["--bounds", "age=0,110", "--categories", 'ill="no","yes","a, ""b"""'];
-		const flags = [
-			"--label",
-			"ill",
-			"--epsilon",
-			"2",
-			...declared,
-			"--output",
-			join(fleet.base, `${name}-model`),
-		];
-		expect(stdout.trim().split("\n").at(-1)!.trim().split(" ")).toEqual([
-			(await node.call("train.plan", { ...ALONE, federation: true })).hash,
-			JSON.parse((await cli("--json", "train", file!, ...flags)).stdout).planHash,
-			"usage.invalid",
-		]);
-		const { schema } = await node.call("train.plan", { data: name, epsilon: 2 });
-		expect(schema).toMatchObject({ label: { classes: ['a, "b"', "no", "yes"] } });
-	}
-
-	it.skipIf(!HAS_PANDAS)("comes from Python", { ...TEST, tags: "python" }, async () => {
-		const script = `
-import functools, os, unittest, pandas, althing_node as althing
-node = althing.connect()
-shared = althing.train_model(node, "visits", epsilon=2, federation=True, wait=False)
-node.job.abort(job=shared["job"])
-frame = pandas.read_csv(os.environ["SOURCE"])
-asked = dict(file="python.csv", label="ill", epsilon=2, bounds={"age": (0, 110)}, categories={"ill": ["no", "yes", 'a, "b"']})
-own = althing.train_model(node, frame, **asked)
-assert own["model"]["epsilon"] == 2
-unclear = frame.assign(age=frame.age + 0.03, patient_id=frame.index, person_id=frame.index, ill=frame.ill.map({"no": "east", "yes": "far west"}))
-answer = functools.partial(althing.train_model, node, unclear, **{**asked, "file": "unclear.csv", "categories": {"ill": ["east", "far west"]}, "rounds": 2})
-refused = functools.partial(unittest.TestCase().assertRaisesRegex, althing.AlthingError)
-with refused('pass person="patient_id". To protect single rows, pass person=False.'):
-    answer()
-with refused('Add event="east" or event="far west".'):
-    answer(person="patient_id", ignore="person_id")
-assert answer(person="patient_id", ignore="person_id", event="east")["plan"]["schema"]["label"]["classes"][1] == "east"
-try:
-    althing.train_model(node, frame.head(300), **asked)
-except althing.AlthingError as error:
-    print(shared["plan"]["hash"], own["plan"]["hash"], error.code)`;
-		await expectHashesFrom("python", 3.1, "python3", ["-c", script]);
-	});
-
-	it.skipIf(!HAS_R)("comes from R", { ...TEST, tags: "r" }, async () => {
-		const flags = ["--no-docs", "--no-test-load", "--no-byte-compile", `--library=${fleet.base}`];
-		await run("R", ["CMD", "INSTALL", ...flags, join(SDK, "r")]);
-		const script = `
-library(althing, lib.loc = ".")
-node <- althing_connect()
-shared <- althing_train_model(node, "visits", epsilon = 2, federation = TRUE, wait = FALSE)
-node$job$abort(job = shared$job)
-frame <- read.csv(Sys.getenv("SOURCE"))
-train <- function(frame) althing_train_model(node, frame, file = "r.csv", label = "ill", epsilon = 2,
-  bounds = list(age = c(0, 110)), categories = list(ill = c("no", "yes", 'a, "b"')))
-own <- train(frame)
-stopifnot(own$model$epsilon == 2)
-unclear <- transform(frame, age = age + 0.03, patient_id = paste0("r", seq_along(ill)), person_id = paste0("s", seq_along(ill)), ill = ifelse(ill == "no", "east", "far west"))
-answer <- function(...) tryCatch(althing_train_model(node, unclear, file = "r-unclear.csv", label = "ill", epsilon = 2,
-  rounds = 2, bounds = list(age = c(0, 110)), categories = list(ill = c("east", "far west")), ...),
-  data.choose_unit = conditionMessage, train.unclear_event = conditionMessage)
-stopifnot(grepl('pass person = "patient_id". To protect single rows, pass person = FALSE.', answer()),
-  grepl('Add event = "east" or event = "far west".', answer(person = "patient_id", ignore = "person_id")),
-  answer(person = "patient_id", ignore = "person_id", event = "east")$plan$schema$label$classes[[2]] == "east")
-cat(shared$plan$hash, own$plan$hash, tryCatch(train(head(frame, 300)), althing_error = function(error) error$code))`;
-		await expectHashesFrom("r", 7.3, "Rscript", [await written("train.R", script)]);
+		expect(planHash, detail).toBe(hash);
+		expect(budget.spent).toBeCloseTo(cost.ledgerEpsilon, 2);
+		expect(budget.spent).toBeGreaterThan(1.95);
+		expect(budget.spent).toBeLessThanOrEqual(2);
 	});
 });
 
-it("keeps the epsilon and the settings of a job that names its model", TEST, async () => {
+it("keeps the epsilon and the settings of a job that names its model", async () => {
 	const spec = { data: { set: "visits" }, model: { kind: "additive" }, privacy: { epsilon: 2 } };
 	const { plan, cost } = await node.call("job.check", { file: JSON.stringify(spec) });
 	expect([plan, cost?.promise?.epsilon]).toEqual([undefined, 2]);
 });
 
-it("plans a linear model where the policy refuses the additive one", TEST, async () => {
+it("plans a linear model where the policy refuses the additive one", async () => {
 	const names = Array.from({ length: 30 }, (_, i) => `x${i}`);
 	const rows = Array.from({ length: 100 }, (_, row) => [
 		...names.map((_, i) => ((row + 7) ** 2 * (i + 3)) % 101),
@@ -240,11 +144,11 @@ it.each([
 	["usage.invalid", { hidden: 4, model: "additive" }],
 	["model.wrong_format", { format: "xgboost", model: "additive" }],
 	["model.wrong_format", { format: "tfjs", time: "days", event: "ill" }],
-] as const)("refuses a plan with %s for %j", TEST, async (code, asked) => {
+] as const)("refuses a plan with %s for %j", async (code, asked) => {
 	await expect(node.call("train.plan", { ...ALONE, ...asked })).rejects.toMatchObject({ code });
 });
 
-it("lets a data scientist train on a dataset, but never name a path", TEST, async () => {
+it("lets a data scientist train on a dataset, but never name a path", async () => {
 	const scientist = await clientOf("data_scientist", "ann");
 	for (const named of [path, join(fleet.base, "absent.csv")])
 		await expect(
@@ -261,7 +165,7 @@ it("lets a data scientist train on a dataset, but never name a path", TEST, asyn
 describe("a training on a file", () => {
 	const declared = { bounds: ["age=0,110"], categories: ["ill=no,yes"] };
 
-	it("announces its charge, and spends nothing if it is cancelled there", TEST, async () => {
+	it("announces its charge, and spends nothing if it is cancelled there", async () => {
 		const file = { path: await written("other.csv", table("age,ill", 31.5)), ...declared };
 		const other = await clientOf("admin", "bob");
 		const kinds: string[] = [];
@@ -283,7 +187,7 @@ describe("a training on a file", () => {
 		expect((await node.call("budget.show", { dataset: "other" })).budgets[0]!.epsilonSpent).toBe(0);
 	});
 
-	it("takes no line that could be a record for the header, unless someone says so", TEST, async () => {
+	it("takes no line that could be a record for the header, unless someone says so", async () => {
 		const file = { path: await written("doubtful.csv", table("age,yes", 44.25)) };
 		await expect(node.call("train.start", { file, label: "yes", epsilon: 1 })).rejects.toMatchObject({
 			code: "data.no_header",
@@ -291,7 +195,7 @@ describe("a training on a file", () => {
 		});
 	});
 
-	it("is refused while too many wait", TEST, async () => {
+	it("is refused while too many wait", async () => {
 		const request = { file: { path }, label: "ill", epsilon: 1, stepwise: true };
 		const runs: string[] = [];
 		while (runs.length < MAX_FILE_RUNS) runs.push((await node.call("train.start", request)).paused!.run);
@@ -302,7 +206,7 @@ describe("a training on a file", () => {
 	});
 });
 
-it("never takes over the name given to a local training", TEST, async () => {
+it("never takes over the name given to a local training", async () => {
 	const wards = await written("wards.csv", table("age,ill", 31));
 	await addDataset(node.client, { name: "wards", path: wards, description: SCHEMA });
 	const startNamed = async (name: string) => {

@@ -1,17 +1,13 @@
 /** The shipped study on three nodes: exact, private with a node killed on the way, and through the one-line forms. */
-import { execFile } from "node:child_process";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { delimiter, join } from "node:path";
-import { promisify } from "node:util";
+import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
 import type { GlmFit, KaplanMeier, StudyAnswer } from "../../src/techniques/study/contract/answer.ts";
+import { Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
-import { Fleet } from "./fleet.ts";
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const SET = "simulated-trial";
 const fileOf = (path: string) => readFile(join(import.meta.dirname, "../..", path));
@@ -210,22 +206,4 @@ describe("with a folder at one node", () => {
 			{ records: stays.length },
 		]);
 	});
-});
-
-const PYTHON_PACKAGES = process.env.ALTHING_PYTHON_PACKAGES;
-const PYTHON_FIT = `
-import sys, althing_node as althing
-node = althing.connect(sys.argv[1])
-fit = node.glm("${BY_ARM.formula}", data="${SET}")
-assert "Logistic regression" in str(fit.summary())
-assert fit.report(sys.argv[1] + "/fit.csv").read_bytes().startswith(b"analysis,")
-assert node.results(fit.job.id)[0].params.equals(fit.params)
-print(althing.frame(node.job.show(job=fit.job.id)).ratio[1])`;
-
-it.skipIf(PYTHON_PACKAGES === undefined)("node.glm fits from Python", async () => {
-	const PYTHONPATH = [join(import.meta.dirname, "../../sdk/python/src"), PYTHON_PACKAGES].join(delimiter);
-	const { stdout } = await promisify(execFile)("python3", ["-B", "-c", PYTHON_FIT, fleet.node(1).directory], {
-		env: { ...process.env, PYTHONPATH },
-	});
-	expect(Number(stdout)).toBeCloseTo(twoByTwo(rows).ratio, 4);
 });

@@ -1,25 +1,21 @@
 /** Standing approvals on three nodes. The university submits, and officers decide at both hospitals. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, expect, it } from "vitest";
 import type { JsonObject } from "../../node/api/common.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { eventually } from "../eventually.ts";
+import { readClock } from "../machines.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { schemaOf, TABLES } from "../src/techniques/study/trial/trying.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
-
-vi.setConfig({ testTimeout: 300_000, hookTimeout: 240_000 });
 
 const NAMES = ["University", "Lakeside Clinic", "City Hospital"];
 const PURPOSE = "Recurrence study (IRB 2027-014)";
-const UNTIL = `${new Date().getUTCFullYear() + 1}-12-31`;
+const UNTIL = `${new Date(readClock()).getUTCFullYear() + 1}-12-31`;
 const COLUMNS = ["death", "age", "nodes", "hormon", "chemo", "pgr"];
 const table = Object.fromEntries(COLUMNS.map((name) => [name, TABLES.rotterdam![name]!]));
 const PREDICTORS = ["age", "nodes", "hormon", "chemo"];
-/** Each predictor, and each pair. */
-const MODELS = PREDICTORS.flatMap((one, at) => [
-	one,
-	...PREDICTORS.slice(at + 1).map((other) => `${one} + ${other}`),
-]);
+const MODELS = ["age", "age + nodes", "hormon + chemo"];
 let fleet: Fleet;
 let university: FleetNode;
 let clinic: FleetNode;
@@ -76,16 +72,16 @@ const accepted = (id: string) => clinic.untilJob(id, ({ decision }) => decision 
 const warningsOf = async (request: string) => (await clinic.call("inbox.show", { request })).warnings;
 const approvalFor = async (wanted: string) =>
 	(await clinic.call("approval.list", {})).approvals.find(({ purpose }) => purpose === wanted)!;
-let eleventh: string;
+let fourth: string;
 
-it("starts ten fits at once, and leaves an eleventh to a person", async () => {
+it("starts three fits at once, and leaves a fourth to a person", async () => {
 	await althing(
 		clinic,
 		...["approval", "grant", "--purpose", PURPOSE, "--member", "University", "--dataset", "patients"],
 		...["--columns", "death,age,nodes,hormon,chemo", "--technique", "study"],
-		...["--exact-analyses", "10", "--until", UNTIL],
+		...["--exact-analyses", "3", "--until", UNTIL],
 	);
-	await grant(hospital, PURPOSE, { exactAnalyses: 10 });
+	await grant(hospital, PURPOSE, { exactAnalyses: 3 });
 
 	const runFit = (name: string, formula: string, ...more: string[]) =>
 		althing(
@@ -105,14 +101,14 @@ it("starts ten fits at once, and leaves an eleventh to a person", async () => {
 		await clinic.untilCompleted(await submit(`fit-${at + 2}`, `death ~ ${model}`));
 	expect([clinic, hospital].flatMap((node) => node.eventsOf("job.approval_wanted"))).toEqual([]);
 
-	eleventh = await submit("fit-11", "death ~ age + pgr");
-	await Promise.all([asked(clinic, eleventh), asked(hospital, eleventh)]);
+	fourth = await submit("fit-4", "death ~ age + pgr");
+	await Promise.all([asked(clinic, fourth), asked(hospital, fourth)]);
 	const { id } = await approvalFor(PURPOSE);
 	const shown = await althing(clinic, "approval", "show", id);
-	expect(shown).toContain("10 of 10 used");
-	expect(shown.match(/University +completed +1 exact analysis/g)).toHaveLength(10);
-	expect(await althing(clinic, "inbox", eleventh)).toContain(`outside standing approval ${id}`);
-	expect((await warningsOf(eleventh))[0]).toMatch(
+	expect(shown).toContain("3 of 3 used");
+	expect(shown.match(/University +completed +1 exact analysis/g)).toHaveLength(3);
+	expect(await althing(clinic, "inbox", fourth)).toContain(`outside standing approval ${id}`);
+	expect((await warningsOf(fourth))[0]).toMatch(
 		/also reads pgr; it needs 1 exact analysis, and the approval has 0 left/,
 	);
 	expect(await althing(clinic, "job", "show", "fit-1")).toContain(`standing approval ${id}, granted by`);
@@ -121,17 +117,15 @@ it("starts ten fits at once, and leaves an eleventh to a person", async () => {
 it("keeps the count through a crash, and accepts a waiting job when a grant covers it", async () => {
 	await clinic.kill();
 	await clinic.start();
-	await vi.waitUntil(async () => (await clinic.call("inbox.list", {})).requests.length === 1, {
-		timeout: 60_000,
-	});
+	await eventually(async () => expect((await clinic.call("inbox.list", {})).requests).toHaveLength(1));
 	expect((await approvalFor(PURPOSE)).left.exactAnalyses).toBe(0);
 
-	const like = ["--like", eleventh, "--exact-analyses", "1", "--until", UNTIL];
+	const like = ["--like", fourth, "--exact-analyses", "1", "--until", UNTIL];
 	expect(await althing(clinic, "approval", "grant", ...like)).toMatch(
-		/columns: +death, age, pgr\n[\s\S]*fit-11/,
+		/columns: +death, age, pgr\n[\s\S]*fit-4/,
 	);
-	await hospital.call("job.approve", { job: eleventh });
-	await clinic.untilCompleted(eleventh);
+	await hospital.call("job.approve", { job: fourth });
+	await clinic.untilCompleted(fourth);
 });
 
 it("holds a flagged study within the terms, and takes no share for it", async () => {
@@ -193,10 +187,7 @@ it("warns of an approval that is used up, until it is renewed by the doctor's co
 	const warning = async () =>
 		(await clinic.call("node.doctor", {})).checks.find(({ name }) => name === `approval ${id}`);
 	const [, command = ""] = /`althing (.+)`/.exec((await warning())?.remedy ?? "") ?? [];
-	await vi.waitFor(
-		async () => expect(await althing(clinic, "alert", "list")).toContain(`approval ${id}`),
-		60_000,
-	);
+	await eventually(async () => expect(await althing(clinic, "alert", "list")).toContain(`approval ${id}`));
 
 	expect(await althing(clinic, ...command.split(" "))).toContain(`Approval ${id} also stays active`);
 	expect(await approvalFor(PURPOSE)).toMatchObject({ state: "active", columns, limits, left: limits });

@@ -1,15 +1,14 @@
-/** Organizations with different columns of the same records, as real nodes. */
+/** Organizations with different columns of the same records. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import type { VerticalTreesModel } from "../../src/techniques/vertical/trees/model.ts";
+import { approveFromInbox, pageText, untilMissed } from "../daemon/asPeopleDo.ts";
+import { Fleet, type FleetNode } from "../daemon/fleet.ts";
 import { startCli } from "../node/cli/cli.ts";
-import { approveFromInbox, pageText, untilMissed } from "./asPeopleDo.ts";
-import { Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 90_000;
 const RECORDS = 200;
 const whole = await loadCatalogDataset("breast-cancer", "data");
 const { features, label } = catalog.get("breast-cancer")!.description;
@@ -32,7 +31,7 @@ beforeAll(async () => {
 		},
 	});
 	await Promise.all(fleet.nodes.map(register));
-}, TEST_MS);
+});
 
 afterAll(() => fleet?.end());
 
@@ -91,9 +90,7 @@ function verticalJob(changes: Record<string, unknown> = {}) {
 const approve = (job: string) => approveFromInbox([fleet.node(2)], job);
 
 describe("vertical learning among nodes", () => {
-	it("trains over columns of the records that all have, over a restart, and charges each ledger what its rows pay", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("trains over columns of the records that all have, over a restart, and charges each ledger what its rows pay", async () => {
 		const { id } = await fleet.node(0).call("job.submit", { spec: verticalJob() });
 		const { facts, budget } = await approve(id);
 		expect(facts.Columns).toMatch(new RegExp(`^patient \\(key\\), ${whole.columns[2]}, ${whole.columns[5]}`));
@@ -122,12 +119,10 @@ describe("vertical learning among nodes", () => {
 		expect(budgets[0]?.epsilonSpent).toBeGreaterThan(others[0]?.epsilonSpent ?? Number.NaN);
 	});
 
-	it("costs the label holder no more than the job's epsilon over a restart within an epoch", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("costs the label holder no more than the job's epsilon over a restart within an epoch", async () => {
 		const holder = fleet.node(0);
 		const privacy = { mechanism: "distributed_gaussian", epsilon: 4, delta: 1e-6, activationNorm: 1 };
-		const training = { epochs: 1, batch: 20, learningRate: 1 };
+		const training = { epochs: 1, batch: 40, learningRate: 1 };
 		const { id } = await holder.call("job.submit", {
 			spec: verticalJob({ name: "again", privacy, training }),
 		});
@@ -142,9 +137,7 @@ describe("vertical learning among nodes", () => {
 		expect(await holder.call("budget.audit", {})).toMatchObject({ differences: [] });
 	});
 
-	it("ends everywhere where too few records are common, and is refused where the labels are not", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("ends everywhere where too few records are common, and is refused where the labels are not", async () => {
 		const data = { set: "people", records: RECORDS + 1, classes: [...classes] };
 		const { id } = await fleet.node(0).call("job.submit", { spec: verticalJob({ name: "too-few", data }) });
 		await approve(id);
@@ -161,7 +154,7 @@ describe("vertical learning among nodes", () => {
 		expect(JSON.stringify(refused.participants)).toMatch(/classes/);
 	});
 
-	it("trains between two of them under encryption, over a restart of one", { timeout: TEST_MS }, async () => {
+	it("trains between two of them under encryption, over a restart of one", async () => {
 		const spec = {
 			name: "encrypted",
 			technique: "homomorphic_encryption",
@@ -194,9 +187,7 @@ describe("vertical learning among nodes", () => {
 		expect(pageText(done[0]!)).toContain("Held out records,40");
 	});
 
-	it("counts the records that two of them have in common, at no cost to the third", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("counts the records that two of them have in common, at no cost to the third", async () => {
 		const spec = {
 			name: "overlap",
 			technique: "psi",
@@ -223,9 +214,7 @@ describe("vertical trees among nodes", () => {
 	let id: string;
 	let model: VerticalTreesModel;
 
-	it("come to one model over a restart of the label holder, with ledgers that pass their audit", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("come to one model over a restart of the label holder, with ledgers that pass their audit", async () => {
 		const spec = verticalJob({
 			name: "trees",
 			model: { kind: "boosted_trees", trees: 8 },
@@ -257,9 +246,7 @@ describe("vertical trees among nodes", () => {
 		}
 	});
 
-	it("predict from the scores of every organization's own file, and not from fewer", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("predict from the scores of every organization's own file, and not from fewer", async () => {
 		const files = await Promise.all(
 			fleet.nodes.map(async (node, i) => {
 				const part = 1 + model.parts.findIndex(({ description }) => description.name === `columns-${i}`);
@@ -289,9 +276,7 @@ describe("vertical trees among nodes", () => {
 		expect((await predict(join(fleet.node(0).directory, "people.csv"))).stderr).toMatch(/contains no scores/);
 	});
 
-	it("score a file with decimal commas the same, and heed the format flags", {
-		timeout: TEST_MS,
-	}, async () => {
+	it("score a file with decimal commas the same, and heed the format flags", async () => {
 		const node = fleet.node(1);
 		const part = 1 + model.parts.findIndex(({ description }) => description.name === "columns-1");
 		const [points, commas] = [join(node.directory, "people.csv"), join(node.directory, "commas.csv")];
