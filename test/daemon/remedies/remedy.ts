@@ -3,6 +3,9 @@ import { expect, it } from "vitest";
 import { Message } from "./message.ts";
 import type { Shell } from "./shell.ts";
 
+/** A rehearsal or a Python script starts many real processes. */
+const CASE_TIMEOUT_MS = 300_000;
+
 /** A command line that must succeed, or something that the user does outside the shell, such as editing a file. */
 export type Step = string | ((shell: Shell) => unknown);
 
@@ -22,7 +25,7 @@ export interface Case {
 /** Defines one test for each case. `openShell` gives each its own folder. */
 export function followRemedies(cases: readonly Case[], openShell: () => Shell | Promise<Shell>): void {
 	for (const { name, before = [], mistake, code, remedy, check } of cases)
-		it(name, async () => {
+		it(name, { timeout: CASE_TIMEOUT_MS }, async () => {
 			const shell = await openShell();
 			await takeSteps(shell, before);
 
