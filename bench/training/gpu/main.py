@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 import torch
 from federations import run_testnet, start_loopback, time_private_round
-from sensitivity import measure_sensitivity
+from sensitivity import measure_sensitivity, try_random_loss
 from steps import measure_steps, prepare_plain, time_step
 from workloads import DEVICE, Row, list_workloads
 
@@ -29,6 +29,7 @@ def measure(parts: Sequence[str], command: Sequence[str]) -> Iterator[Table]:
         rows = [measure_sensitivity(one, has_persons=False) for one in (*timed, *texts)]
         rows += [measure_sensitivity(one, has_persons=True) for one in timed]
         yield "What one record or person changes, over the charged bound", rows
+        yield "Batches of a random loss", [try_random_loss(one) for one in list_workloads("resnet")]
 
     if "rounds" in parts:
         plain_ms = {workload: time_step(prepare_plain(workload)) for workload in timed}

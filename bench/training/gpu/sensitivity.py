@@ -1,12 +1,13 @@
 """Measures how far one record moves a clipped sum, in multiples of the norm that the node charges."""
 
 import math
-import warnings
+from collections.abc import Sequence
 
 import numpy
 import torch
 from althing_node.persons import Persons
 from althing_node.torch.training import TorchModel
+from torch import Tensor, nn
 from torch.utils.data import TensorDataset
 from workloads import BATCH, NO_LABEL, TOKENS, Row, Workload, compute_losses, pad_to_longest
 
@@ -44,6 +45,27 @@ def group_rows() -> Persons:
     return Persons([*ids, SILENT, OUTLIER, FAILING], FAILING + 1)
 
 
+def find_lengths(trainer: TorchModel, model: nn.Module) -> tuple[int, int]:
+    """Returns the lengths to which a clipped sum and a bounded evaluation fill their batches."""
+    lengths = []
+    with model.register_forward_pre_hook(lambda _, inputs: lengths.append(len(inputs[0]))):
+        trainer.clipped_sum(numpy.arange(1), ASKED_NORM)
+        trainer.evaluate(numpy.arange(1), LOSS_BOUND)
+    return lengths[0], lengths[-1]
+
+
+def try_random_loss(workload: Workload) -> Row:
+    """The rounding of a loss that is always random cannot be tested, so a GPU must not batch its records."""
+
+    def compute_random_losses(model: nn.Module, batch: Sequence[Tensor]) -> Tensor:
+        return compute_losses(model, (batch[0] + torch.randn_like(batch[0]), batch[1]))
+
+    model = workload.build_model()
+    trainer = TorchModel(model, workload.generate_records(BATCH), compute_random_losses, batch=BATCH)
+    length, evaluated = find_lengths(trainer, model)
+    return {**workload.describe(), "batch": length, "evaluation's batch": evaluated}
+
+
 def measure_sensitivity(workload: Workload, has_persons: bool) -> Row:
     """Removes records or persons from random samples and adds others, with dropout off.
 
@@ -53,22 +75,20 @@ def measure_sensitivity(workload: Workload, has_persons: bool) -> Row:
     persons = group_rows() if has_persons else None
     owners = numpy.arange(FAILING + 1) if persons is None else persons.owners
     row = {**workload.describe(), "unit": "person" if has_persons else "record"}
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
-        model, records = workload.build_model(), generate_records(workload)
-        trainer = TorchModel(model, records, compute_losses, persons=persons, batch=BATCH, collate=collate)
+    model, records = workload.build_model(), generate_records(workload)
+    trainer = TorchModel(model, records, compute_losses, persons=persons, batch=BATCH, collate=collate)
     if trainer.unclipped is not None:
-        return {**row, "records": "refused"}
+        return {**row, "batch": "refused"}
     trainer.steady(True)
 
     def sum_clipped(sample: numpy.ndarray) -> torch.Tensor:
         return torch.from_numpy(trainer.clipped_sum(sample, ASKED_NORM)[0]).double() / CHARGED_NORM
 
-    is_alone = any("one by one" in str(one.message) for one in caught)
+    length, evaluated = find_lengths(trainer, model)
     generator = numpy.random.default_rng(0)
     moves, by_silent, by_chance, of_losses = [], [], [], []
     # Records that are computed one by one share no batch, and large samples of them take minutes.
-    for size in SAMPLE_SIZES[: 3 if is_alone else None]:
+    for size in SAMPLE_SIZES[: 3 if length == 1 else None]:
         sample = numpy.unique(owners[generator.choice(ORDINARY_RECORDS, size, replace=False)])
         count = len(sample)
         with_silent = numpy.insert(sample, 0, owners[SILENT])
@@ -83,7 +103,8 @@ def measure_sensitivity(workload: Workload, has_persons: bool) -> Row:
         of_losses.append(abs(after - before) / LOSS_BOUND)
     return {
         **row,
-        "records": "one by one" if is_alone else "in batches",
+        "batch": length,
+        "evaluation's batch": evaluated,
         "pairs": len(moves),
         "largest move": f"{max(moves):.6f}",
         "other records' gradients": max(by_silent),
