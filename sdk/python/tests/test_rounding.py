@@ -167,6 +167,14 @@ class TestRounding(unittest.TestCase):
         self.assertRegex(str(self.caught[0].message), "one by one")
         self.assert_others_unchanged(trainer, counts=(60,))
 
+    def test_rounding_that_differs_only_at_the_last_place(self):
+        def by_place(values):
+            return torch.arange(len(values))[:, None] == BATCH - 1
+
+        trainer = TorchModel(build_model(by_place, error=0.01), generate_records(), classes, batch=BATCH)
+        self.assertRegex(str(self.caught[0].message), "one by one")
+        self.assert_others_unchanged(trainer)
+
     def test_rounding_that_depends_on_padding(self):
         def pad(items):
             rows, labels = zip(*items, strict=True)

@@ -312,17 +312,16 @@ class ClippedSum:
         """Finds the length that fits in memory, and returns whether a record's place or padding leaves its rounding the same."""
 
         def is_safe(length: int) -> bool:
-            repeats = length // len(items[:length])
-            mixed, counted = (items * length)[:length], repeats * len(items[:length])
+            mixed = (items * length)[:length]
             # Dropout needs more memory.
             with self._in_mode(training=True):
-                self._sum_directions([mixed], counted)
+                self._sum_directions([mixed], length)
             if not is_steady:
                 # The rounding of random losses cannot be tested.
                 return not self._batches.is_on_gpu
             with self._in_mode(training=False):
-                together = self._sum_directions([mixed], counted)
-                apart = self._sum_directions([[item] * length for item in items[:length]], repeats)
+                together = self._sum_directions([mixed], length)
+                apart = sum(self._sum_directions([[item] * length], len(mixed[first :: len(items)])) for first, item in enumerate(items[:length]))
             return bool((together - apart).norm() <= REPEATED * length**0.5)
 
         self._most = choose_length(self._most, is_safe)

@@ -41,7 +41,7 @@ class RecordsMix(TypeError):
 
 
 class PlaceMatters(Exception):
-    """At this length of a batch, a record's rounding depends on its place or on the other records."""
+    """A record's result changes with its position in a batch of this size, so the batch must be smaller."""
 
 
 def differing(one: Tensor, other: Tensor, tolerance: float) -> int:
