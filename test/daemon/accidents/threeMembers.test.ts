@@ -1,7 +1,6 @@
 /** Accidents among three members. Every sum needs all of them, so a job must wait or find another way. */
 import { setTimeout as pass } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { Calendar } from "../../years/calendar.ts";
 import { reasonToSkip } from "../routedNetwork.ts";
 import { Federation, JOB_LIMIT_MS, PAUSE_MS, TEST_LIMIT_MS } from "./federation.ts";
 import { expectOneModel } from "./outcome.ts";
@@ -113,8 +112,8 @@ describe.skipIf(reasonToSkip() !== undefined)("three members", { timeout: TEST_L
 	it("train with one clock ten minutes ahead, and one ten minutes behind", async () => {
 		await federation.restart(
 			new Map([
-				[harbor, await setClock(harbor, CLOCK_ERROR_MS)],
-				[lakeside, await setClock(lakeside, -CLOCK_ERROR_MS)],
+				[harbor, skewClock(CLOCK_ERROR_MS)],
+				[lakeside, skewClock(-CLOCK_ERROR_MS)],
 			]),
 		);
 
@@ -131,8 +130,6 @@ describe.skipIf(reasonToSkip() !== undefined)("three members", { timeout: TEST_L
 });
 
 /** Returns the module that makes a site's clock wrong by this much. */
-async function setClock(site: Site, aheadMs: number): Promise<string> {
-	const calendar = new Calendar(site.operator.path("."));
-	await calendar.pass(aheadMs, []);
-	return calendar.preload;
+function skewClock(aheadMs: number): string {
+	return `${new URL("../fixtures/wrongClock.mjs", import.meta.url)}?aheadMs=${aheadMs}`;
 }

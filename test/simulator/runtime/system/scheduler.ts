@@ -7,6 +7,8 @@ const realTimeout = setTimeout;
 const EVENTS_PER_TURN = 64;
 /** An event that reads the clock this often is waiting for it to move. */
 const READS_BEFORE_DRIFT = 10_000;
+/** An event that is due within this time belongs to work in progress, which a leap must not interrupt. */
+const SOON_MS = 60_000;
 
 let nativeWork = 0;
 let onNativeIdle = () => {};
@@ -58,6 +60,20 @@ export class Scheduler {
 		return () => {
 			pending = undefined;
 		};
+	}
+
+	/**
+	 * Moves the clock ahead at no cost. Events that were due soon keep their distance. Later ones that the leap passes are
+	 * due at its end, so an interval fires once, however many of its periods have passed.
+	 */
+	leap(durationMs: number): void {
+		const events = [];
+		for (let event = this.#queue.pop(); event !== undefined; event = this.#queue.pop()) events.push(event);
+
+		const soonMs = this.#nowMs + SOON_MS;
+		this.#nowMs += durationMs;
+		for (const { atMs, run } of events)
+			this.#queue.push(atMs <= soonMs ? atMs + durationMs : Math.max(atMs, this.#nowMs), run);
 	}
 
 	/**

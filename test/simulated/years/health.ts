@@ -1,6 +1,6 @@
 /** What must hold after every event. */
 import { expect } from "vitest";
-import { eventually } from "../eventually.ts";
+import { eventually } from "../../eventually.ts";
 import type { Consortium } from "./consortium.ts";
 import { COUNT } from "./jobs.ts";
 import { type Member, ROWS_PER_DELIVERY } from "./member.ts";

@@ -1,24 +1,21 @@
 /** An operator who does what `althing doctor` says, and nothing else. */
 import { expect } from "vitest";
-import { eventually } from "../eventually.ts";
+import { eventually } from "../../eventually.ts";
 import type { Member } from "./member.ts";
 
-/** These checks describe the machine that runs the test. */
-const OF_THE_HOST = /^(disk$|engine )/;
+/** These checks describe the machine that runs the test. That of the clock compares with the time at which its module was loaded. */
+const OF_THE_HOST = /^(disk$|clock$|engine )/;
 const COMMAND = /run(?: `|: )althing ([^`\n]+)/;
 /** These commands only show something, so a warning that names no other must pass by itself. */
 const ONLY_SHOWS = /^peers$|\b(show|status|ls)\b/;
 
-/**
- * Runs the command that each warning names, exactly as it is written, and expects that to mend it.
- * @returns the commands
- */
-export async function followDoctor(member: Member): Promise<string[]> {
+/** Runs the command that each warning names, exactly as it is written, and expects that to mend it. */
+export async function followDoctor(member: Member): Promise<void> {
 	const commands: string[] = [];
 	for (;;) {
-		// Work that a step of the calendar has overtaken looks stalled until it ends.
+		// Work that a leap of the clock has overtaken looks stalled until it ends.
 		const command = await eventually(() => nextCommand(member, commands));
-		if (command === undefined) return commands;
+		if (command === undefined) return;
 
 		await member.althing(...command.split(" "));
 		commands.push(command);

@@ -1,15 +1,12 @@
 /** One organization: its node, its command line and its growing dataset. */
-import { appendFile, mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { stringify } from "yaml";
-import { freePort } from "../../node/network/freePort.ts";
-import { builtProgram } from "../../scripts/builtPackage.ts";
-import type { Entry, EntryType } from "../../src/audit/entry.ts";
-import { FleetNode } from "../daemon/fleet.ts";
-import { runCli } from "../node/cli/cli.ts";
-import { numbers, VISITS, visits } from "../node/data/deliveries/visits.ts";
-import type { Calendar } from "./calendar.ts";
+import type { Entry, EntryType } from "#src/audit/entry.ts";
+import { FleetNode } from "../../daemon/fleet.ts";
+import { runCli } from "../../node/cli/cli.ts";
+import { numbers, VISITS, visits } from "../../node/data/deliveries/visits.ts";
 
 export const DATASET = VISITS.name;
 export const ROWS_PER_DELIVERY = 100;
@@ -21,21 +18,16 @@ export class Member extends FleetNode {
 	/** The organization's own folder, which outlives the data directory. */
 	readonly home: string;
 	deliveries = 0;
-	readonly #calendar: Calendar;
 
-	constructor(base: string, organization: string, calendar: Calendar) {
+	constructor(base: string, organization: string) {
 		const home = join(base, organization);
-		super(join(home, "node"), organization, {
-			preload: calendar.preload,
-			program: builtProgram("althing.mjs"),
-		});
+		super(join(home, "node"), organization);
 		this.home = home;
-		this.#calendar = calendar;
 	}
 
-	/** Runs a command that must succeed, on the calendar's date, and returns its standard output. */
+	/** Runs a command that must succeed, and returns its standard output. */
 	async althing(...args: string[]): Promise<string> {
-		const env = { NODE_OPTIONS: `--import ${this.#calendar.preload}`, ALTHING_DATA_DIR: this.directory };
+		const env = { ALTHING_DATA_DIR: this.directory };
 		const { code, stdout, stderr } = await runCli(args, { env });
 		expect(code, `althing ${args.join(" ")} at ${this.organization}: ${stdout}${stderr}`).toBe(0);
 		return stdout;
@@ -46,29 +38,12 @@ export class Member extends FleetNode {
 		return entries[0] as Entry<Type> | undefined;
 	}
 
-	/** Creates and starts the node. Only its ports differ from the defaults, because the nodes share a machine. */
+	/** Creates and starts the node, with default settings. */
 	async install(): Promise<void> {
 		await mkdir(join(this.home, DATASET), { recursive: true });
 		await writeFile(this.passphraseFile, `only for ${this.organization}'s test\n`, { mode: 0o600 });
 		await this.althing("init", "--organization", this.organization, "--passphrase-file", this.passphraseFile);
-
-		const network = { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] };
-		await appendFile(join(this.directory, "node.yaml"), stringify({ network, health: { port: 0 } }));
 		await this.start();
-	}
-
-	/** Makes the next start listen on another port. */
-	async changeAddress(): Promise<void> {
-		const file = join(this.directory, "node.yaml");
-		const listening = /^( +- \/ip4\/127\.0\.0\.1\/tcp\/)\d+$/m;
-		const before = await readFile(file, "utf8");
-		expect(before).toMatch(listening);
-
-		const port = await freePort();
-		await writeFile(
-			file,
-			before.replace(listening, (_, start) => `${start}${port}`),
-		);
 	}
 
 	/** Registers the dataset with its first delivery, under a budget that renews every year. */

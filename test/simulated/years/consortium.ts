@@ -1,32 +1,36 @@
-/** A federation on a calendar, and what its people do from week to week. */
+/** A federation, and what its people do from week to week. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
-import type { JobDetail } from "../../node/api/jobs/jobs.ts";
-import { createRpcClient } from "../../node/rpc/client.ts";
-import { eventually } from "../eventually.ts";
-import { Calendar, DAY_MS, HOUR_MS } from "./calendar.ts";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
+import { eventually } from "../../eventually.ts";
+import { readClock } from "../../machines.ts";
 import { CENSUS, PURPOSE } from "./jobs.ts";
+import { leap } from "./leap.ts";
 import { DATASET, Member } from "./member.ts";
 import { followDoctor } from "./remedies.ts";
 
+const HOUR_MS = 3_600_000;
+export const DAY_MS = 24 * HOUR_MS;
 /** Short enough to meet every warning before its deadline. */
 const STEP_MS = 12 * DAY_MS;
 const APPROVAL_DAYS = 365;
 
 export class Consortium {
 	readonly #base = mkdtempSync(join(tmpdir(), "althing-years-"));
-	readonly calendar = new Calendar(this.#base);
-	readonly north = this.#organization("North");
+	readonly #foundedMs = readClock();
+	readonly north = new Member(this.#base, "North");
 	/** Its analyst owns the schedule, and it submits the other jobs. */
-	readonly harbor = this.#organization("Harbor");
-	readonly lakeside = this.#organization("Lakeside");
-	readonly summit = this.#organization("Summit");
+	readonly harbor = new Member(this.#base, "Harbor");
+	readonly lakeside = new Member(this.#base, "Lakeside");
+	readonly summit = new Member(this.#base, "Summit");
 	members = [this.north, this.harbor, this.lakeside];
-	completedJobs = 0;
-	/** The commands that `doctor` has asked for, in order. */
-	readonly remedies: string[] = [];
+
+	/** The number of whole days since the founding. */
+	get day(): number {
+		return Math.floor((readClock() - this.#foundedMs) / DAY_MS);
+	}
 
 	/** Follows docs/tutorials/three-organizations.md, and adds a quarterly job under an analyst's token. */
 	async found(): Promise<void> {
@@ -38,8 +42,8 @@ export class Consortium {
 		await Promise.all([north, lakeside].map((member) => this.approveCensus(member)));
 
 		const { token } = await harbor.call("token.create", { name: "ann", role: "data_scientist" });
-		const ann = createRpcClient({ endpoint: { socketPath: join(harbor.directory, "rpc.sock") }, token });
-		const start = new Date(this.calendar.nowMs + 10 * DAY_MS).toISOString();
+		const ann = harbor.connect(token);
+		const start = new Date(readClock() + 10 * DAY_MS).toISOString();
 		await ann.call("schedule.add", {
 			name: CENSUS.name,
 			spec: CENSUS,
@@ -83,7 +87,6 @@ export class Consortium {
 				expect((await member.call("keys.show", {})).key?.earlierThreshold).toBeUndefined();
 			}),
 		);
-		this.remedies.push("keys reshare --new-key");
 	}
 
 	/** Grants the standing approval that lets the scheduled jobs start without a person. */
@@ -95,7 +98,7 @@ export class Consortium {
 			columns: "all",
 			techniques: [CENSUS.technique],
 			epsilon: 8,
-			until: new Date(this.calendar.nowMs + APPROVAL_DAYS * DAY_MS).toISOString().slice(0, 10),
+			until: new Date(readClock() + APPROVAL_DAYS * DAY_MS).toISOString().slice(0, 10),
 		});
 	}
 
@@ -119,7 +122,7 @@ export class Consortium {
 	async liveWithout(away: Member, days: number): Promise<void> {
 		const present = this.members.filter((member) => member !== away);
 		for (let leftMs = days * DAY_MS; leftMs > 0; leftMs -= STEP_MS) {
-			await this.pass(Math.min(leftMs, STEP_MS));
+			await leap(Math.min(leftMs, STEP_MS));
 			for (const member of present)
 				await eventually(async () => expect((await member.call("keys.show", {})).renewal).toBeNull());
 		}
@@ -128,13 +131,8 @@ export class Consortium {
 	/** Lives on until the schedule's next job is at least this many days away. */
 	async liveUntilFreeFor(days: number): Promise<void> {
 		const { nextAt } = await this.harbor.call("schedule.show", { name: CENSUS.name });
-		const leftDays = Math.ceil((Date.parse(nextAt) - this.calendar.nowMs) / DAY_MS);
+		const leftDays = Math.ceil((Date.parse(nextAt) - readClock()) / DAY_MS);
 		if (leftDays <= days) await this.live(leftDays);
-	}
-
-	/** Lets time pass without anybody doing anything. */
-	pass(durationMs: number): Promise<void> {
-		return this.calendar.pass(durationMs, this.members);
 	}
 
 	/** Lives through ordinary weeks: records arrive, the schedule runs, and operators do what `doctor` says. */
@@ -173,8 +171,8 @@ export class Consortium {
 		await this.untilLinked();
 	}
 
-	async followDoctor(): Promise<void> {
-		await this.everyone(async (member) => this.remedies.push(...(await followDoctor(member))));
+	followDoctor(): Promise<void> {
+		return this.everyone(followDoctor);
 	}
 
 	async end(): Promise<void> {
@@ -182,24 +180,20 @@ export class Consortium {
 		rmSync(this.#base, { recursive: true, force: true });
 	}
 
-	#organization(name: string): Member {
-		return new Member(this.#base, name, this.calendar);
-	}
-
 	async #step(durationMs: number): Promise<void> {
 		const schedule = () => this.harbor.call("schedule.show", { name: CENSUS.name });
 		const before = await schedule();
 		// A period that begins while the step's checks run would escape them.
-		const marginMs = Date.parse(before.nextAt) - (this.calendar.nowMs + durationMs);
+		const marginMs = Date.parse(before.nextAt) - (readClock() + durationMs);
 		const isDue = marginMs < HOUR_MS;
 		if (isDue) await this.everyone((member) => member.deliver());
 
-		await this.pass(durationMs + (isDue && marginMs > 0 ? HOUR_MS : 0));
+		await leap(durationMs + (isDue && marginMs > 0 ? HOUR_MS : 0));
 
 		if (isDue) {
 			const job = await eventually(async () => {
 				const { runs, problem } = await schedule();
-				expect(runs[before.runs.length]?.job, `day ${this.calendar.day}: ${problem?.message}`).toBeDefined();
+				expect(runs[before.runs.length]?.job, `day ${this.day}: ${problem?.message}`).toBeDefined();
 				return runs[before.runs.length]!.job!;
 			});
 			await this.#untilCompleted(job);
@@ -216,7 +210,7 @@ export class Consortium {
 				const verification = await member.latestEntry("log.verified");
 				const about = `the daily verification at ${member.organization}`;
 				expect(verification?.facts, about).toMatchObject({ holds: true });
-				expect(Date.parse(verification!.time), about).toBeGreaterThan(this.calendar.nowMs - DAY_MS);
+				expect(Date.parse(verification!.time), about).toBeGreaterThan(readClock() - DAY_MS);
 			}),
 		);
 	}
@@ -239,7 +233,6 @@ export class Consortium {
 
 	async #untilCompleted(job: string): Promise<JobDetail> {
 		await this.everyone((member) => member.untilCompleted(job));
-		this.completedJobs += 1;
 		return this.harbor.call("job.show", { job });
 	}
 }

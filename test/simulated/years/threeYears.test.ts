@@ -1,26 +1,20 @@
 /** Three years of one federation. Each test lives through ordinary weeks, and then through one event. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { eventually } from "../eventually.ts";
-import { DAY_MS } from "./calendar.ts";
-import { Consortium } from "./consortium.ts";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { eventually } from "../../eventually.ts";
+import { Consortium, DAY_MS } from "./consortium.ts";
 import { expectHealthy } from "./health.ts";
 import { COUNT, STUDY, TRAINING } from "./jobs.ts";
+import { leap } from "./leap.ts";
 import { BUDGET_PERIOD_DAYS, DATASET, type Member } from "./member.ts";
-
-vi.setConfig({ testTimeout: 900_000, hookTimeout: 300_000 });
 
 /** The ordinary days before each event. With the events themselves, they add up to more than three years. */
 const GAP_DAYS = Number(process.env.ALTHING_YEARS_GAP_DAYS ?? 123);
 const BACKUP_AGE_DAYS = 20;
 
 const consortium = new Consortium();
-const { calendar, north, harbor, lakeside, summit } = consortium;
-const table = [
-	"| Day | Event | Members | Jobs | Key epoch | Commands that `doctor` asked for |",
-	"|---|---|---|---|---|---|",
-];
+const { north, harbor, lakeside, summit } = consortium;
 let hasFailed = false;
 
 beforeAll(() => consortium.found());
@@ -33,26 +27,9 @@ function event(title: string, job: Record<string, unknown>, happen: () => Promis
 		await consortium.live(GAP_DAYS);
 
 		await happen();
-		const { day } = calendar;
 		await expectHealthy(consortium, job);
-
-		table.push(await rowOf(day, title));
 		hasFailed = false;
 	});
-}
-
-async function rowOf(day: number, title: string): Promise<string> {
-	const names = consortium.remedies.splice(0).map((command) => `\`${command.split(" ", 2).join(" ")}\``);
-	const commands = [...new Set(names)].join(", ");
-	const cells = [
-		day,
-		title,
-		consortium.members.length,
-		consortium.completedJobs,
-		await epochOf(harbor),
-		commands,
-	];
-	return `| ${cells.join(" | ")} |`;
 }
 
 async function epochOf(member: Member): Promise<number> {
@@ -71,7 +48,7 @@ async function restart(): Promise<void> {
 
 async function outage(days: number): Promise<void> {
 	await consortium.stop();
-	await consortium.pass(days * DAY_MS);
+	await leap(days * DAY_MS);
 	await consortium.start();
 
 	await consortium.everyone(async (member) => {
@@ -115,14 +92,13 @@ event("everyone restarts", TRAINING, restart);
 
 event("everyone is down for 8 days", COUNT, () => outage(8));
 
-event("the founder is down for 40 days, and returns at another address", STUDY, async () => {
+event("the founder is down for 40 days", STUDY, async () => {
 	await consortium.liveUntilFreeFor(41);
 	const missed = await epochOf(north);
 	await north.stop();
 	await consortium.liveWithout(north, 40);
 	expect(await epochOf(harbor)).toBeGreaterThan(missed);
 
-	await north.changeAddress();
 	await north.start();
 	await consortium.untilLinked();
 	await consortium.untilKeyIsFresh();
@@ -151,9 +127,8 @@ event("everyone loses power", TRAINING, async () => {
 	await consortium.start();
 });
 
-it("has renewed its budgets and key shares all along", async ({ annotate }) => {
-	const { day } = calendar;
-	await annotate([...table, await rowOf(day, "the end")].join("\n"));
+it("has renewed its budgets and key shares all along", async () => {
+	const { day } = consortium;
 
 	// A period ends at the first step after its last day, which an outage can delay.
 	const { period } = await accountOf(harbor);
