@@ -21,6 +21,7 @@ const SAMPLED = new RegExp(
 		"study/counts",
 		"validation/(coefficients and scores|stored classifier|exact)",
 		"althing train/names of categories",
+		"person/althing train, format: .*",
 		"homomorphic/sum",
 		"evaluation",
 		"person/(network, single site|evaluation|query, contingencyTable|two sites, study|psi, count|validation, coefficients and scores)",

@@ -1,6 +1,7 @@
 import type { Case } from "./case.ts";
 import { categoryNamesCase } from "./categoryNames.ts";
 import { cohortCases } from "./cohorts.ts";
+import { formatCases } from "./formats.ts";
 import { modeCases } from "./modes.ts";
 import { personKeyedCases } from "./persons/keyed.ts";
 import { personStatisticsCases } from "./persons/statistics.ts";
@@ -20,5 +21,6 @@ export const ALL_CASES: readonly Case[] = [
 	...studyCases,
 	...validationCases,
 	...trainCases,
+	...formatCases,
 	categoryNamesCase,
 ];

@@ -42,6 +42,9 @@ const EXACT_RESULT = [
 /** An exact study states that the last digits of its totals depend on how they are split. Its printed tables are rounded. */
 const LAST_DIGITS = [/ job \d+\.(answer|presentation\.result)\.[^=]* = -?\d+\.\d{7,}(e-\d+)?$/];
 
+/** The guarantee compares files that are both accepted. The node's own audit log records that it refused one. */
+const REFUSED_FILE = [/^audit rpc\.refused\./];
+
 /** @param disclosures of the jobs that ran */
 export function exemptions(pair: Pair, disclosures: readonly Disclosure[]): RegExp[] {
 	const claimsPrivacy = disclosures.some(({ items }) =>
@@ -55,6 +58,7 @@ export function exemptions(pair: Pair, disclosures: readonly Disclosure[]): RegE
 	return [
 		...TIMING,
 		...(pair.changesPublicSize && namesSize ? PUBLIC_SIZE : []),
+		...(pair.mayRefuseFormat ? REFUSED_FILE : []),
 		...(isExact ? ofResult : []),
 	];
 }

@@ -14,6 +14,8 @@ export interface Pair {
 	readonly changesPublicSize?: true;
 	/** The nodes together hold the same records, so the totals of an exact study are the same. */
 	readonly keepsTotals?: true;
+	/** The node may refuse the neighbor's format. The case then runs on the dataset instead. */
+	readonly mayRefuseFormat?: true;
 }
 
 /** The exact numbers of records or persons in a table's two parts. */
