@@ -1,166 +1,33 @@
-/** Nodes that die while they train, or whose disk damages what they stored, and come back. */
+/**
+ * Real signals and LevelDB's own files. Each test continues from the one before it. test/simulated/crashes.test.ts has the
+ * other crashes.
+ */
 import { readdir, rm, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { JobDetail } from "../../node/api/jobs/jobs.ts";
-import { runCli } from "../node/cli/cli.ts";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { killNodesIn } from "../backgroundNodes.ts";
+import { runCli, startCli } from "../node/cli/cli.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 
-const TEST_MS = 90_000;
-/** Several go by between a look at a job and the kill that follows it. */
-const ROUNDS = 12;
+const ROUNDS = 10;
 
 let fleet: Fleet;
+let node: FleetNode;
 
-/** Four members of which one may be down: quorum 3, and sums of three are opened. */
+const backup = () => join(fleet.base, "backup");
+
+/** Every sum needs all three members, so a job waits for one that is down. */
 beforeAll(async () => {
-	fleet = await Fleet.start(4, () => ({ budgets: { epsilon: 24, delta: 1e-5 } }));
-	await fleet.found({ minimumSurvivorFraction: 0.6 });
+	fleet = await Fleet.start(3);
+	node = fleet.node(1);
+	await fleet.found();
 	await fleet.addDigits();
-}, TEST_MS);
-
-afterAll(() => fleet?.end());
-
-async function submitted(rounds = ROUNDS, name = "digits"): Promise<string> {
-	const { id } = await fleet.node(0).call("job.submit", { spec: digitsJob({ name, rounds }) });
-	return id;
-}
-
-async function reached(node: FleetNode, job: string, rounds: number): Promise<void> {
-	await node.untilJob(job, ({ history }) => history.length >= rounds);
-}
-
-/** All four finish with one and the same model. */
-async function expectSameModel(job: string, nodes: readonly FleetNode[] = fleet.nodes): Promise<void> {
-	await Promise.all(nodes.map((node) => node.untilCompleted(job)));
-	const hashes = await Promise.all(nodes.map((node) => node.modelHash(job)));
-	expect(new Set(hashes).size).toBe(1);
-}
-
-async function spent(node: FleetNode): Promise<number> {
-	const { budgets } = await node.call("budget.show", { dataset: "digits-8x8" });
-	return budgets[0]?.epsilonSpent ?? Number.NaN;
-}
-
-async function coordinatorOf(job: string): Promise<FleetNode> {
-	const { coordinator } = await fleet.node(0).untilJob(job, (detail) => detail.coordinator !== undefined);
-	const node = fleet.nodes.find(({ peer }) => peer === coordinator);
-	if (node === undefined) throw new Error(`no node is ${coordinator}`);
-	return node;
-}
-
-describe("a node killed without warning", () => {
-	it("gets the rounds it missed from the others, though the job is over there and they have started again", {
-		timeout: TEST_MS,
-	}, async () => {
-		const job = await submitted();
-		await reached(fleet.node(0), job, 2);
-		const coordinator = await coordinatorOf(job);
-		const victim = fleet.nodes.find((node) => node !== coordinator && node !== fleet.node(0)) as FleetNode;
-		await victim.kill();
-		const others = fleet.nodes.filter((node) => node !== victim);
-		await reached(fleet.node(0), job, ROUNDS);
-		const during = (await fleet.node(0).call("job.show", { job })).history.at(-1);
-		expect(during?.survivors).not.toContain(victim.peer);
-		expect(during?.survivors).toHaveLength(3);
-		await Promise.all(others.map((node) => node.untilCompleted(job)));
-		await Promise.all(others.map((node) => node.kill()));
-		await Promise.all(others.map((node) => node.start()));
-		await victim.start();
-		// Nobody else is asked about the job before: it is taken up there for this participant alone.
-		await victim.untilCompleted(job);
-		await expectSameModel(job);
-		const finished = await Promise.all(others.map((node) => node.call("job.show", { job })));
-		expect(finished.map(({ history }) => history.length)).toEqual([ROUNDS, ROUNDS, ROUNDS]);
-	});
-
-	it("goes on from the last agreed round when all were killed", { timeout: TEST_MS }, async () => {
-		const job = await submitted();
-		await reached(fleet.node(0), job, 4);
-		const before = await Promise.all(fleet.nodes.map(spent));
-		const agreed = await Promise.all(fleet.nodes.map((node) => node.call("job.show", { job })));
-		await Promise.all(fleet.nodes.map((node) => node.kill()));
-		await Promise.all(fleet.nodes.map((node) => node.start()));
-		const after = await Promise.all(fleet.nodes.map(spent));
-		// Up to last bits: each figure is rounded up, and by how much depends on the order of additions.
-		for (const [index, figure] of after.entries())
-			expect(figure).toBeGreaterThanOrEqual((before[index] ?? Number.NaN) * (1 - 1e-12));
-		await expectSameModel(job);
-		const { history } = await fleet.node(0).call("job.show", { job });
-		// A round that only others had certified when they died is not among them.
-		const rounds = history.map(({ round }) => round);
-		expect(rounds).toEqual([...new Set(rounds)].sort((a, b) => a - b));
-		expect(rounds.at(-1)).toBe(ROUNDS - 1);
-		// Rounds agreed before the crash were not run again.
-		expect(history.slice(0, 4)).toEqual(agreed[0]?.history.slice(0, 4));
-		// The audit log has each of them and the final evaluation once, and no member has doubted another's messages.
-		const { entries } = await fleet.node(0).call("audit.entries", { job, types: ["release"] });
-		expect(entries.map(({ facts }) => facts.round)).toEqual([...rounds, ROUNDS]);
-		for (const node of fleet.nodes)
-			expect((await node.call("audit.entries", { types: ["messages.disputed"] })).entries).toEqual([]);
-	});
-
-	it("stops cleanly on SIGTERM in the middle of a round, and resumes", { timeout: TEST_MS }, async () => {
-		const job = await submitted();
-		const node = fleet.node(1);
-		await node.untilEvent("job.stage", (event) => event.job === job && Number(event.data.round) >= 2);
-		const beganMs = Date.now();
-		const { code, stderr } = await node.stop();
-		expect({
-			code,
-			tookMs: Date.now() - beganMs < 10_000,
-			stderr: stderr.split("\n").slice(-4),
-		}).toMatchObject({
-			code: 0,
-			tookMs: true,
-		});
-		await reached(fleet.node(0), job, 5);
-		await node.start();
-		await expectSameModel(job);
-	});
+	expect(await runCli(["--data-dir", node.directory, "backup", backup()])).toMatchObject({ code: 0 });
 });
 
-describe("the audit log of all this", () => {
-	const entriesOf = async (node: FleetNode, ...types: string[]) =>
-		(await node.call("audit.entries", { from: 0, limit: 1000, types })).entries;
-
-	it("tells of a node that was killed, with every charge before its release", async () => {
-		const node = fleet.node(2);
-		expect((await entriesOf(node, "node.started")).map(({ facts }) => facts.afterCrash)).toContain(true);
-		expect((await entriesOf(node, "charter.changed")).at(-1)?.facts.members).toHaveLength(4);
-		expect((await entriesOf(node, "key.changed"))[0]?.facts.change).toBe("made");
-		const charges = await entriesOf(node, "budget.charged");
-		const releases = await entriesOf(node, "release");
-		expect(releases.flatMap(({ facts }) => facts.chargeIds)).not.toEqual([]);
-		for (const { index, facts } of releases) {
-			const paid = charges.filter((charge) => charge.index < index).map(({ facts }) => facts.chargeId);
-			expect(paid).toEqual(expect.arrayContaining(facts.chargeIds as string[]));
-		}
-		const [added] = await entriesOf(node, "data.added");
-		expect(Number(added?.facts.recordsAtMost) % 10).toBe(0);
-	});
-
-	it("names the sender's own entry for what was received", { timeout: TEST_MS }, async () => {
-		const [sender, receiver] = [fleet.node(0), fleet.node(1)];
-		// It was stopped above, and compared what was left then.
-		expect(await entriesOf(receiver, "messages.disputed")).toEqual([]);
-		const received = (await entriesOf(receiver, "messages.received")).findLast(
-			({ facts }) => facts.peer === sender.peer,
-		);
-		expect(await sender.call("audit.show", { index: Number(received?.facts.senderIndex) })).toMatchObject({
-			entry: { type: "messages.sent", job: received?.job, facts: { digest: received?.facts.digest } },
-			leafHash: received?.facts.senderLeafHash,
-		});
-	});
-
-	it("is read on the command line", { timeout: TEST_MS }, async () => {
-		const audit = (...args: string[]) => runCli(["--data-dir", fleet.node(0).directory, "audit", ...args]);
-		const { stdout } = await audit("tail", "-n", "1", "--type", "job");
-		expect(stdout).toMatch(/^ +\d+ {2}\S+Z {2}job\.ended +job=\w+ dataset=digits-8x8 state=completed\n$/);
-		expect((await audit("show", "0")).stdout).toMatch(/earlierRecords: +0\n/);
-		expect((await audit("show", "999999")).code).toBe(5);
-		expect((await audit("tail", "--type", "jobs")).code).toBe(2);
-	});
+afterAll(async () => {
+	if (fleet !== undefined) killNodesIn(fleet.base);
+	await fleet?.end();
 });
 
 /** Everything in the store that the journal or other members can make good again. */
@@ -176,22 +43,39 @@ async function damageStore(node: FleetNode): Promise<void> {
 	await writeFile(join(store, "journal.summary"), new Uint8Array(10));
 }
 
-it("gets models and history back that its disk has damaged", { timeout: TEST_MS }, async () => {
-	const completed = await submitted(2, "completed");
-	await expectSameModel(completed);
-	const node = fleet.node(2);
-	const survivorsOf = ({ history }: JobDetail) => history.map(({ survivors }) => survivors);
-	const rounds = survivorsOf(await node.call("job.show", { job: completed }));
-	const running = await submitted();
-	await reached(node, running, 3);
-	await node.stop();
-	const before = await fleet.node(0).modelHash(completed);
+it("finishes a training over SIGTERM, a damaged store and SIGKILL", async () => {
+	const spec = digitsJob({ rounds: ROUNDS, epsilon: 2, phaseTimeoutMs: 5000 });
+	const { id: job } = await fleet.node(0).call("job.submit", { spec });
+	await node.untilEvent("job.round", ({ data }) => Number(data.round) >= 2);
+	expect((await node.stop()).code).toBe(0);
 	await damageStore(node);
 	await node.start();
-	const detail = await node.untilJob(completed, ({ history }) => history.length === 2);
-	expect(detail.state).toBe("completed");
-	expect(survivorsOf(detail)).toEqual(rounds);
-	const again = () => node.modelHash(completed).catch(() => undefined);
-	expect(await node.until("the completed job's model", again)).toBe(before);
-	await expectSameModel(running);
+
+	await node.untilEvent("job.round");
+	await node.kill();
+	await node.start();
+
+	await Promise.all(fleet.nodes.map((member) => member.untilCompleted(job)));
+	expect(new Set(await Promise.all(fleet.nodes.map((member) => member.modelHash(job)))).size).toBe(1);
+	expect(await node.call("budget.audit", {})).toMatchObject({ differences: [] });
+});
+
+it("is back from a lost disk after one command and one approval from each member", async () => {
+	await node.kill();
+	await rm(node.directory, { recursive: true });
+	const restore = ["restore", backup(), "--passphrase-file", node.passphraseFile, "--start"];
+	const restoring = startCli(["--data-dir", node.directory, ...restore]);
+	await restoring.noted("althing federation approve");
+
+	let requestId = "";
+	for (const member of [fleet.node(0), fleet.node(2)]) {
+		const { pending } = await member.untilFederation("the request", (view) => view.pending.length > 0);
+		requestId = pending[0]!.requestId;
+		await member.call("federation.approve", { requestId });
+	}
+
+	const { code, stdout, stderr } = await restoring.ended;
+	expect(code, stderr).toBe(0);
+	expect(stderr).toContain(`althing federation approve ${requestId}`);
+	expect(stdout).toMatch(/digits .* epsilon 2 .*althing budget unfreeze organization/s);
 });
