@@ -15,6 +15,7 @@ process.env.NODE_COMPILE_CACHE = join(import.meta.dirname, "reports/compiled");
 /** Tests that start daemons. The quick run leaves them out. */
 const DAEMON_TESTS = [
 	"test/daemon/**/!(helm).test.ts",
+	"test/external/**/*.test.ts",
 	"test/released/store*.test.ts",
 	"test/journeys/**/*.test.ts",
 	"test/years/**/*.test.ts",
@@ -26,6 +27,7 @@ const DAEMON_TESTS = [
 const PROCESS_TESTS = [
 	"test/node/**/*.test.ts",
 	"test/daemon/**/*.test.ts",
+	"test/external/**/*.test.ts",
 	"test/testnet/**/*.test.ts",
 	"test/bench/**/*.test.ts",
 	"test/released/store*.test.ts",
@@ -57,6 +59,9 @@ const ISOLATED_PROCESS_TESTS = [
 	...filesMatching(/\bCOLLECTIONS\b/, PROCESS_TESTS),
 ];
 
+/** Lets Node.js load the modules itself, which saves about a quarter of the time. Modules then cannot be mocked. */
+const NATIVE = { viteModuleRunner: false, nodeLoader: false };
+
 const COMMON = {
 	setupFiles: ["test/seededProperties.ts"],
 	maxWorkers: 2,
@@ -86,10 +91,7 @@ const WITH_PROCESSES = {
  * and there are no retries: a test that passes on the second try has failed.
  */
 export default defineConfig(({ mode }) => {
-	const isQuick = mode === "quick";
-	// Read by test/sampleSize.ts.
-	if (isQuick) process.env.ALTHING_TEST_QUICK = "1";
-	const leftOut = isQuick ? DAEMON_TESTS : [];
+	const leftOut = mode === "quick" ? [...DAEMON_TESTS, SIMULATED_TESTS] : [];
 	const tags = [
 		{ name: "slow", description: "Takes more than about half a second, so the quick run skips it." },
 		...PART_NAMES.map((name) => ({
@@ -109,6 +111,7 @@ export default defineConfig(({ mode }) => {
 						include: ["test/**/*.test.ts"],
 						exclude: [...PROCESS_TESTS, ...ISOLATED_TESTS, SIMULATED_TESTS],
 						isolate: false,
+						experimental: NATIVE,
 					},
 				},
 				{ test: { ...computing, name: "alone", include: ISOLATED_TESTS } },
@@ -118,12 +121,13 @@ export default defineConfig(({ mode }) => {
 						tags,
 						name: "simulated",
 						include: [SIMULATED_TESTS],
+						exclude: leftOut,
 						setupFiles: [...COMMON.setupFiles, "test/clearNodeSelection.ts", "test/simulated/setup.ts"],
 						pool: "forks",
 						isolate: false,
 						// The simulator replaces modules through the hooks of Node.js.
 						execArgv: SIMULATOR_FLAGS,
-						experimental: { viteModuleRunner: false, nodeLoader: false },
+						experimental: NATIVE,
 						testTimeout: 120_000,
 						hookTimeout: 120_000,
 						sequence: { groupOrder: 2 },

@@ -36,7 +36,7 @@ function execute(program: string, ...args: string[]): void {
 	execFileSync(program, args, {
 		cwd: ROOT,
 		stdio: "inherit",
-		env: { ...process.env, ALTHING_TEST_ALL: "1" },
+		env: { ...process.env, ALTHING_TEST_ALL: "1", ALTHING_TEST_FULL: "1" },
 	});
 }
 
@@ -124,7 +124,10 @@ const STEPS: Record<string, Step> = {
 		run: () =>
 			runScript("simulate", "--seeds=1..500", "--workers=2", "--slowest-seconds=20", "--require-rare-states"),
 	},
-	tests: { purpose: "every shard passes without a skipped test", run: () => runScript("test:all") },
+	tests: {
+		purpose: "every shard passes on full samples, without a skipped test",
+		run: () => runScript("test:all"),
+	},
 };
 
 async function release(names: readonly string[]): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * Runs the shard `extended`, and then as many others as fit in CI's time. It names the rest.
+ * Runs the shards `extended` and `simulated`, and then as many others as fit in CI's time. It names the rest.
  * Usage: `node scripts/suite/ci.ts --elapsed-seconds N [--install]`. CONTRIBUTING.md describes its variables.
  */
 import { execFileSync, spawnSync } from "node:child_process";
@@ -9,7 +9,7 @@ import { type Outcome, reportOutcomes, runPart } from "./outcomes.ts";
 import { partsLoading, ROOT } from "./placement.ts";
 import { fits, inOrder, isTouched } from "./plan.ts";
 import { reportPath } from "./report.ts";
-import { CORE, EXTENDED, type Need, SHARDS, type Shard } from "./shards.ts";
+import { CORE, EXTENDED, type Need, SHARDS, type Shard, SIMULATED } from "./shards.ts";
 
 /** On the main branch, the commits of this long before the last one count as the change. */
 const CHANGE_SECONDS = 6 * 3600;
@@ -60,7 +60,7 @@ const touched = touchedShards(base);
 console.log(`== turn ${turn}; touched since ${base || "the first commit"}: ${namesOf(touched)}`);
 
 const installed: Need[] = [];
-const outcomes: Outcome[] = [runPart(EXTENDED.name)];
+const outcomes: Outcome[] = [runPart(EXTENDED.name), runPart(SIMULATED.name)];
 const leftOut: Shard[] = [];
 for (const shard of inOrder(touched, turn)) {
 	const missing = (shard.needs ?? []).filter((need) => values.install && !installed.includes(need));

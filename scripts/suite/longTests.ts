@@ -51,7 +51,6 @@ export const LONG_TESTS = [
 	"protocols/training/{lostSum,narrowRing,recordsThatCount,repeatedRequests,replay,screening,smallFederations}",
 	"released/surface",
 	"scripts/{check-imports,docs,package}",
-	"simulated/**",
 	"src/analysis/privacyAudit/{mechanismAudit,trainingAudit}",
 	"src/compliance/assess",
 	"src/compliance/reporting/{readable,restored}",
@@ -102,7 +101,6 @@ export const LONG_TESTS = [
  * unless its machine is too slow. Do not list a test of a budget, erasure or admission guard.
  */
 export const SUPPLEMENT_TESTS = [
-	"daemon/generatedJobs",
 	"generated/{findings,jobs}",
 	"journeys/trainAlone",
 	"node/api/operations/alertRules",
@@ -132,7 +130,7 @@ export const SUPPLEMENT_TESTS = [
 ] as const;
 
 /**
- * Long files that run in the shard of their area, so that CI stays within its 30 minutes. Most test optional techniques.
+ * Long files that run in the shard of their area, so that CI stays within its time. Most test optional techniques.
  * Do not list a test of a budget, erasure or admission guard.
  */
 export const SHARDED_TESTS = [

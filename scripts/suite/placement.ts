@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join, matchesGlob } from "node:path";
 import { LONG_TESTS, SHARDED_TESTS, SUPPLEMENT_TESTS } from "./longTests.ts";
-import { ALWAYS, CORE, EXTENDED, PART_NAMES, SHARDS, SUPPLEMENT } from "./shards.ts";
+import { ALWAYS, CORE, EXTENDED, PART_NAMES, SHARDS, SIMULATED, SUPPLEMENT } from "./shards.ts";
 
 export const ROOT = join(import.meta.dirname, "../..");
 
@@ -18,6 +18,8 @@ export function partOf(file: string, tags: readonly string[]): string {
 	const named = PART_NAMES.filter((name) => tags.includes(name));
 	if (named.length > 1) throw new Error(`A test in ${file} is tagged ${named.join(" and ")}. Keep one tag.`);
 	if (named[0] !== undefined) return named[0];
+
+	if (isAmong(file, ["simulated/**"])) return SIMULATED.name;
 
 	const isQuickUnitTest = isAmong(file, ALWAYS.unitTests) && !tags.includes("slow");
 	if (isAmong(file, ALWAYS.tests) || (isQuickUnitTest && !isAmong(file, SHARDED_TESTS))) {

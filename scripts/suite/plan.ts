@@ -1,8 +1,8 @@
-/** Chooses the shards that CI runs after `npm test` and the shard `extended`. */
+/** Chooses the shards that CI runs after `npm test` and the shards `extended` and `simulated`. */
 import { dirname, matchesGlob } from "node:path";
 import { CORE, INSTALL_MINUTES, type Need, SHARDS, type Shard, SUPPLEMENT } from "./shards.ts";
 
-const CI_MINUTES = 30;
+const CI_MINUTES = 45;
 /** Room for a shard that takes longer than recorded. */
 const MARGIN = 1.25;
 

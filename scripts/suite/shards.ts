@@ -46,7 +46,10 @@ export const CORE = { name: "core", minutes: 2.5 } as const;
 /** The rest of {@link ALWAYS}, without the supplement. */
 export const EXTENDED = { name: "extended", minutes: 5.5 } as const;
 
-/** The first shard that CI runs after `extended`. Its files are listed in longTests.ts. */
+/** Whole nodes and commands in the simulator. CI runs it on every submission, after `extended`. */
+export const SIMULATED = { name: "simulated", minutes: 16 } as const;
+
+/** The first shard that CI runs after those. Its files are listed in longTests.ts. */
 export const SUPPLEMENT: Shard = { name: "supplement", minutes: 1.5, tests: [], sources: [] };
 
 /** What CI runs on every submission, except for the supplement on a slow machine. It needs no program but Node.js. */
@@ -54,9 +57,8 @@ export const ALWAYS = {
 	/** Files that run whole. Every test of a budget, erasure or admission guard is here, or is tagged `core` or `extended`. */
 	tests: [
 		"journeys/**",
-		"simulated/**",
 		"generated/!(sweep)",
-		"daemon/{generatedJobs,jobFailures,neighboringFiles,replayDefaults}",
+		"daemon/{neighboringFiles,replayDefaults}",
 		// Budgets, erasure and admission.
 		"limits/**",
 		"src/privacy/budget/**",
@@ -71,7 +73,6 @@ export const ALWAYS = {
 		"node/jobs/{admission/*,containment/*,machineDriver}",
 		"node/workers/ending",
 		"node/jobs/runs/{cohortRefunds,repeatedCharges,queriedKeys,trainingWork,treeSettlement,unsentUpdates}",
-		"daemon/{alone,budgets,exactApproval,growingData,personChoice,policy,startingModel,train}",
 		// Those that alone notice a reverted fix.
 		"node/{encoders/externalWeights,network/memberAddresses}",
 		"node/{lifecycle/startup,network/socketListener,data/s3/transfers,data/passes/threadPool}",
@@ -281,64 +282,23 @@ export const SHARDS: readonly Shard[] = [
 		needs: ["python"],
 	},
 	{
-		name: "onboarding",
-		minutes: 4,
-		tests: ["daemon/remedies/{install,configure,setup,service,join,membership}"],
-		sources: ["node/{cli,config,federation,keystore}"],
-	},
-	{
-		name: "trainremedies",
-		minutes: 8,
-		tests: ["daemon/remedies/{train*,register,positiveClass,jobFile}"],
-		sources: ["node/{cli,training}"],
-		needs: ["python"],
-	},
-	{
-		name: "studyremedies",
-		minutes: 6,
-		tests: ["daemon/remedies/{study*,jobCommands,submitAndApprove}"],
-		sources: ["node/{cli,jobs/admission}", "src/techniques/study"],
-		needs: ["python", "bubblewrap"],
-	},
-	{
 		name: "remedies",
-		minutes: 6,
-		tests: ["daemon/remedies/*"],
-		sources: ["node/{analysis/evaluation,cli,models,trainers}"],
+		minutes: 7,
+		tests: ["{daemon,external}/remedies/*"],
+		sources: ["node/{cli,config,trainers}", "testnet"],
 		needs: ["python", "bubblewrap"],
 	},
 	{
-		name: "validation",
-		minutes: 6,
-		tests: [
-			"daemon/{fileValidation,leaveSitesOut,modelReport,studyValidation}",
-			"node/analysis/evaluation/sameAsOneFile",
-			"src/techniques/boostedSplines/leftOut",
-		],
-		sources: [
-			"src/{analysis/validation,jobs/results/performance,learning/performance}",
-			"src/techniques/{boostedSplines,study/performance}",
-			"node/{analysis/evaluation,models/report,models/trainedReport}",
-		],
-	},
-	{
-		name: "defaults",
-		minutes: 8,
-		tests: ["daemon/{exactModels,exactTraining,studyModels,trainAgain,trainFileForms,trainSurvival}"],
-		sources: ["src/techniques/boostedSplines", "src/learning/survival", "node/models", "node/training"],
-		needs: ["python"],
-	},
-	{
-		name: "analyses",
-		minutes: 7,
-		tests: ["daemon/{persons,psi,query,standingApprovals,study*,trees,twoMembers,vertical,wideSums}"],
-		sources: ["src/techniques/{psi,queries,study,trees,vertical}", "node/jobs/reporting", "node/approvals"],
-		needs: ["python"],
+		name: "exports",
+		minutes: 3,
+		tests: ["external/*", "daemon/trainFromSdks"],
+		sources: ["sdk", "node/models", "src/learning/formats"],
+		needs: ["python", "r"],
 	},
 	{
 		name: "compatibility",
 		minutes: 9.6,
-		tests: ["released/**", "daemon/{differentBuilds,largeFederation,rewordedBuild,versions}"],
+		tests: ["released/**", "daemon/{differentBuilds,versions}"],
 		sources: ["node/{api,config,store}", "protocols/{version,wire}.ts", "test/released"],
 	},
 	{
@@ -375,15 +335,9 @@ export const SHARDS: readonly Shard[] = [
 		sources: ["node/{daemon,federation,jobs,store,trainers}", "test/simulator", "testnet/simulate"],
 	},
 	{
-		name: "robustness",
-		minutes: 4,
-		tests: ["daemon/{clear,fastTurnedOff,normBound,reputation,selection*}"],
-		sources: ["{crypto,protocols}/aggregation", "src/techniques/training/{robustness,selection}"],
-	},
-	{
 		name: "training",
 		minutes: 8,
-		tests: ["daemon/{gossip,personalModels,schedules,train*}", "node/{analysis,models}/**"],
+		tests: ["node/{analysis,models}/**"],
 		sources: [
 			"node/{analysis,cli/train,models,schedules,training}",
 			"protocols/{gossip,training}",
@@ -393,10 +347,7 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "jobs",
 		minutes: 5,
-		tests: [
-			"daemon/{crashes,drain,largeState,lateJoiners,manyJobs,restartedLimits}",
-			"node/{jobs,workers}/**",
-		],
+		tests: ["daemon/crashes", "node/{jobs,workers}/**"],
 		sources: [
 			"node/{budget,daemon,jobs,workers,machineDriver.ts}",
 			"protocols/{agreement,training}",
@@ -406,16 +357,13 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "data",
 		minutes: 5,
-		tests: ["daemon/{folders,streaming}", "{node,src}/data/**"],
+		tests: ["daemon/streamedTable", "{node,src}/data/**"],
 		sources: ["{node,src}/data", "src/csv.ts"],
 	},
 	{
 		name: "federation",
 		minutes: 5,
-		tests: [
-			"daemon/{federation,interruptedMembership,keys,lostPartner,missedJobs}",
-			"node/{audit,federation,threshold}/**",
-		],
+		tests: ["daemon/connections", "node/{audit,federation,threshold}/**"],
 		sources: ["{node,protocols}/{audit,federation,recovery,threshold}", "node/backup"],
 	},
 	{
@@ -442,4 +390,4 @@ export const SHARDS: readonly Shard[] = [
 ];
 
 /** The name of each part, which is also the tag that moves a test there. */
-export const PART_NAMES = [CORE.name, EXTENDED.name, ...SHARDS.map(({ name }) => name)];
+export const PART_NAMES = [CORE.name, EXTENDED.name, SIMULATED.name, ...SHARDS.map(({ name }) => name)];

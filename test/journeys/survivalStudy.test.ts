@@ -56,7 +56,7 @@ interface Study {
 }
 
 it("runs a survival study, and writes its report", {
-	tags: "analyses",
+	tags: "operations",
 	timeout: JOURNEY_TIMEOUT_MS,
 }, async () => {
 	const members = await foundFederation();

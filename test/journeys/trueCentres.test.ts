@@ -34,7 +34,10 @@ const COLUMNS: Record<string, object> = {
 	},
 };
 
-it("runs three papers on their true centres", { tags: "analyses", timeout: JOURNEY_TIMEOUT_MS }, async () => {
+it("runs three papers on their true centres", {
+	tags: "operations",
+	timeout: JOURNEY_TIMEOUT_MS,
+}, async () => {
 	const members = await foundFederation({ size: 4, rules: "privacyFloor: { allowExactResults: true }" });
 	const [author] = members;
 	const submit = (table: string, name: string, analyses: readonly object[] = PAPERS[table]!.analyses) => {

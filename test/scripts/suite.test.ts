@@ -9,7 +9,15 @@ import { isAmong, partOf, partsLoading, ROOT, tagsFilterOf } from "../../scripts
 import { fits, inOrder, isTouched } from "../../scripts/suite/plan.ts";
 import { progressReporter } from "../../scripts/suite/progress.ts";
 import { ownResults } from "../../scripts/suite/report.ts";
-import { ALWAYS, CORE, EXTENDED, INSTALL_MINUTES, PART_NAMES, SHARDS } from "../../scripts/suite/shards.ts";
+import {
+	ALWAYS,
+	CORE,
+	EXTENDED,
+	INSTALL_MINUTES,
+	PART_NAMES,
+	SHARDS,
+	SIMULATED,
+} from "../../scripts/suite/shards.ts";
 
 const FILES = globSync("test/**/*.test.ts", { cwd: ROOT });
 const UNIT_FILE = "test/src/csv.test.ts";
@@ -26,14 +34,15 @@ describe("placement", () => {
 		[UNIT_FILE, ["slow", "core"], "core"],
 		[UNIT_FILE, ["python"], "python"],
 		["test/limits/ledger.test.ts", ["slow"], "core"],
-		["test/daemon/policy.test.ts", [], "extended"],
+		["test/daemon/neighboringFiles.test.ts", [], "extended"],
+		["test/simulated/policy.test.ts", [], "simulated"],
 		["test/protocols/training/coordinator.test.ts", [], "supplement"],
 		["test/protocols/training/coordinator.test.ts", ["slow"], "protocols"],
 		["test/protocols/training/coordinator.test.ts", ["core"], "core"],
 		["test/protocols/mpc/mpc.test.ts", [], "protocols"],
-		["test/daemon/keys.test.ts", [], "federation"],
-		["test/daemon/keys.test.ts", ["slow"], "federation"],
-		["test/daemon/keys.test.ts", ["core"], "core"],
+		["test/daemon/connections.test.ts", [], "federation"],
+		["test/daemon/connections.test.ts", ["slow"], "federation"],
+		["test/daemon/connections.test.ts", ["core"], "core"],
 	])("runs a test of %s tagged %j in %s alone", (file, tags: string[], part) => {
 		const values = Object.fromEntries(["slow", ...PART_NAMES].map((tag) => [tag, tags.includes(tag)]));
 		expect(PART_NAMES.filter((name) => runInNewContext(tagsFilterOf(name, file), values))).toEqual([part]);
@@ -50,13 +59,15 @@ describe("placement", () => {
 		expect(() => partOf(UNIT_FILE, ["core", "r"])).toThrow("Keep one tag");
 	});
 
-	it("keeps the tests of limits, budgets, erasure and admission in npm test", () => {
+	it("keeps the tests of limits, budgets, erasure and admission in what CI always runs", () => {
 		const guards = [
 			...Object.values(AREAS).flatMap(({ edgeTests, otherTests }) => [...edgeTests, ...otherTests]),
 			...FILES.filter((file) => /budget|erasure|admission|deliveries|charges|refunds/i.test(file)),
 		];
-		const expected = (file: string) =>
-			/^test\/daemon|crash|statedFormats/.test(file) ? EXTENDED.name : CORE.name;
+		function expected(file: string): string {
+			if (file.startsWith("test/simulated/")) return SIMULATED.name;
+			return /crash|statedFormats/.test(file) ? EXTENDED.name : CORE.name;
+		}
 		expect(guards.filter((file) => [...partsLoading(file)].join() !== expected(file))).toEqual([]);
 	});
 
@@ -127,7 +138,7 @@ describe("CI", () => {
 		["sdk/r/R/client.R", true],
 		["test/daemon/r.test.ts", true],
 		["test/daemon/fleet.ts", true],
-		["test/daemon/keys.test.ts", false],
+		["test/daemon/connections.test.ts", false],
 		["README.md", false],
 	])("takes %s to touch the R shard: %s", (path, expected) => {
 		expect(isTouched(shard("r"), ["test/daemon/r.test.ts"], [path])).toBe(expected);
@@ -146,15 +157,18 @@ describe("CI", () => {
 
 	it("starts a shard only if it ends in time", () => {
 		const next = { ...shard("data"), minutes: 4 };
-		const clock = { elapsedMinutes: 25, coreMinutes: CORE.minutes };
+		const clock = { elapsedMinutes: 40, coreMinutes: CORE.minutes };
 		expect(fits(next, [], clock)).toBe(true);
 		expect(fits(next, ["python"], clock)).toBe(false);
-		expect(fits(next, [], { ...clock, elapsedMinutes: 25.1 })).toBe(false);
+		expect(fits(next, [], { ...clock, elapsedMinutes: 40.1 })).toBe(false);
 		expect(fits(next, [], { ...clock, coreMinutes: 2 * CORE.minutes })).toBe(false);
 	});
 
-	it("has time for any one shard after the checks, npm test and extended", () => {
-		const clock = { elapsedMinutes: 4 + CORE.minutes + EXTENDED.minutes, coreMinutes: CORE.minutes };
+	it("has time for any one shard after the checks and the tests that always run", () => {
+		const clock = {
+			elapsedMinutes: 4 + CORE.minutes + EXTENDED.minutes + SIMULATED.minutes,
+			coreMinutes: CORE.minutes,
+		};
 		expect(SHARDS.filter((one) => one.minutes >= 10 || !fits(one, one.needs ?? [], clock))).toEqual([]);
 	});
 });

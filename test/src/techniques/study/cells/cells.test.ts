@@ -70,7 +70,7 @@ describe("rates", () => {
 		],
 		["nodes", { formula: "nodes ~ grade", personTime: "age" }],
 		["sites", { formula: "death ~ site()", personTime: "dtime" }],
-	])("equal R for the Rotterdam table's %s, also in blocks", { tags: ["analyses"] }, (name, keys) => {
+	])("equal R for the Rotterdam table's %s, also in blocks", { tags: "slow" }, (name, keys) => {
 		const { all, rates, ratios, pValues } = R[name];
 		for (const blockUnits of [undefined, 300]) {
 			const { result } = publish<EventRates>(ROTTERDAM, { kind: "event_rates", ...keys }, { blockUnits });
@@ -122,7 +122,7 @@ describe("two-by-two tables", () => {
 		expect(poolStrata(inR.strata)).toMatchObject(pooled(inR));
 	});
 
-	it("equal R for the Rotterdam table, also in blocks", { tags: ["analyses"] }, () => {
+	it("equal R for the Rotterdam table, also in blocks", { tags: "slow" }, () => {
 		const run = (formula: string, blockUnits?: number) =>
 			publish<TwoByTwo>(
 				ROTTERDAM,
@@ -252,7 +252,7 @@ describe("a job", () => {
 		expect(() => finishedStudy([{ kind: "two_by_two", formula: own }])).toThrow(message);
 	});
 
-	it("discloses each organization's own tables, and has no private form", { tags: ["analyses"] }, () => {
+	it("discloses each organization's own tables, and has no private form", { tags: "slow" }, () => {
 		const analyses = [{ kind: "two_by_two", formula }];
 		const { job, answer } = finishedStudy(analyses);
 		expect(answer.analyses[0]).toMatchObject({ records: 686, events: 299 });
@@ -264,7 +264,7 @@ describe("a job", () => {
 	});
 
 	it("is sent to a stratified logistic model if an organization's table is small", {
-		tags: ["analyses"],
+		tags: "slow",
 	}, () => {
 		const analyses = [{ kind: "two_by_two", formula: "cens ~ horTh + strata(tgrade, site(), I(age > 60))" }];
 		const { job, answer } = finishedStudy(analyses);
@@ -276,7 +276,7 @@ describe("a job", () => {
 		});
 	});
 
-	it("merges a rare level on request", { tags: ["analyses"] }, () => {
+	it("merges a rare level on request", { tags: "slow" }, () => {
 		const rates = {
 			kind: "event_rates",
 			formula: "cens ~ tgrade",
@@ -291,7 +291,7 @@ describe("a job", () => {
 	});
 
 	it("is flagged by the local trial only if it singles out a few records", {
-		tags: ["analyses"],
+		tags: "slow",
 	}, async () => {
 		const table = TABLES.gbsg2!;
 		const analyses = [

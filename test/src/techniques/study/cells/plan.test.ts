@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { planStudy } from "#src/techniques/study/rounds/studyPlan.ts";
 import { finishedStudy } from "../presentation/studies.ts";
 
-test("the plan of a stratified table reserves memory for its cells", { tags: ["analyses"] }, () => {
+test("the plan of a stratified table reserves memory for its cells", { tags: "slow" }, () => {
 	const [crude, stratified] = ["cens ~ horTh", "cens ~ horTh + strata(I(age > 50), I(pnodes > 3))"].map(
 		(formula) => {
 			const { job } = finishedStudy([{ kind: "two_by_two", formula }]);
