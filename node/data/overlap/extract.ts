@@ -8,8 +8,8 @@ import { distinctRows, rateOf, type Sketch } from "./sketch.ts";
 
 /** If this many rows of an extract are expected in a sample, it has the 12 that prove it, except once in ten million. */
 const MIN_SAMPLED_ROWS = 42;
-/** A table whose rows are all in the large one is an extract if new records would all be there less often than this. */
-const MAX_CHANCE = 0.01;
+/** A table is an extract if this share of its rows are in the large one, and new records would match as well less often than this. */
+const [MIN_FOUND, MAX_CHANCE] = [0.8, 0.01];
 
 /** Whether a table is so small that, if it is an extract of the large one, too few of its rows are in that one's sample. */
 export function mayEvadeSample(large: Sketch, added: Sketch): boolean {
@@ -46,11 +46,19 @@ export function estimateExtracted(
 		const found = new Map([...rows.keys, ...probe.decoys].map((key) => [key, 0]));
 		for (const digest of large.allDigests!) if (found.has(digest)) found.set(digest, found.get(digest)! + 1);
 
-		const hasAll = rows.keys.every((key) => found.get(key)! > 0);
-		if (hasAll && chance ** rows.tally.size < MAX_CHANCE) return 1;
+		const { size } = rows.tally;
+		const known = [...rows.tally.keys()].filter((key) => found.get(key)! > 0).length;
+		if (known >= MIN_FOUND * size && boundChance(known, size, chance) < MAX_CHANCE) return known / size;
 		// A few rows understate their columns' entropy. They are distinctive if less than one of them would match by chance.
-		const entropyBits = chance * rows.tally.size < 1 ? Number.POSITIVE_INFINITY : 0;
+		const entropyBits = chance * size < 1 ? Number.POSITIVE_INFINITY : 0;
 		return containment({ ...probe, entropyBits }, found, 1);
 	});
 	return Math.max(0, ...fractions);
+}
+
+/** Bounds the probability that at least `known` of `size` new records match, by the sum over all choices of that many. */
+function boundChance(known: number, size: number, chance: number): number {
+	let logarithm = 0;
+	for (let row = 0; row < known; row++) logarithm += Math.log((chance * (size - row)) / (row + 1));
+	return Math.exp(logarithm);
 }

@@ -78,6 +78,25 @@ it("refuses an extract as a delivery, and reads no earlier file for a new one", 
 	expect(passes.mock.calls.filter(([{ added }]) => added.digests.length > 20)).toEqual([]);
 });
 
+it("refuses an extract with a few new rows, even if some records are equal by chance", {
+	tags: "slow",
+}, async () => {
+	// Without decimals, about one row in 20 equals another.
+	const writeCoarse = (rows: readonly number[]) =>
+		site.write(`coarse-${rows[0]}.csv`, writeRows(rows).replace(/(\d+)[.\d]*,(\d+)[.\d]*,/g, "$1,$2,"));
+	await site.add("coarse", { path: await writeCoarse(numbers(LARGE, LARGE)), description: PLAIN });
+	const extend = async (rows: readonly number[]) => site.extend("coarse", { path: await writeCoarse(rows) });
+
+	for (const [known, added] of [
+		[4, 1],
+		[30, 3],
+	] as const) {
+		const rows = [...numbers(LARGE + known, known), ...numbers(3 * LARGE, added)];
+		await expect(extend(rows)).rejects.toMatchObject({ code: "data.known_records" });
+		expect((await extend(numbers(2 * LARGE + 100 * known, rows.length))).newAccount).toBe(true);
+	}
+});
+
 it("keeps the budget of a few records that a correction left out", { tags: "slow" }, async () => {
 	await deliver("large", numbers(10, LARGE), { replace: { first: 1, last: 1 } });
 	expect((await deliver("large", numbers(2 * LARGE, 10))).newAccount).toBe(true);
