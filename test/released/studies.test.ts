@@ -24,6 +24,7 @@ vi.mock(import("../../src/techniques/study/cohort/otherLevels.ts"), () => ({
 vi.mock(import("../../src/techniques/study/regression/termTotals.ts"), async (importOriginal) => ({
 	...(await importOriginal()),
 	listTermTotals: () => undefined as never,
+	listTermMeans: () => undefined as never,
 }));
 
 // The recorded sums did not count the records in which two indicators differ. The same file tests that guard.

@@ -188,6 +188,8 @@ export interface CoxFit extends Fit {
 	readonly proportionalHazards?: ProportionalHazards;
 	/** Present unless the model has too many strata or imputed copies. */
 	readonly baselineHazard?: FittedBaseline;
+	/** Each term's mean. Only in the certified answer, for the gate to keep the baseline in step with rounded coefficients. */
+	readonly termMeans?: readonly number[];
 	/** Those of the key `times` that passed the guards. */
 	readonly times?: readonly number[];
 	/** Present in a Fine-Gray model: the levels of the competing events. The ratios are then subdistribution hazard ratios. */

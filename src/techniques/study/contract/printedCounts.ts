@@ -71,6 +71,8 @@ export interface PrintedCounts {
 	readonly averaged?: readonly Averaged[];
 	/** Whether a result that is no fit has tests or estimates with all their digits, which do not follow from its counts. */
 	readonly hasFineEstimates?: boolean;
+	/** The sum of a table of rates. */
+	readonly personTime?: number;
 	/** The total of the records that it prints for sites that it excludes. */
 	readonly externalRecords?: number;
 }

@@ -25,7 +25,7 @@ const HIDDEN_RATES =
 	"For rounded rate ratios, fit a `glm` with `family: poisson` and the logarithm of the person-time as its `offset`.";
 
 export const eventRatesCells: SmallCells<EventRates> = {
-	listCounts: listGroupCounts,
+	listCounts: (result) => ({ ...listGroupCounts(result), personTime: result.personTime }),
 	hideFields(result, rules) {
 		const { hidesRecords, hidesTotal, hidesEvents } = findHiddenCounts(result, rules);
 		const groups = result.groups.map((one) => ({

@@ -34,7 +34,7 @@ type AnyFit = AnalysisResult &
 /** What all copies' fits share. A likelihood, and whatever follows from it, has no pooled value. */
 const SHARED_FIELDS = [
 	...["kind", "formula", "family", "link", "method", "errors", "ratio", "references", "eventLevel"],
-	...["records", "dropped", "persons", "events", "intervals"],
+	...["records", "dropped", "persons", "events", "intervals", "termMeans"],
 ];
 
 const REVEALED = [

@@ -32,6 +32,10 @@ export function listTermTotals({ design, terms: moments, response, records }: Gu
 	return [...ofTerms, totalNumber(columns, { ...design.response, ...response }, records)];
 }
 
+export function listTermMeans({ terms }: Guarded): number[] {
+	return terms.map(({ mean }) => mean);
+}
+
 /** Undoes a change of unit or origin, so that `pmin(age, 90) / 10` is compared with `age`. */
 function unscale(own: TermTotal, expression: Expression, records: number): TermTotal {
 	const { slope, shift } = readLine(expression);

@@ -24,7 +24,7 @@ const MEAN_DIGITS = 3;
 export function coarsenParts(result: Pick<AnalysisResult, "records">, rules: Rules, totals: Totals): object {
 	return JSON.parse(JSON.stringify(result), function (this: object, key, value) {
 		if (key === "warnings") return totals.hideWarnings(value);
-		if (key === "termTotals") return undefined;
+		if (key === "termTotals" || key === "termMeans") return undefined;
 		if (key === "means" && "coefficients" in this)
 			return value.map((one: ColumnMean) => roundMean(one, totals.records));
 		if (key === "baselineHazard") return { ...value, center: roundCenter(this as CoxFit, totals.records) };

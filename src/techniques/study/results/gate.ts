@@ -35,7 +35,7 @@ export function gateAnalyses(
 			setting: restoreSetting(setting, job.analyses[at]!, result),
 		};
 		const gated = gateResult(result, own, middles);
-		const shown = near ? roundFit(gated, near, job.analyses[at]!) : gated;
+		const shown = near ? roundFit(gated, result, near, job.analyses[at]!) : gated;
 		return { ...shown, bounds: { ...bounds, ...(bounds.size && { sample }) } };
 	}) as AnalysisAnswer[];
 }

@@ -84,6 +84,11 @@ export function listCandidates(
 		const { records } = result;
 		return [{ records, total, outcome: events?.sources, events: events?.count, scale, givesTotals: false }];
 	}
+	// Rates with near sizes hide their person-time. With equal sizes, only its mean shows that their records differ.
+	if (counts.personTime !== undefined && "personTime" in spec) {
+		const means = [{ column: `person-time ${spec.personTime}`, mean: counts.personTime / result.records }];
+		return [{ records: result.records, total, means, givesTotals: false }];
+	}
 	if (fit === undefined)
 		return (counts.averaged ?? []).map(({ parts = [], ...one }) => {
 			const totals = nameTotals(listTableTotals(one, one.means ? parts : groups, rules), rules);

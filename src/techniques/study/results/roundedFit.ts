@@ -4,7 +4,17 @@
  */
 import { exp, log } from "#src/statistics/elementary.ts";
 import { cholesky, invertLower, multiply, multiplyVector, transpose } from "#src/statistics/matrices.ts";
-import type { Coefficient, Estimate, Fit, FittedSite, MetaAnalysis, SiteCounts } from "../contract/answer.ts";
+import { sumOf } from "#src/statistics/sumOf.ts";
+import type {
+	Coefficient,
+	CoxFit,
+	Estimate,
+	Fit,
+	FittedSite,
+	MetaAnalysis,
+	SiteCounts,
+} from "../contract/answer.ts";
+import type { TimedHazard } from "../contract/fits.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import { createFinding } from "../findings/shared.ts";
 import { poolTerm } from "../metaAnalysis/pooling.ts";
@@ -12,7 +22,7 @@ import { waldTable } from "../regression/wald.ts";
 import { roundBeyondOne, roundFactor, roundTest, roundTo } from "../rounding.ts";
 import { findFit, type Near } from "./nearFits.ts";
 
-type Part = Partial<Record<"records" | "lower", number | null>>;
+type Part = Partial<Record<"records" | "lower", number | null>> & { readonly observed?: Estimate };
 
 /** The steps, as multiples of those contributions. */
 const ESTIMATE_STEP = 2;
@@ -20,15 +30,15 @@ const COVARIANCE_STEP = 4;
 
 /** Each is a total over the records. Fits of different records cannot be compared by them anyway. */
 const TOTALS = ["logLikelihood", "aic", "deviance", "nullDeviance"];
-const SCALES =
-	/^(standardError|standardDeviation|dispersion|scale|variance|intraclassCorrelation|predicted)$/;
+const SCALES = /^(standardError|standardDeviation|dispersion|scale|variance|intraclassCorrelation)$/;
 /** Concordances and standardized differences, which one of n records moves by about 1/n. */
 const SHARES = ["concordance", "before", "after"];
 
 /**
  * @param gated a fit, a result that contains one, or curves or a table with fine estimates. It has passed the rest of the gate, so that no step depends on a hidden count
+ * @param exact the same result as it was certified
  */
-export function roundFit(gated: object, near: Near, spec: AnalysisSpec): object {
+export function roundFit(gated: object, exact: object, near: Near, spec: AnalysisSpec): object {
 	const fit = findFit(gated);
 	const { records, persons = records, events } = (fit ?? gated) as SiteCounts;
 	const all = Math.min(persons, events || Number.POSITIVE_INFINITY);
@@ -38,12 +48,15 @@ export function roundFit(gated: object, near: Near, spec: AnalysisSpec): object 
 	const rounded = JSON.parse(JSON.stringify(gated), function (this: Part, key, value) {
 		if (TOTALS.includes(key)) return undefined;
 		if (key === "roc") return value.map((point: number[]) => point.map(roundShare));
+		if (value?.cumulative !== undefined && value.means) return roundHazard(value, fit as Fit, all);
 		// The points of a curve are rounded already.
 		if (fit === undefined && (key === "median" || (value?.time !== undefined && !value.group))) return value;
 		if (typeof value?.lower === "number" && typeof value.upper === "number")
 			return roundInterval(value, countUnits(this), /ratio$/i.test(key) || value.measure === "ratio");
 		if (typeof value !== "number" || "mean" in this) return value;
 		if (SHARES.includes(key)) return roundShare(value);
+		if (key === "personTime") return roundBeyondOne(value, value / ((persons * this.records!) / records));
+		if (key === "predicted") return roundPredicted(value, this);
 		const lacksInterval = key === "estimate" && typeof this.lower !== "number" && !("term" in this);
 		return SCALES.test(key) || lacksInterval ? Number(value.toPrecision(2)) : roundTest(key, value, all);
 	});
@@ -52,7 +65,41 @@ export function roundFit(gated: object, near: Near, spec: AnalysisSpec): object 
 
 	const table = "pooled" in fit ? roundPooled(fit, spec, countUnits) : roundTable(fit, all);
 	Object.assign(findFit(rounded)!, table);
+	if ("pooled" in table) return rounded;
+
+	// A baseline belongs to its coefficients. With a term far from 0, such as a year, their rounding would change it severalfold.
+	const drift = measureDrift(findFit(exact) as CoxFit, findFit(rounded) as Fit);
+	if (rounded.baselineHazard)
+		rounded.baselineHazard.center = roundShare(rounded.baselineHazard.center + drift);
+	if ("logBaselineHazard" in rounded)
+		rounded.logBaselineHazard = roundShare(rounded.logBaselineHazard - drift);
 	return rounded;
+}
+
+/** Returns what rounding adds to the mean record's linear predictor. A stored answer has only the means of its columns. */
+function measureDrift({ coefficients, termMeans, means }: CoxFit, rounded: Fit): number {
+	const drifts = coefficients.map(({ term, estimate }, at) => {
+		const mean = termMeans?.[at] ?? means?.find(({ column }) => column === term)?.mean ?? 0;
+		return mean * (rounded.coefficients[at]!.estimate! - estimate!);
+	});
+	return sumOf(drifts);
+}
+
+/** One event adds about the variance over the hazard, and a term's spread follows from its coefficient's standard error. */
+function roundHazard(hazard: TimedHazard, { coefficients }: Fit, units: number): TimedHazard {
+	const means = hazard.means.map((mean, at) => {
+		const spread = 1 / (coefficients[at]!.standardError! * Math.sqrt(units));
+		return roundBeyondOne(mean, spread / units);
+	});
+	const cumulative = roundBeyondOne(hazard.cumulative, hazard.variance / hazard.cumulative);
+	return { ...hazard, cumulative, means };
+}
+
+/** Rounds a calibration group's mean prediction like its mean outcome, or to about two digits if that is finer. */
+function roundPredicted(predicted: number, { records, observed }: Part): number {
+	const width = (observed?.upper ?? Number.POSITIVE_INFINITY) - (observed?.lower ?? 0);
+	const shift = width / 4 / Math.sqrt(records!) || Number.POSITIVE_INFINITY;
+	return roundBeyondOne(predicted, Math.min(shift, Math.abs(predicted) / 100));
 }
 
 /** Pools the organizations' rounded estimates again, so that no weight or test has further digits of theirs. */

@@ -9,6 +9,7 @@ import { listMeansAndTotals } from "../regression/columnMeans.ts";
 import { nameErrors } from "../regression/fitEnding.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Solution } from "../regression/newton.ts";
+import { listTermMeans } from "../regression/termTotals.ts";
 import { waldTable } from "../regression/wald.ts";
 import { contrastTest } from "../terms/jointTests.ts";
 import type { Baselines } from "./baselines.ts";
@@ -70,6 +71,7 @@ export function coxResult(fitted: Fitted): CoxFit {
 		references: design.references,
 		// The means of a split frame are over periods, and not over records.
 		...(!model.split && listMeansAndTotals(pool)),
+		termMeans: listTermMeans(pool),
 		...(model.competing && { competing: model.competing.levels }),
 		...(model.split && describePeriods(design, model.split, table, !model.spec.ridge)),
 		logLikelihood: scale * (solution.logLikelihood - summary.eventWeight * log(scale)),
