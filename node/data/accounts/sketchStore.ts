@@ -47,6 +47,7 @@ const sketchSchema = z.strictObject({
 		.optional(),
 	union: z.string().optional(),
 });
+type StoredSketch = z.infer<typeof sketchSchema>;
 const SKETCHES = defineCollection("record-sketches", sketchSchema, "keep");
 
 const detailSchema = z.strictObject({
@@ -91,7 +92,7 @@ export interface SketchedRecords {
 
 export class SketchStore {
 	readonly #keys: Collection<z.infer<typeof keySchema>>;
-	readonly #sketches: Collection<z.infer<typeof sketchSchema>>;
+	readonly #sketches: Collection<StoredSketch>;
 	readonly #details: Collection<z.infer<typeof detailSchema>>;
 	readonly #remnants: Collection<z.infer<typeof remnantSchema>>;
 	readonly #rows: Collection<z.infer<typeof rowsSchema>>;
@@ -168,12 +169,36 @@ export class SketchStore {
 				const subsets = remnant.subsets.map((one) => ({ ...one, digests: viewBytes(one.digests) }));
 				await this.#remnants.put(id, { ...remnant, subsets });
 			}
+			if (stored && sketch?.allDigests) {
+				const others = (await listOthers(this.#rows)).filter((other) => other !== id);
+				await this.#dropRepeatedDigests(stored, sketch.allDigests, others);
+			}
 			await this.#details.delete(id);
 			this.#needsPurge = true;
 		}
 		if (!this.#needsPurge || (await listOthers(this.#sketches)).length === 0) return;
 		await this.#details.purge();
 		this.#needsPurge = false;
+	}
+
+	/** Leaves the digests of a version's rows out of the versions that it follows. Each would otherwise add a whole copy. */
+	async #dropRepeatedDigests(
+		last: StoredSketch,
+		digests: Float64Array,
+		others: readonly string[],
+	): Promise<void> {
+		const describe = ({ dataset, account, deliveryAccounts, union, columns }: StoredSketch) =>
+			JSON.stringify([dataset, account, deliveryAccounts, union, columns]);
+		let repeated: Set<number> | undefined;
+		for (const id of others) {
+			const stored = await this.#sketches.get(id);
+			const rows = stored && describe(stored) === describe(last) && (await this.#rows.get(id));
+			if (!rows) continue;
+
+			repeated ??= new Set(digests);
+			const own = new Float64Array(bufferOf(rows.digests)).filter((digest) => !repeated!.has(digest));
+			if (own.byteLength < rows.digests.byteLength) await this.#rows.put(id, { digests: viewBytes(own) });
+		}
 	}
 
 	async #deleteDetail(id: string): Promise<void> {
@@ -204,7 +229,7 @@ export class SketchStore {
 		return stored?.content === records.content ? this.#decoded(id, stored) : undefined;
 	}
 
-	async #decoded(id: string, stored: z.infer<typeof sketchSchema>): Promise<Sketch> {
+	async #decoded(id: string, stored: StoredSketch): Promise<Sketch> {
 		const { columns, threshold, erased, persons, ids, images } = stored;
 		const detail = erased ? undefined : await this.#details.get(id);
 		const remnant = erased || detail ? undefined : await this.#remnants.get(id);
@@ -270,7 +295,7 @@ export class SketchStore {
 	}
 }
 
-function identifyRecords(stored: z.infer<typeof sketchSchema>): SketchedRecords {
+function identifyRecords(stored: StoredSketch): SketchedRecords {
 	const { dataset, account, deliveryAccounts, content, fingerprint, person, union } = stored;
 	return { dataset, account, deliveryAccounts, content, fingerprint, person, union };
 }

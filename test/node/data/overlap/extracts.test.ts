@@ -103,6 +103,26 @@ it("keeps the budget of a few records that a correction left out", { tags: "slow
 	expect((await deliver("large", numbers(0, 10))).newAccount).toBe(false);
 });
 
+it("keeps one digest of a row for all replaced versions, and still knows each row", {
+	tags: "slow",
+}, async () => {
+	for (const first of [100, 200, 300]) {
+		await site.datasets.remove({ name: "large" });
+		expect(await add("large", numbers(first, LARGE))).toBe("large");
+	}
+	await site.datasets.remove({ name: "large" });
+
+	const stored = await site.store.collection(ROW_DIGESTS).list();
+	expect(stored.map(({ digests }) => digests.byteLength / 8).sort((a, b) => a - b)).toEqual([
+		100,
+		100,
+		100,
+		LARGE,
+	]);
+	for (const first of [0, 150, 5000]) expect(await add(`from${first}`, numbers(first, 5))).toBe("large");
+	expect(await add("other", numbers(2 * LARGE, 5))).toBe("other");
+});
+
 /** Leaves the sketches as they are for a table of over a million rows, or from an earlier release. */
 async function dropDigests(): Promise<void> {
 	const rows = site.store.collection(ROW_DIGESTS);
