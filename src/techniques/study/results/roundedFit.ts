@@ -69,6 +69,8 @@ export function roundFit(gated: object, exact: object, near: Near, spec: Analysi
 
 	// A baseline belongs to its coefficients. With a term far from 0, such as a year, their rounding would change it severalfold.
 	const drift = measureDrift(findFit(exact) as CoxFit, findFit(rounded) as Fit);
+	const { baselineHazard: _, logBaselineHazard: __, ...withoutBaseline } = rounded;
+	if (Number.isNaN(drift)) return withoutBaseline;
 	if (rounded.baselineHazard)
 		rounded.baselineHazard.center = roundShare(rounded.baselineHazard.center + drift);
 	if ("logBaselineHazard" in rounded)
@@ -76,10 +78,12 @@ export function roundFit(gated: object, exact: object, near: Near, spec: Analysi
 	return rounded;
 }
 
-/** Returns what rounding adds to the mean record's linear predictor. A stored answer has only the means of its columns. */
+/** Returns what rounding adds to the mean record's linear predictor. It is NaN for a computed term of a stored answer, which has only the means of its columns. */
 function measureDrift({ coefficients, termMeans, means }: CoxFit, rounded: Fit): number {
 	const drifts = coefficients.map(({ term, estimate }, at) => {
-		const mean = termMeans?.[at] ?? means?.find(({ column }) => column === term)?.mean ?? 0;
+		const mean = termMeans?.[at] ?? means?.find(({ column }) => column === term)?.mean;
+		// A level is 0 or 1, so its rounding matters little.
+		if (mean === undefined) return /[(:]/.test(term) ? Number.NaN : 0;
 		return mean * (rounded.coefficients[at]!.estimate! - estimate!);
 	});
 	return sumOf(drifts);

@@ -44,16 +44,23 @@ describe("a rounded Cox model", () => {
 		expect(JSON.stringify(shown)).not.toContain("termMeans");
 	});
 
-	it("does so in a stored answer, which has only the means of its columns", () => {
-		const cox = { kind: "cox", formula: "Surv(days, died) ~ year + age" };
+	function showStored(terms: string): [stored: CoxFit, shown: CoxFit] {
+		const cox = { kind: "cox", formula: `Surv(days, died) ~ ${terms}` };
 		const job = jobOf(schemaOf(TABLE), { analyses: [cox, { ...cox, ...COMPLETE }] });
 		const text = JSON.stringify(certify(job, TABLE));
 		const stored = JSON.parse(text, (key, value) => (/^term(Means|Totals)$/.test(key) ? undefined : value));
 		const shown = showStudyAnswer(job, stored).analyses[0] as CoxFit;
 		expect(isRounded(shown)).toBe(true);
-		expect(Math.abs(score(shown, [2019, 60]) - score(stored.analyses[0], [2019, 60]))).toBeLessThan(
-			TOLERANCE,
-		);
+		return [stored.analyses[0], shown];
+	}
+
+	it("does so in a stored answer, which has only the means of its columns", () => {
+		const [stored, shown] = showStored("year + age + arm");
+		expect(Math.abs(score(shown, [2019, 60, 1]) - score(stored, [2019, 60, 1]))).toBeLessThan(TOLERANCE);
+	});
+
+	it.each(["log(sodium)", "year * arm"])("has no baseline in a stored answer with %s", (terms) => {
+		expect(showStored(terms).map((fit) => "baselineHazard" in fit)).toEqual([true, false]);
 	});
 
 	it("rounds its hazards at given times", async () => {
