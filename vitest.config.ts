@@ -18,7 +18,6 @@ const DAEMON_TESTS = [
 	"test/external/**/*.test.ts",
 	"test/released/store*.test.ts",
 	"test/journeys/**/*.test.ts",
-	"test/years/**/*.test.ts",
 	"test/testnet/testnet.test.ts",
 	"test/testnet/rehearsal/commands.test.ts",
 ];
@@ -32,7 +31,6 @@ const PROCESS_TESTS = [
 	"test/bench/**/*.test.ts",
 	"test/released/store*.test.ts",
 	"test/journeys/**/*.test.ts",
-	"test/years/**/*.test.ts",
 	"test/replay/trainers.test.ts",
 ];
 

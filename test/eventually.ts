@@ -12,6 +12,10 @@ export async function eventually<Result>(check: () => Promise<Result>): Promise<
 		} catch (error) {
 			if (readClock() > deadlineMs) throw error;
 		}
-		await waitFor(new Promise<void>((resolve) => after(PAUSE_MS, resolve)));
+		await letTimePass(PAUSE_MS);
 	}
+}
+
+export function letTimePass(durationMs: number): Promise<void> {
+	return waitFor(new Promise<void>((resolve) => after(durationMs, resolve)));
 }

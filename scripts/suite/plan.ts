@@ -2,7 +2,7 @@
 import { dirname, matchesGlob } from "node:path";
 import { CORE, INSTALL_MINUTES, type Need, SHARDS, type Shard, SUPPLEMENT } from "./shards.ts";
 
-const CI_MINUTES = 45;
+const CI_MINUTES = 48;
 /** Room for a shard that takes longer than recorded. */
 const MARGIN = 1.25;
 

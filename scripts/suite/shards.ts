@@ -47,7 +47,7 @@ export const CORE = { name: "core", minutes: 2.5 } as const;
 export const EXTENDED = { name: "extended", minutes: 5.5 } as const;
 
 /** Whole nodes and commands in the simulator. CI runs it on every submission, after `extended`. */
-export const SIMULATED = { name: "simulated", minutes: 16 } as const;
+export const SIMULATED = { name: "simulated", minutes: 19 } as const;
 
 /** The first shard that CI runs after those. Its files are listed in longTests.ts. */
 export const SUPPLEMENT: Shard = { name: "supplement", minutes: 1.5, tests: [], sources: [] };
@@ -365,12 +365,6 @@ export const SHARDS: readonly Shard[] = [
 		minutes: 5,
 		tests: ["daemon/connections", "node/{audit,federation,threshold}/**"],
 		sources: ["{node,protocols}/{audit,federation,recovery,threshold}", "node/backup"],
-	},
-	{
-		name: "years",
-		minutes: 6,
-		tests: ["years/**"],
-		sources: ["node/{budget,monitoring,schedules,threshold}", "test/years"],
 	},
 	{
 		name: "accidents",

@@ -34,6 +34,7 @@ import { freePort } from "../../node/network/freePort.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
 import { defaultLimits } from "../../node/rpc/limits.ts";
 import type { MethodName, ParamsOf, ResultOf } from "../../node/rpc/methods/index.ts";
+import { letTimePass } from "../eventually.ts";
 import { after, connect, type Launched, launch, readClock, runOn, waitFor } from "../machines.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -126,7 +127,7 @@ export class FleetNode {
 		};
 		const { peer } = await runOn(node.directory, () => createKeystore(keystore));
 		node.#peer = peer;
-		node.#port = await freePort();
+		node.#port = await runOn(node.directory, freePort);
 		await node.configure(settings);
 		return node;
 	}
@@ -281,7 +282,7 @@ export class FleetNode {
 		const nowMs = readClock();
 		this.#nextCallMs = Math.max(this.#nextCallMs, nowMs - CALL_BURST * CALL_INTERVAL_MS) + CALL_INTERVAL_MS;
 		const pauseMs = this.#nextCallMs - nowMs;
-		if (pauseMs > 0) await waitFor(new Promise<void>((resolve) => after(pauseMs, resolve)));
+		if (pauseMs > 0) await letTimePass(pauseMs);
 		return this.client.call(name, params);
 	}
 

@@ -157,10 +157,10 @@ describe("CI", () => {
 
 	it("starts a shard only if it ends in time", () => {
 		const next = { ...shard("data"), minutes: 4 };
-		const clock = { elapsedMinutes: 40, coreMinutes: CORE.minutes };
+		const clock = { elapsedMinutes: 43, coreMinutes: CORE.minutes };
 		expect(fits(next, [], clock)).toBe(true);
 		expect(fits(next, ["python"], clock)).toBe(false);
-		expect(fits(next, [], { ...clock, elapsedMinutes: 40.1 })).toBe(false);
+		expect(fits(next, [], { ...clock, elapsedMinutes: 43.1 })).toBe(false);
 		expect(fits(next, [], { ...clock, coreMinutes: 2 * CORE.minutes })).toBe(false);
 	});
 

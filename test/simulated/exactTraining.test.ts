@@ -2,6 +2,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import type { JobDetail } from "#node/api/jobs/jobs.ts";
 import { warnIfUnapproved } from "../../node/cli/train/unapproved.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
 import { nothingSpent } from "../../node/training/spending.ts";
@@ -61,7 +62,11 @@ it("waits for a member that was killed, and leaves one model at all three", asyn
 		await node.call("job.approve", { job });
 	}
 
-	const running = await crashing.untilJob(job, ({ progress }) => progress?.phase === "adding trees");
+	const isAddingTrees = ({ progress }: JobDetail) => progress?.phase === "adding trees";
+	const [running] = await Promise.all([
+		crashing.untilJob(job, isAddingTrees),
+		submitter.untilJob(job, isAddingTrees),
+	]);
 	await crashing.kill();
 	expect(running.progress?.secondsLeft).toBeGreaterThan(0);
 	expect(running.model).toBeUndefined();

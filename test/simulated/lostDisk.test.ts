@@ -13,6 +13,7 @@ import {
 	ROUND_STATISTICS,
 	readOnlyAnswers,
 } from "../daemon/readOnlyAnswers.ts";
+import { letTimePass } from "../eventually.ts";
 import { runCli } from "../node/cli/cli.ts";
 
 const SET = "simulated-trial";
@@ -141,6 +142,8 @@ async function expectSameResults(): Promise<void> {
 }
 
 it("restores a node in place, with every answer that it does not list as different", async () => {
+	// The members are still signing the charter and the models.
+	await letTimePass(10_000);
 	const { size } = await harbor.call("audit.entries", { limit: 1 });
 	asked = {
 		job: jobs,

@@ -5,6 +5,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+// These read the clock or draw a number as they load, which must not depend on the test that first needs them.
+import "#node/monitoring/doctor.ts";
+import "#src/data/occurrenceCounter.ts";
 import { createRpcClient, type RpcClient } from "#node/rpc/client.ts";
 import type { Launched, LaunchOptions, ShellOptions } from "../../machines.ts";
 import { startCommand } from "./commands.ts";

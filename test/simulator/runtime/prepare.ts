@@ -5,10 +5,11 @@ import { plantEdits } from "#scripts/mistakes/edits.ts";
 import { BUGS } from "../planted/bugs.ts";
 import { PLANT_VARIABLE } from "./command.ts";
 import { simulateAsyncFiles } from "./disk/asyncFiles.ts";
+import { orderOutsideFiles } from "./disk/orderedFiles.ts";
 import { simulateSyncFiles } from "./disk/syncFiles.ts";
 import { orderNativeWork } from "./system/nativeWork.ts";
 import { simulateProcessObject } from "./system/processObject.ts";
-import { simulateRandomness } from "./system/randomness.ts";
+import { keepHooksOutside, simulateRandomness } from "./system/randomness.ts";
 import { simulateSockets } from "./system/sockets.ts";
 import { simulateSurroundings } from "./system/surroundings.ts";
 import { simulateThreads, THREAD_QUERY, wrapWorkerScript } from "./system/threads.ts";
@@ -20,6 +21,7 @@ const REPLACED = [
 	{ module: /\/selfTests\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./selfTests.ts" },
 	{ module: /\/collectGarbage\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./collectGarbage.ts" },
 	{ module: /\/machines\.ts$/, importer: /\/test\/(?!simulator\/)/, by: "./machines.ts" },
+	{ module: /\/randomWords\.ts$/, importer: /\/drawRows\.ts$/, by: "./system/processWords.ts" },
 	{ module: /^level$/, importer: /\/node\/store\//, by: "./disk/level.ts" },
 ];
 
@@ -31,11 +33,13 @@ process.env.ORT_DISABLE_TELEMETRY = "1";
 simulateTimers();
 simulateClocks();
 simulateRandomness();
+keepHooksOutside();
 simulateProcessObject();
 simulateThreads();
 simulateSockets();
 simulateSyncFiles();
 simulateAsyncFiles();
+orderOutsideFiles();
 simulateSurroundings();
 orderNativeWork();
 syncBuiltinESMExports();

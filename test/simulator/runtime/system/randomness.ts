@@ -62,3 +62,13 @@ export function simulateRandomness(): void {
 		return runOutside(() => this._compile(...given));
 	});
 }
+
+/** Vitest's hook draws a number for each module that it resolves, which only the first test to need one would take from its stream. */
+export function keepHooksOutside(): void {
+	const { registerHooks } = Module;
+	Module.registerHooks = ({ resolve, ...hooks }) =>
+		registerHooks({
+			...hooks,
+			...(resolve && { resolve: (...given) => runOutside(() => resolve(...given)) }),
+		});
+}
