@@ -13,6 +13,15 @@ export function roundedAt(value: number, place: number): number {
 	return Number.isSafeInteger(multiple) ? Number(`${multiple}e${place}`) : value;
 }
 
+/** Rounds the end of a range to a few significant digits, so that the range only widens. */
+export function roundOutward(value: number, direction: 1 | -1, digits: number): number {
+	const place = placeOfDigit(value, digits);
+	const nearest = roundedAt(value, place);
+	return direction * (nearest - value) >= 0
+		? nearest
+		: roundedAt(nearest + direction * Number(`1e${place}`), place);
+}
+
 /** Returns the least step of 1, 2 or 5 times a power of ten that is at least `least`. */
 function chooseStep(least: number): { multiple: number; place: number } {
 	const place = placeOfDigit(least, 1);
@@ -33,7 +42,8 @@ export function roundBeyondOne(value: number, shift: number, finest?: number): n
 
 /** Rounds the field `key` if it is a test's. F and chi-square are squares, so a unit moves them in proportion to their root. */
 export function roundTest(key: string, value: number, units: number): number {
-	if (key === "pValue") return roundedAt(value, placeOfDigit(value, 1));
+	// A p-value of 1 would read as exact.
+	if (key === "pValue") return Math.min(0.9, roundedAt(value, placeOfDigit(value, 1)));
 	if (key !== "statistic") return value;
 	return roundBeyondOne(value, Math.sqrt(Math.max(1, Math.abs(value)) / units));
 }

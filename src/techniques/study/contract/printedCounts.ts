@@ -106,6 +106,8 @@ export interface Rules extends Bounds {
 	readonly setting: StudySetting;
 	/** Noisy counts need no hiding. */
 	readonly isPrivate: boolean;
+	/** What the answer gives as the result's `records`. */
+	readonly shownRecords?: number;
 	/** The categories of which a Table 1 of the study hides a cell, or may do so later. */
 	readonly hiddenColumns?: readonly string[];
 	/** Likewise, the columns whose number of missing values it hides. */

@@ -134,6 +134,7 @@ const FIT_FACTS = {
 		job: name.optional(),
 		smallestCell: number.optional(),
 		isSplit: z.literal(true).optional(),
+		lacking: name.optional(),
 		columns: name.optional(),
 	},
 	"study.ridge": {},

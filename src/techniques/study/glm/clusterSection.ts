@@ -4,7 +4,7 @@ import type { PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { GlmFit, RandomIntercepts } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { countedText } from "../presentation/fitSection.ts";
-import { countText, decimalsOf, fixed } from "../presentation/numbers.ts";
+import { countText, decimalsOf, upTo } from "../presentation/numbers.ts";
 
 const CORRELATION_SCALES: Partial<Record<GlmFit["family"], string>> = {
 	gaussian: "",
@@ -14,7 +14,7 @@ const CORRELATION_SCALES: Partial<Record<GlmFit["family"], string>> = {
 
 export function clusterTables({ randomIntercepts: random, family, dispersion }: GlmFit): PrintedTable[] {
 	if (random === undefined) return [];
-	const text = (value: number) => fixed(value, decimalsOf(value, 3));
+	const text = (value: number) => upTo(value, decimalsOf(value, 3));
 	const residual =
 		family === "gaussian" ? [["Residual standard deviation", text(Math.sqrt(dispersion!))]] : [];
 	return [
@@ -24,7 +24,7 @@ export function clusterTables({ randomIntercepts: random, family, dispersion }: 
 			rows: [
 				["Standard deviation", text(random.standardDeviation)],
 				...residual,
-				["Intraclass correlation", fixed(random.intraclassCorrelation, 3)],
+				["Intraclass correlation", upTo(random.intraclassCorrelation, 3)],
 			],
 		},
 	];

@@ -4,7 +4,7 @@ import type { PrintedTable } from "#src/jobs/results/presentation.ts";
 import type { ClusterEffects, GlmFit, VarianceComponent } from "../contract/answer.ts";
 import type { Context, TidyRow } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";
-import { countText, decimalsOf, fixed } from "../presentation/numbers.ts";
+import { countText, decimalsOf, fixed, upTo } from "../presentation/numbers.ts";
 
 const CLUSTER_NOUNS = { site: "organizations", person: "clusters", column: "clusters" };
 
@@ -27,7 +27,7 @@ function tabulateComponents(
 	fit: GlmFit,
 	context: Context,
 ): PrintedTable {
-	const format = (value: number) => fixed(value, decimalsOf(value, 3));
+	const format = (value: number) => upTo(value, decimalsOf(value, 3));
 	const rows = components.flatMap((component, at) => {
 		const { group, terms, standardDeviations, correlations } = component;
 		const count = findShownCount(component, context);

@@ -7,7 +7,7 @@ import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { levelClause } from "../presentation/context.ts";
 import { describeDispersion, diagnoseDispersion } from "../presentation/dispersionText.ts";
 import { describeMeasures, fitSection, fitText } from "../presentation/fitSection.ts";
-import { decimalsOf, fixed } from "../presentation/numbers.ts";
+import { decimalsOf, upTo } from "../presentation/numbers.ts";
 import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
 import type { StatedGlm } from "../regression/keys.ts";
 import { clusterMethod, clusterNotes, clusterTables } from "./clusterSection.ts";
@@ -67,9 +67,9 @@ function describeLink({ link }: GlmFit): string {
 function describeTheta({ theta, errors }: GlmFit): string[] {
 	if (!theta?.estimate) return [];
 	const decimals = decimalsOf(theta.estimate, 3);
-	const error = `${errors === "model" ? "" : "model-based "}SE ${fixed(theta.standardError, decimals)}`;
+	const error = `${errors === "model" ? "" : "model-based "}SE ${upTo(theta.standardError, decimals)}`;
 	return [
-		`The estimated dispersion parameter theta is ${fixed(theta.estimate, decimals)} (${error}). A count with mean μ has variance μ + μ²/theta, so a smaller theta means more overdispersion.`,
+		`The estimated dispersion parameter theta is ${upTo(theta.estimate, decimals)} (${error}). A count with mean μ has variance μ + μ²/theta, so a smaller theta means more overdispersion.`,
 	];
 }
 

@@ -90,10 +90,11 @@ export function countsText(result: AnalysisResult, context: Context): string {
 		range
 			? `${range} ${noun}s`
 			: `${isPrivate ? "about " : ""}${countText(value)} ${noun}${value === 1 ? "" : "s"}`;
-	const persons =
-		result.persons === undefined
-			? ""
-			: ` of ${size ? `${partText(result.persons, context)} persons` : count(result.persons, "person")}`;
+	const describePersons = (value: number) => {
+		if (!size) return count(value, "person");
+		return value === result.records ? "about as many persons" : `${partText(value, context)} persons`;
+	};
+	const persons = result.persons === undefined ? "" : ` of ${describePersons(result.persons)}`;
 	const total = context.statesEvents && "events" in result ? result.events : undefined;
 	const hasEvents = total !== undefined && (total !== null || context.events !== undefined);
 	const events = hasEvents

@@ -6,7 +6,7 @@ import type { EarlierStudy } from "../contract/table.ts";
 import { quotedName } from "../formula/syntax.ts";
 import { hasScale } from "../regression/dispersedFamilies.ts";
 import type { Context } from "./context.ts";
-import { countText, decimalsOf, fixed } from "./numbers.ts";
+import { countText, decimalsOf, upTo } from "./numbers.ts";
 
 /** One fit, or the fits of several `sites` together. */
 interface CountModel
@@ -118,7 +118,7 @@ function suggestFamilies({ family, randomIntercepts, sites }: CountModel): strin
 function formatDispersion(dispersion: number): string {
 	return dispersion > MAX_EXACT_DISPERSION
 		? `more than ${countText(MAX_EXACT_DISPERSION)}`
-		: fixed(dispersion, 2);
+		: upTo(dispersion, 2);
 }
 
 /** Returns the notes under a model's tables. */
@@ -132,7 +132,7 @@ export function describeDispersion(result: CountModel, { isPrivate, size, nameOf
 
 	const isEstimated = hasScale(result.family);
 	const value = isEstimated
-		? fixed(pearson.dispersion, decimalsOf(pearson.dispersion, 3))
+		? upTo(pearson.dispersion, decimalsOf(pearson.dispersion, 3))
 		: formatDispersion(pearson.dispersion);
 	const estimate = `Pearson's dispersion is ${value}`;
 	const ofModel = isEstimated

@@ -14,6 +14,7 @@ import {
 	decimalsOf,
 	fixed,
 	pText,
+	upTo,
 } from "./numbers.ts";
 import { hidesDegrees } from "./sizes.ts";
 import { namedTerm, type TermRow, termRows } from "./termRows.ts";
@@ -146,7 +147,7 @@ export function describeMeasures(
 	measures: readonly [name: string, value: number | undefined, minDecimals: number][],
 ): string[] {
 	const known = measures.flatMap(([name, value, minDecimals]) =>
-		value === undefined ? [] : [`${name} ${fixed(value, decimalsOf(value, 3, minDecimals))}`],
+		value === undefined ? [] : [`${name} ${upTo(value, decimalsOf(value, 3, minDecimals))}`],
 	);
 	return known.length === 0 ? [] : [`${capitalized(known.join("; "))}.`];
 }

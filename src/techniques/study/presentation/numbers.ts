@@ -28,6 +28,17 @@ export function fixed(value: number | null | undefined, decimals: number): strin
 	return /[1-9]/.test(text) ? text : text.replace("-", "");
 }
 
+/** Returns the number of decimals in a value's shortest form. */
+export function countDecimals(value: number | null | undefined): number {
+	const [digits, exponent] = (value ?? 0).toExponential().split("e") as [string, string];
+	return Math.max(0, (digits.split(".")[1]?.length ?? 0) - Number(exponent));
+}
+
+/** Writes at most `decimals` decimals, and adds no zeros, which would make a rounded value look more precise than it is. */
+export function upTo(value: number | null | undefined, decimals: number): string {
+	return fixed(value, Math.min(decimals, countDecimals(value)));
+}
+
 /** A time with at most six significant digits. */
 export function timeText(time: number): string {
 	return String(Number(time.toPrecision(6)));
@@ -42,7 +53,7 @@ export function pText(p: number | null | undefined): string {
 	if (p === null || p === undefined) return NO_VALUE;
 	if (p < 0.001) return "<0.001";
 	if (p < 0.05 && p.toFixed(3) === "0.050") return "<0.05";
-	return p > 0.99 ? ">0.99" : p.toFixed(p < 0.0995 ? 3 : 2);
+	return p > 0.99 ? ">0.99" : upTo(p, p < 0.0995 ? 3 : 2);
 }
 
 /** Such as `p = 0.003` or `p < 0.001`. */
@@ -52,7 +63,7 @@ export function pStatement(p: number): string {
 
 /** Such as `statistic 8.56, df = 1, p = 0.003`. */
 export function testText({ statistic, degreesOfFreedom, pValue }: HypothesisTest): string {
-	return `statistic ${fixed(statistic, 2)}, df = ${degreesOfFreedom.map(timeText).join(", ")}, ${pStatement(pValue)}`;
+	return `statistic ${upTo(statistic, 2)}, df = ${degreesOfFreedom.map(timeText).join(", ")}, ${pStatement(pValue)}`;
 }
 
 /** Such as `0.71 (0.55 to 0.91)`. The decimals follow the interval's width. */

@@ -11,12 +11,14 @@ import type {
 	GroupCount,
 	PrintedCounts,
 	Range,
+	Sources,
 } from "../contract/printedCounts.ts";
 import { flowTotals, listNearGroups, mayDifferByFewPersons, mayOverlap, type Total } from "./flowTotals.ts";
 import {
 	areSameSources,
 	type Division,
 	divideRecords,
+	findImpliedEvents,
 	groupEvents,
 	groupSizes,
 	isNearDivision,
@@ -54,7 +56,8 @@ interface Shown extends Range {
 interface Printed {
 	readonly totals: { total: Total; shown: Shown }[];
 	readonly present: (CellCounts["present"][number] & { total: Total })[];
-	readonly events: (EventTotal & { total: Total })[];
+	/** No range may start from an `implied` count, which a rounded fit does not give away. */
+	readonly events: (EventTotal & { total: Total; implied?: number })[];
 	readonly groups: {
 		total: Total;
 		groups?: readonly GroupCount[];
@@ -141,7 +144,9 @@ class PrintedTotals {
 		const [total, analyzed] = [totals.at(-1)!, shown.at(-1)!];
 		const [sizes, divisions] = [groupSizes(result, counts), divideRecords(result, counts)];
 		const isRedivided = this.#tellsDivision(divisions, total, cells !== undefined);
+		const implied = findImpliedEvents(result, this.#rules);
 		const isRounded =
+			(implied !== undefined && this.#isNearEvents(implied.implied, implied.sources, total)) ||
 			analyzed.unknown !== undefined ||
 			isUnknown ||
 			isRedivided ||
@@ -158,7 +163,7 @@ class PrintedTotals {
 		// A model that prints no events gives them by its null deviance or covariance. NaN stands for that count.
 		if (!isRounded && counts.events.length === 0 && "formula" in result) {
 			const { column, count } = listModelEvents({ ...result, events: Number.NaN })[0]!;
-			this.#events.push({ column, sources: this.#rules.listSources!([column]), count, total });
+			this.#events.push({ column, sources: this.#rules.listSources!([column]), count, total, ...implied });
 		}
 		const flowTexts = this.#flowTexts(flow, shown);
 		const isOwn = (one: { total: Total }) => totals.includes(one.total);
@@ -275,14 +280,22 @@ class PrintedTotals {
 
 	/** Whether a level of a Table 1 is close to events that were printed earlier. */
 	#tellsEvents(levels: readonly EventTotal[], own: Total): boolean {
-		return this.#events.some(({ total, sources, level, count }) => {
+		return this.#events.some(({ total, sources, level, count, implied = count }) => {
 			const counts = levels.flatMap((one) => (shareSources(one.sources, sources) ? one.count : []));
 			return (
 				level === undefined &&
 				mayOverlap(total, own) &&
-				rangeBeside(count, counts, this.#rules.setting.smallestCell) !== undefined
+				rangeBeside(implied, counts, this.#rules.setting.smallestCell) !== undefined
 			);
 		});
+	}
+
+	/** Whether a count is close to events that were printed or implied earlier, and equal to none. */
+	#isNearEvents(count: number, sources: Sources | undefined, own: Total): boolean {
+		const counts = this.#events
+			.filter((one) => shareSources(one.sources, sources) && mayOverlap(one.total, own))
+			.map((one) => one.implied ?? one.count);
+		return rangeBeside(count, counts, this.#rules.setting.smallestCell) !== undefined;
 	}
 
 	#countDown(totals: readonly Total[]): Shown[] {
@@ -390,7 +403,8 @@ class PrintedTotals {
 			);
 			const bound =
 				this.#boundEvents(count, own, others) ?? this.#boundEvents(count, own, [...remainders, ...ofGroups]);
-			return bound ?? (this.#mayBeNear(own, others) ? UNBOUNDED : []);
+			const isNear = this.#mayBeNear(own, others) || this.#isNearEvents(count, sources, own);
+			return bound ?? (isNear ? UNBOUNDED : []);
 		});
 		if (range) return events.length === 1 ? range : UNBOUNDED;
 

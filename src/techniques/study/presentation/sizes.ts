@@ -1,4 +1,5 @@
 /** Rounds and marks what would restate a size for which a range stands (printedTotals.ts). */
+import type { AnalysisResult } from "../contract/answer.ts";
 import { countText } from "./numbers.ts";
 import type { Rules } from "./smallCells.ts";
 
@@ -12,6 +13,11 @@ export function roundPart(count: number, { setting: { smallestCell } }: Rules): 
 /** Writes the size of a group or a site, which is approximate if the whole is bounded. */
 export function partText(count: number, rules: Rules): string {
 	return rules.size && count > 0 ? `≈${countText(roundPart(count, rules))}` : countText(count);
+}
+
+/** Whether the gate has rounded a result's estimates, which its warning says. */
+export function isRounded({ warnings }: Pick<AnalysisResult, "warnings">): boolean {
+	return warnings.some(({ code }) => code === "study.rounded_fit" || code === "study.rounded_table");
 }
 
 export function sizeNotes({ size, flowTexts, events }: Rules): string[] {

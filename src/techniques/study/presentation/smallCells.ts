@@ -18,7 +18,7 @@ export function isFew(count: number, { setting, isPrivate }: Rules): boolean {
 
 /** Stands for the records of a few units. */
 export function fewText({ setting: { smallestCell, hasPersons } }: Rules): string {
-	return hasPersons ? `of <${smallestCell} persons` : `<${smallestCell}`;
+	return hasPersons ? `<${smallestCell} persons` : `<${smallestCell}`;
 }
 
 export function cellText(count: number | null): string {

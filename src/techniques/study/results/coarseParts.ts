@@ -32,12 +32,13 @@ export function coarsenParts(result: Pick<AnalysisResult, "records">, rules: Rul
 		if (key === "events" && rules.events && typeof value === "number") return null;
 		if (key === "missing" && "column" in this && rules.hiddenMissing?.includes(String(this.column)))
 			return null;
+		// A null deviance is a function of the records and the events, or a total of the outcome's squares.
+		if (key === "nullDeviance" && (rules.size || rules.events)) return undefined;
 		if (rules.size === undefined || value === null) return value;
 
+		if (key === "persons") return Math.min(roundPart(value, rules), totals.records);
 		if (SIZE_FIELDS.includes(key) && typeof value === "number")
-			return value === result.records && key !== "persons" ? totals.records : roundPart(value, rules);
-		// A null deviance is a function of the records and the events, or a total of the outcome's squares.
-		if (key === "nullDeviance") return undefined;
+			return value === result.records ? totals.records : roundPart(value, rules);
 		if (key === "pearson") return hidePearson(value, "site" in this);
 		// Those of Cochran's Q count sites.
 		if (key !== "degreesOfFreedom" || "q" in this || !hidesDegrees(result, rules)) return value;

@@ -45,8 +45,8 @@ function gateResult(result: AnalysisResult, rules: Rules, middles: BoundedTotals
 		withoutSmallCounts({ ...result, warnings: stored.map(restoreFacts) }, rules);
 	if (rules.isPrivate) return { ...result, warnings: hideWarnings(result.warnings) };
 
-	const own = kindOf(result).smallCells.hideFields(result, rules);
 	const records = middles.records ?? result.records;
+	const own = kindOf(result).smallCells.hideFields(result, { ...rules, shownRecords: records });
 	const hidesDropped = hasFewDropped(result, rules) || rules.flowTexts?.incomplete !== undefined;
 	const parts = { ...result, ...own, flow: undefined };
 	return {

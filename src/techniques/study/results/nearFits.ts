@@ -1,5 +1,6 @@
 /** Finds the results from which another could be subtracted, leaving the values of a few records. */
 
+import { quotedName } from "#src/data/expressions/syntax.ts";
 import type { ComparedFit } from "../comparisons/result.ts";
 import type { AnalysisResult, Fit, MetaAnalysis, SiteCounts } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
@@ -51,6 +52,8 @@ export interface Near {
 	readonly isSplit?: true;
 	/** Present if the two differ by a few records only in a variable that is computed from these columns. */
 	readonly columns?: string;
+	/** A column for whose missing values only that analysis drops records. */
+	readonly lacking?: string;
 	/** Present unless it has fewer records, to which the rounded fit could be restricted. */
 	readonly smallestCell?: number;
 }
@@ -182,8 +185,12 @@ function findReason(one: Candidate, others: readonly Exact[], rules: Rules): Nea
 			.filter((other) => canSubtract(one, other))
 			.map((other) => ({ ...other, name: { other: at + 1, ...(job && { job }) } })),
 	);
-	const name = ({ name }: (typeof subtractable)[number], records: number) =>
-		records < one.records ? name : { ...name, smallestCell: rules.setting.smallestCell };
+	const name = ({ name, total }: (typeof subtractable)[number], records: number) => ({
+		...name,
+		...((records < one.records && findRestriction(one.total, total, rules)) || {
+			smallestCell: rules.setting.smallestCell,
+		}),
+	});
 	const near = subtractable.find((other) => differByFew(one, other, rules));
 	if (near) return name(near, near.records);
 
@@ -198,6 +205,13 @@ function findReason(one: Candidate, others: readonly Exact[], rules: Rules): Nea
 	}
 	if (rules.unreadJob) return { job: rules.unreadJob };
 	return rules.hasNearSets && one.givesEvents ? {} : undefined;
+}
+
+/** Returns undefined if no `where` turns the records into the fewer ones of `other`, as after a delivery. */
+function findRestriction(own: Total, other: Total, rules: Rules): Pick<Near, "lacking"> | undefined {
+	if (other.conditions.some((one) => !own.conditions.includes(one))) return {};
+	const term = other.columns.find((one) => !own.columns.includes(one));
+	return term === undefined ? undefined : { lacking: quotedName(listTermColumns(term, rules)[0]!) };
 }
 
 type AnyFit = (Fit & { readonly family?: string }) | MetaAnalysis;

@@ -19,7 +19,7 @@ import type { AnalysisSpec } from "../contract/kind.ts";
 import { createFinding } from "../findings/shared.ts";
 import { poolTerm } from "../metaAnalysis/pooling.ts";
 import { waldTable } from "../regression/wald.ts";
-import { roundBeyondOne, roundFactor, roundTest, roundTo } from "../rounding.ts";
+import { placeOfDigit, roundBeyondOne, roundFactor, roundTest, roundTo } from "../rounding.ts";
 import { findFit, type Near } from "./nearFits.ts";
 
 type Part = Partial<Record<"records" | "lower", number | null>> & { readonly observed?: Estimate };
@@ -53,12 +53,17 @@ export function roundFit(gated: object, exact: object, near: Near, spec: Analysi
 		if (fit === undefined && (key === "median" || (value?.time !== undefined && !value.group))) return value;
 		if (typeof value?.lower === "number" && typeof value.upper === "number")
 			return roundInterval(value, countUnits(this), /ratio$/i.test(key) || value.measure === "ratio");
+		if (key === "standardDeviations") return value.map((one: number) => roundScale(one, all));
+		if (key === "estimates" && "labels" in this) return value.map((one: number) => roundScale(one, 0));
+		if (key === "correlations")
+			return value.map((row: number[]) => row.map((one) => one && roundBeyondOne(one, 1 / all, -2)));
 		if (typeof value !== "number" || "mean" in this) return value;
 		if (SHARES.includes(key)) return roundShare(value);
 		if (key === "personTime") return roundBeyondOne(value, value / ((persons * this.records!) / records));
 		if (key === "predicted") return roundPredicted(value, this);
 		const lacksInterval = key === "estimate" && typeof this.lower !== "number" && !("term" in this);
-		return SCALES.test(key) || lacksInterval ? Number(value.toPrecision(2)) : roundTest(key, value, all);
+		if (SCALES.test(key)) return roundScale(value, countUnits(this));
+		return lacksInterval ? roundScale(value, 0) : roundTest(key, value, all);
 	});
 	rounded.warnings.push(createFinding("study.rounded_fit", near));
 	if (fit === undefined) return rounded;
@@ -87,6 +92,12 @@ function measureDrift({ coefficients, termMeans, means }: CoxFit, rounded: Fit):
 		return mean * (rounded.coefficients[at]!.estimate! - estimate!);
 	});
 	return sumOf(drifts);
+}
+
+/** Keeps two digits, or three if the third is as coarse as the covariance's steps. */
+function roundScale(value: number, units: number): number {
+	const third = Number(`1e${placeOfDigit(value, 3)}`);
+	return Number(value.toPrecision(third * units >= COVARIANCE_STEP * Math.abs(value) ? 3 : 2));
 }
 
 /** One event adds about the variance over the hazard, and a term's spread follows from its coefficient's standard error. */

@@ -10,7 +10,7 @@ import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { COUNTS, fieldRows } from "../presentation/commonRows.ts";
 import type { Context } from "../presentation/context.ts";
 import { flowRows } from "../presentation/flowSection.ts";
-import { hidesDegrees, partText } from "../presentation/sizes.ts";
+import { hidesDegrees, isRounded, partText } from "../presentation/sizes.ts";
 import { namedTerm } from "../presentation/termRows.ts";
 import { termTidyRows } from "../presentation/termSection.ts";
 import { readOutcome } from "./contexts.ts";
@@ -45,12 +45,17 @@ export function tidyRows(
 				analysis: at + 1,
 				name: one.name,
 				kind: one.kind,
-				privacy: job.privacy.mechanism === "none" ? "exact" : "noisy",
+				privacy: describePrivacy(one, contexts[at]!),
 			};
 			return TIDY_COLUMNS.map((column) => named(full[column]) ?? undefined);
 		}),
 	);
 	return [[...TIDY_COLUMNS], ...rows];
+}
+
+function describePrivacy(answer: AnalysisAnswer, { isPrivate, size }: Context): string {
+	if (isPrivate) return "noisy";
+	return size || ("warnings" in answer && isRounded(answer)) ? "rounded" : "exact";
 }
 
 /** Moves a rounded count from its cell to the note, where it reads as in the tables. */
@@ -66,6 +71,8 @@ function noteApproximation(
 	if (size === undefined) return {};
 
 	if (quantity === "records" && isOverall) return { estimate: null, note: size };
+	if (quantity === "persons" && isOverall && estimate === (answer as AnalysisResult).records)
+		return { estimate: null, note: "about as many as records" };
 	if (SIZES.includes(quantity) && estimate)
 		return { estimate: null, note: partText(Number(estimate), context) };
 	if (!hidesDegrees(answer, context)) return {};

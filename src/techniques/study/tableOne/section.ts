@@ -14,9 +14,9 @@ import {
 	type SectionBody,
 	withUnit,
 } from "../presentation/context.ts";
-import { countText, fixed, NO_VALUE, percentText } from "../presentation/numbers.ts";
+import { countDecimals, countText, fixed, NO_VALUE, percentText, upTo } from "../presentation/numbers.ts";
 import { sortByName } from "../presentation/siteOrder.ts";
-import { partText } from "../presentation/sizes.ts";
+import { isRounded, partText } from "../presentation/sizes.ts";
 import { fewText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
 import { compareCounts } from "./exact/categoryRow.ts";
 import { describeBinnedRanks, describePValue, diagnoseRanks, findBounds } from "./rankSection.ts";
@@ -27,6 +27,8 @@ import { wideBounds } from "./wideBounds.ts";
 type Line = readonly string[];
 
 const JOINED = "†";
+const FROM_ROUNDED =
+	"The percentages, SMDs and tests of categories are computed from the rounded counts, so they are approximate. A test is omitted if the counts are too small for that.";
 
 export const tableOnePresentation: KindPresentation<AnalysisSpec, TableOne> = {
 	title: () => "Table 1",
@@ -48,7 +50,7 @@ function sortSites(table: TableOne, context: Context): TableOne {
 	return { ...table, groups: sortByName(table.groups, peerOf, context), rows: rows as TableOneRow[] };
 }
 
-/** Compares the printed counts of a row whose missing values are joined with a level. Rounded counts would give a wrong test. */
+/** Compares the printed counts of a row whose missing values are joined with a level. The gate does so for rounded counts. */
 function comparisonOf(
 	row: Shown,
 	{ size }: Context,
@@ -94,10 +96,10 @@ function tableOneSection(table: TableOne, context: Context): SectionBody {
 			head.splice(
 				-2,
 				2,
-				fixed(standardizedDifference, row.overall.hasFewMissing ? 2 : 3) + mark,
+				upTo(standardizedDifference, row.overall.hasFewMissing ? 2 : 3) + mark,
 				describePValue(test, mark),
 			);
-		for (const line of linesOf(row, context)) indented.push(rows.push(padded(line)) - 1);
+		for (const line of linesOf(row, context, isRounded(table))) indented.push(rows.push(padded(line)) - 1);
 	}
 	const title =
 		table.by === undefined
@@ -106,12 +108,12 @@ function tableOneSection(table: TableOne, context: Context): SectionBody {
 	return { summary: [], tables: [{ title, columns, rows, indented }], notes: notesOf(table, rows, context) };
 }
 
-function linesOf(row: Shown, context: Context): Line[] {
+function linesOf(row: Shown, context: Context, hasRounded: boolean): Line[] {
 	const missing = [row.overall, ...row.groups].map((summary) => summary.missing);
 	return [
 		...(row.kind === "category"
 			? levelLines([row.overall, ...row.groups], (level) => levelLabel(row.column, level, context), context)
-			: numberLines([row.overall, ...row.groups], row)),
+			: numberLines([row.overall, ...row.groups], row, hasRounded)),
 		...(missing.some((count) => count !== 0) ? [["Missing", ...missingCells(row, context)]] : []),
 	];
 }
@@ -129,7 +131,7 @@ function missingCells({ overall, groups }: Shown, context: Context): string[] {
 
 	const bound = `<${countText(known + few * smallestCell)}`;
 	if (!hasPersons) return cells.with(0, bound);
-	return cells.with(0, known > 0 ? `>${countText(known)}` : `of ${bound} persons`);
+	return cells.with(0, known > 0 ? `>${countText(known)}` : `${bound} persons`);
 }
 
 function levelLines(
@@ -156,13 +158,14 @@ function levelLines(
 	]);
 }
 
-function numberLines(summaries: readonly NumberSummary[], row: Shown): Line[] {
+function numberLines(summaries: readonly NumberSummary[], row: Shown, hasRounded: boolean): Line[] {
 	const isDate = row.kind === "date";
 	const decimals = chooseDecimals(summaries, row);
 	const text = (value: number | null, places = decimals) =>
 		isDate && value !== null ? dateText(Math.round(value)) : fixed(value, places);
 	const meanText = (one: NumberSummary) => {
-		const places = Math.max(0, Math.min(decimals, one.decimals ?? decimals));
+		const known = Math.max(countDecimals(one.mean), countDecimals(one.standardDeviation));
+		const places = Math.max(0, Math.min(decimals, one.decimals ?? decimals, hasRounded ? known : decimals));
 		return one.mean === null
 			? NO_VALUE
 			: `${text(one.mean, places)} (${fixed(one.standardDeviation, places)})`;
@@ -234,6 +237,7 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 					"If a numeric variable has only a few missing values, it is summarized without them, and the summaries are rounded to hide how many values are missing.",
 				]
 			: []),
+		...(context.size && kinds.includes("category") ? [FROM_ROUNDED] : []),
 		...describeBinnedRanks(table, context),
 		...(tests.length === 0 ? [] : [`Tests: ${tests.join("; ")}.`]),
 		...table.rows.flatMap((row) =>

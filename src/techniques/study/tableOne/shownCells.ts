@@ -15,20 +15,25 @@ import { fewRecords } from "../presentation/flowTotals.ts";
 import { decimalsOf } from "../presentation/numbers.ts";
 import { exactly, minus } from "../presentation/ranges.ts";
 import type { Rules } from "../presentation/smallCells.ts";
-import { placeOfDigit, roundBeyondOne, roundedAt, roundTest } from "../rounding.ts";
+import { roundBeyondOne, roundOutward, roundTest } from "../rounding.ts";
 import { withoutStoredMissing } from "./exact/fewMissing.ts";
 import { hideZeros } from "./hiddenZeros.ts";
+import { restateCategory } from "./roundedCategory.ts";
 
 export type ShownRow = Exclude<TableOneRow, { kind: "withheld" }>;
 type NumberRow = Exclude<ShownRow, { kind: "category" }>;
+
+/** The warnings about tests that a table with rounded counts does not show. */
+const OF_TRUE_COUNTS = ["study.small_expected_counts", "study.fisher_too_large"];
 
 export const tableOneCells: SmallCells<TableOne> = {
 	listCounts: (table, rules) => listCounts(guardStored(table, rules), rules),
 	hideFields(table, rules) {
 		const rows = guardStored(table, rules).rows.map((row) => roundRow(hideZeros(row, table), table, rules));
-		if (!rules.hasNearSets || !rows.some((row) => row.kind !== "withheld" && row.kind !== "category"))
-			return { rows };
-		return { rows, warnings: [...table.warnings, createFinding("study.rounded_table")] };
+		const warnings = table.warnings.filter(({ code }) => !(rules.size && OF_TRUE_COUNTS.includes(code)));
+		if (rules.hasNearSets && rows.some((row) => row.kind !== "withheld" && row.kind !== "category"))
+			warnings.push(createFinding("study.rounded_table"));
+		return { rows, warnings };
 	},
 };
 
@@ -47,15 +52,10 @@ export function chooseDecimals(summaries: readonly NumberSummary[], { kind, isSk
 }
 
 /** Rounds a row whose digits would give a bounded size, or totals from which those of nearly the same records subtract. */
-function roundRow(row: TableOneRow, table: TableOne, { size, hasNearSets }: Rules): TableOneRow {
-	if (row.kind === "withheld" || !(row.kind === "category" ? size : hasNearSets)) return row;
-	if (row.kind !== "category") return roundNumbers(row, table, size !== undefined);
-	return JSON.parse(JSON.stringify(row), (key, value) => {
-		if (typeof value !== "number") return value;
-		if (key === "proportion") return roundedAt(value, -2);
-		if (key === "standardizedDifference") return roundedAt(value, -3);
-		return key === "statistic" || key === "pValue" ? roundedAt(value, placeOfDigit(value, 3)) : value;
-	});
+function roundRow(row: TableOneRow, table: TableOne, rules: Rules): TableOneRow {
+	if (row.kind === "category") return rules.size ? restateCategory(row, table, rules) : row;
+	if (row.kind === "withheld" || !rules.hasNearSets) return row;
+	return roundNumbers(row, table, rules.size !== undefined);
 }
 
 /** Of n values, one moves a mean by about 1/n standard deviations, and the root of a test statistic by about 1/√n. */
@@ -74,7 +74,12 @@ function roundNumbers(row: NumberRow, table: TableOne, hidesSize: boolean): Tabl
 		// The last degrees of freedom of a test of means follow from the counts and the variances.
 		if (key === "degreesOfFreedom")
 			return hidesSize && !row.isSkewed ? value.slice(0, -1) : value.map(Math.round);
+		if (key === "pValueBounds" || key === "likelyPValues")
+			return [roundOutward(value[0], -1, 1), roundOutward(value[1], 1, 1)];
 		if (typeof value !== "number") return value;
+		// A record adds its rank in the other group to Wilcoxon's W.
+		if (key === "statistic" && row.isSkewed && groups.length === 2)
+			return roundBeyondOne(value, table.records / share / 4);
 		if (key === "standardizedDifference") return roundBeyondOne(value, 1 / fewest, -3);
 		return roundTest(key, value, fewest);
 	});

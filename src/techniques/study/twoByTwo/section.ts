@@ -6,7 +6,10 @@ import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { labelOf, levelLabel } from "../presentation/context.ts";
 import { createEstimateFormat, estimateText, NO_VALUE, percentText, pText } from "../presentation/numbers.ts";
 import { cellText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
+import { poolStrata } from "./measures.ts";
 import type { ExposureGroup, TwoByTwo } from "./twoByTwo.ts";
+
+const HIDDEN_RATIOS = "For rounded odds ratios, fit a `glm` with the same variables.";
 
 export const twoByTwoCells: SmallCells<TwoByTwo> = {
 	listCounts: (result) => ({
@@ -15,9 +18,11 @@ export const twoByTwoCells: SmallCells<TwoByTwo> = {
 	}),
 	hideFields(result, rules) {
 		const { hidesRecords, hidesEvents } = findHiddenCounts(result, rules);
-		// The crude measures give the counts.
+		// The measures give the counts, even when they are rounded.
 		const groups = result.groups.map(({ crude, ...one }) => ({
 			...one,
+			...(hidesEvents &&
+				one.mantelHaenszel && { mantelHaenszel: { ...poolStrata([]), strata: one.mantelHaenszel.strata } }),
 			...(hidesRecords && { records: null }),
 			...(hidesEvents ? { events: null } : crude && { crude }),
 		}));
@@ -52,7 +57,7 @@ export const twoByTwoPresentation: KindPresentation<AnalysisSpec, TwoByTwo> = {
 					rows: measures,
 				},
 			],
-			notes: hiddenNotes([...counts, ...measures], context),
+			notes: [...hiddenNotes([...counts, ...measures], context), ...(context.size ? [HIDDEN_RATIOS] : [])],
 		};
 	},
 	method: ({ by, groups }, context) =>

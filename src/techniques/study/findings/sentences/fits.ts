@@ -48,19 +48,20 @@ export const FIT_SENTENCES = {
 	"study.withheld/zero_variance": () => "Its variance is estimated as zero.",
 	"study.imprecise": () =>
 		"Rounding may have moved the estimates or their standard errors by more than 1e-5 standard errors. The fit is almost perfect, or the weights or outcomes are extreme.",
-	"study.rounded_fit": ({ other, job, smallestCell, isSplit, columns }) => {
+	"study.rounded_fit": ({ other, job, smallestCell, isSplit, columns, lacking }) => {
 		const source = job ? `analysis ${other} of job ${job.slice(0, 12)}` : `analysis ${other}`;
 		const rounded =
 			"This result is rounded, by about as much as one record changes it, and has no likelihood.";
 		if (other === undefined && job)
 			return `${rounded} This node cannot read job ${job.slice(0, 12)}, an earlier study that may have nearly the same records. Another participant's node may show exact estimates.`;
 		if (other === undefined)
-			return `${rounded} It would give its number of events, and another analysis has nearly the same records. For exact estimates, give both the same records, with a \`where\` such as \`bmi is not null\`.`;
+			return `${rounded} It would give its number of events, and another analysis has nearly the same records. For exact estimates, give both the same records with a \`where\`.`;
 		if (columns !== undefined)
 			return `${rounded} A count or total of \`${columns}\` differs from one of ${source} by only a few records, whose values could follow by subtraction. Of two such fits, only the one that is shown first is exact.`;
+		const example = lacking === undefined ? "" : ` such as \`${lacking} is not null\``;
 		const remedy = smallestCell
-			? `leave out at least ${smallestCell} more records, or whole persons if the schema names them, with a \`where\`. Next time, run the analysis with fewer records first`
-			: `fit it to the records of ${isSplit ? "the subgroups" : "that analysis"}, with a \`where\` such as \`bmi is not null\``;
+			? `leave out at least ${smallestCell} more records than ${isSplit ? "this" : "that"} analysis does, or whole persons if the schema names them, with a \`where\``
+			: `fit it to the records of ${isSplit ? "the subgroups" : "that analysis"}, with a \`where\`${example}`;
 		if (isSplit)
 			return `${rounded} With ${source}, it is one of the fits of a cohort and its subgroups, and a few records of that cohort are in no subgroup. Their values would follow by subtraction. For exact estimates, ${remedy}.`;
 		return `${rounded} Its records or events differ from those of ${source} by only a few, whose values would follow by subtraction. For exact estimates, ${remedy}.`;

@@ -9,7 +9,7 @@ import type { TableTest } from "../../contract/answer.ts";
 import type { StudyTable } from "../../contract/table.ts";
 import { preciseSum } from "../../regression/preciseSum.ts";
 import { unitsTogether } from "../../regression/smallCounts.ts";
-import { placeOfDigit, roundedAt } from "../../rounding.ts";
+import { roundOutward } from "../../rounding.ts";
 import type { Layout } from "../layout.ts";
 import {
 	findIntervals,
@@ -195,13 +195,4 @@ function computePValue(between: number, scatter: number, sizes: readonly number[
 	const correction = sizes.length === 2 ? Math.sqrt(total / (sizes[0]! * sizes[1]!)) / 2 : 0;
 	const corrected = Math.max(0, between - correction);
 	return chiSquaredTail(((total - 1) * corrected * corrected) / scatter, sizes.length - 1);
-}
-
-/** Keeps few digits, because all of them would describe the small intervals. */
-function roundOutward(value: number, direction: 1 | -1, digits: number): number {
-	const place = placeOfDigit(value, digits);
-	const nearest = roundedAt(value, place);
-	return direction * (nearest - value) >= 0
-		? nearest
-		: roundedAt(nearest + direction * Number(`1e${place}`), place);
 }

@@ -8,6 +8,7 @@ import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts
 import { asProposed, traitsOf } from "#src/catalog/techniques.ts";
 import { cholesky, identity, invertLower, multiplyVector, sandwich } from "#src/statistics/matrices.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
+import type { ComparedFit } from "#src/techniques/study/comparisons/result.ts";
 import type {
 	AnalysisAnswer,
 	AnalysisResult,
@@ -15,10 +16,14 @@ import type {
 	GlmFit,
 	KaplanMeier,
 	MetaAnalysis,
+	TableOne,
+	TableTest,
 } from "#src/techniques/study/contract/answer.ts";
 import { KINDS } from "#src/techniques/study/job/kinds.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
+import { compareCounts } from "#src/techniques/study/tableOne/exact/categoryRow.ts";
+import type { TwoByTwo } from "#src/techniques/study/twoByTwo/twoByTwo.ts";
 import { jobOf, schemaOf, siteOf, type Table, tryOn } from "../trial/trying.ts";
 import { certify, fetchAsEachRole } from "./fetching.ts";
 import { generateCohort, PLANTED, type Planting, SITES } from "./patients.ts";
@@ -283,6 +288,155 @@ describe.each(["died ~ arm", "died ~ age"])("after an exact logistic model %s", 
 		expect(model!.shown[0]).toMatchObject({ nullDeviance: (model!.exact[0] as GlmFit).nullDeviance });
 		for (const { answer } of await fetchAsEachRole(later!.job, later!.answer))
 			expect(countEvents(answer.analyses[0]!)).toBeFalsy();
+	});
+});
+
+describe("a rounded table of counts after an exact one", () => {
+	const CELLS = [431, 651, 121, 142];
+	/** The cells are the men who survived and who died, and then the women. */
+	const tabulate = (cells: readonly number[]): Table => {
+		const kinds = cells.flatMap((count, cell) => Array<number>(count).fill(cell));
+		return {
+			sex: kinds.map((cell) => (cell < 2 ? "M" : "W")),
+			died: kinds.map((cell) => cell % 2),
+			ward: kinds.map((_, row) => (row % 5 < 2 ? "a" : "b")),
+			days: kinds.map((_, row) => 1 + ((row * 37) % 900)),
+			isNew: kinds.map((cell, row) => Number(row - kinds.indexOf(cell) >= CELLS[cell]!)),
+		};
+	};
+	const runLater = async (added: readonly number[], ...analyses: object[]) => {
+		const table = tabulate(CELLS.map((count, cell) => count + added[cell]!));
+		const earlier = [{ ...BY_DEATH, where: "isNew = false" }];
+		return (await runInTurn(table, [earlier, analyses]))[1]!;
+	};
+	const BY_DEATH = { kind: "table_one", by: "died", columns: ["sex"] };
+	const CHANGES = Array.from({ length: 10 ** 4 }, (_, at) =>
+		[...String(at).padStart(4, "0")].map(Number),
+	).filter((added) => sumOf(added) >= 1 && sumOf(added) <= 9);
+
+	/** Tries every delivery of 1 to 9 patients, and returns those whose test has the row's digits. */
+	const search = (table: AnalysisAnswer) => {
+		const { test } = (table as TableOne).rows[0] as { test?: { statistic: number } };
+		return CHANGES.filter((added) => {
+			const [a, b, c, d] = CELLS.map((count, cell) => count + added[cell]!) as [
+				number,
+				number,
+				number,
+				number,
+			];
+			const { statistic } = compareCounts([
+				[a, c],
+				[b, d],
+			]).test!;
+			return statistic.toPrecision(3) === test?.statistic.toPrecision(3);
+		});
+	};
+
+	it("does not single out a delivery through its test", async () => {
+		const found = { exact: 0, shown: 0 };
+		for (const added of [
+			[1, 0, 0, 0],
+			[0, 1, 0, 0],
+			[0, 0, 1, 0],
+			[0, 0, 0, 1],
+		]) {
+			const results = await runLater(added, BY_DEATH);
+			for (const view of ["exact", "shown"] as const)
+				found[view] += Number(search(results[view][0]!).some((one) => one.join() === added.join()));
+		}
+		expect(found).toEqual({ exact: 4, shown: 0 });
+	});
+
+	it.each([{}, { fisher: ["sex"] }])("is the same whenever its rounded counts are, with %j", async (keys) => {
+		const analyses = [
+			{ ...BY_DEATH, ...keys },
+			{ kind: "two_by_two", formula: "died ~ sex + strata(ward)" },
+			{ kind: "event_rates", formula: "died ~ sex", personTime: "days" },
+		];
+		const answers = [];
+		for (const added of [
+			[1, 0, 0, 0],
+			[0, 0, 0, 1],
+		]) {
+			const { job, answer } = await runLater(added, ...analyses);
+			answers.push(await fetchAsEachRole(job, answer));
+		}
+		expect(answers[1]).toEqual(answers[0]);
+		const [table, strata] = answers[0]![0]!.answer.analyses as [TableOne, TwoByTwo];
+		const { standardizedDifference } = compareCounts([
+			[430, 120],
+			[650, 140],
+		]);
+		expect(table.rows[0]).toMatchObject({
+			standardizedDifference: expect.closeTo(standardizedDifference!, 2),
+			test: { pValue: 0.07 },
+		});
+		expect(strata.groups[1]!.mantelHaenszel!.oddsRatio.estimate).toBeNull();
+	});
+
+	it("is not solved by the exact events of a Cox model in its study", async () => {
+		const cox = { kind: "cox", formula: `${SURVIVAL} ~ ward` };
+		const one = await runLater([10, 20, 1, 0], BY_DEATH, cox);
+		const other = await runLater([11, 19, 0, 1], BY_DEATH, cox);
+		expect(one.shown[1]).toMatchObject({ events: 813 });
+		expect(one.shown[0]!.bounds!.size).toBe("1,376");
+		expect(other.shown[0]).toEqual(one.shown[0]);
+	});
+
+	it("does not give the new patient's rank through Wilcoxon's statistic", async () => {
+		const { exact, shown } = await runLater([0, 0, 0, 1], {
+			...BY_DEATH,
+			columns: ["days"],
+			skewed: ["days"],
+		});
+		const [test, rounded] = [exact, shown].map(
+			([table]) => (table as TableOne).rows[0] as { test: TableTest },
+		);
+		// The patient adds between 0 and 552 to the statistic.
+		expect(rounded!.test.statistic % 1000).toBe(0);
+		expect(Math.abs(rounded!.test.statistic - test!.test.statistic)).toBeLessThanOrEqual(1000);
+		const { pValue, likelyPValues, pValueBounds } = rounded!.test;
+		for (const p of [pValue, ...likelyPValues!, ...pValueBounds!]) expect(Number(p.toPrecision(1))).toBe(p);
+		expect(pValueBounds![0]).toBeLessThanOrEqual(test!.test.pValueBounds![0]);
+		expect(pValueBounds![1]).toBeGreaterThanOrEqual(test!.test.pValueBounds![1]);
+	});
+});
+
+describe("the events that a logistic model implies, and those of a slightly shorter horizon", () => {
+	const deaths = (ONE.days as number[]).filter((_, row) => ONE.died![row]).sort((a, b) => a - b);
+	const [long, short] = [deaths[80]!, deaths[76]!];
+	const derive = { short: { expression: `died and days <= ${short}` } };
+	const values = { short: ONE.days!.map((days, row) => Number(ONE.died![row] && Number(days) <= short)) };
+	const model = (outcome: string, keys = {}) => ({ kind: "glm", formula: `${outcome} ~ age + arm`, ...keys });
+	const run = async (...studies: object[]) =>
+		(
+			await runInTurn(
+				ONE,
+				studies.map((one) => [one]),
+				{ derive, values },
+			)
+		).at(-1)!.shown[0]!;
+	const inFormula = model(`I(days <= ${long} & died)`);
+
+	it("hide the later events by level", async () => {
+		const { levelCounts } = (await run(inFormula, model("short", { levelCounts: true }))) as ComparedFit;
+		expect(levelCounts![0]!.levels.map(({ events }) => events)).toEqual([null, null]);
+	});
+
+	it("round a later Table 1, and hide a later curve's events", async () => {
+		const later = await run(inFormula, { kind: "table_one", by: "short", columns: ["age"] });
+		expect((later as TableOne).groups.map(({ records }) => records)).toEqual([280, 80]);
+		expect(
+			countEvents(await run(inFormula, { kind: "kaplan_meier", time: "days", event: "short" })),
+		).toBeFalsy();
+	});
+
+	it.each([
+		{ kind: "table_one", by: "short", columns: ["arm"] },
+		{ kind: "cox", formula: "Surv(days, short) ~ age" },
+	])("leave the model no null deviance after a $kind", async (earlier) => {
+		expect(await run(earlier, inFormula)).not.toHaveProperty("nullDeviance");
+		expect(await run(earlier, model("short"))).toHaveProperty("nullDeviance");
 	});
 });
 

@@ -1,13 +1,14 @@
 /** Results that are rounded beside a near one must still describe the same patients, and predict the same for them. */
 import { describe, expect, it } from "vitest";
+import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
-import type { AnalysisResult, CoxFit, Validation } from "#src/techniques/study/contract/answer.ts";
+import type { AnalysisResult, CoxFit, GlmFit, Validation } from "#src/techniques/study/contract/answer.ts";
 import type { EventRates } from "#src/techniques/study/eventRates/eventRates.ts";
 import { showStudyAnswer } from "#src/techniques/study/results/shownAnswer.ts";
-import { jobOf, schemaOf, type Table } from "../trial/trying.ts";
-import { certify } from "./fetching.ts";
+import { jobOf, schemaOf, siteOf, type Table } from "../trial/trying.ts";
+import { certify, fetchAsEachRole } from "./fetching.ts";
 import { generateCohort } from "./patients.ts";
-import { runInTurn } from "./showingNode.ts";
+import { runInTurn, ShowingNode } from "./showingNode.ts";
 
 const COHORT = generateCohort(1, { count: 1, died: 1 });
 /** These columns lie many standard deviations from 0. */
@@ -93,6 +94,87 @@ it.each(["pressure", "sodium", "died"])(
 		}
 	},
 );
+
+describe("the text of a rounded result", () => {
+	const readLast = async (table: Table, studies: object[][]) => {
+		const { job, answer, exact, shown } = (await runInTurn(table, studies)).at(-1)!;
+		const [, text, csv] = (await fetchAsEachRole(job, answer))[0]!.texts;
+		return { text: text!, csv: csv!, exact: exact[0] as GlmFit, shown: shown[0] as GlmFit };
+	};
+	const repeat = (analysis: object) => [[{ ...analysis, ...COMPLETE }], [analysis]];
+
+	it("adds no zeros to its tests, and is not called exact in CSV", async () => {
+		const cox = { kind: "cox", formula: "Surv(days, died) ~ year + age" };
+		const { text, csv } = await readLast(TABLE, repeat(cox));
+		expect(text.match(/statistic \d+(\.\d*[1-9])?, df = 2, p = 0\.0*[1-9]\./g)).toHaveLength(3);
+		expect(csv).toContain(",rounded,");
+		expect(csv).not.toContain(",exact,");
+		expect((await readLast(TABLE, [[cox]])).csv).not.toContain(",rounded,");
+	});
+
+	it.each([
+		[360, 2],
+		[4000, 3],
+	])("gives a variance component of %i persons %i digits", async (persons, digits) => {
+		const random = seededRandomForTests(1);
+		const levels = Array.from({ length: persons }, () => 50 * random());
+		const id = Array.from({ length: 2 * persons }, (_, row) => Math.floor(row / 2));
+		const table = {
+			id,
+			bmi: id.map((one) => (one === 1 ? null : 20 + 9 * random())),
+			pressure: id.map((one) => levels[one]! + 30 * random()),
+			age: id.map(() => 30 + 50 * random()),
+		};
+		const mixed = { kind: "glm", formula: "pressure ~ age + (1 | person)" };
+		const { text, exact } = await readLast(table, repeat(mixed));
+		const deviation = Number(exact.randomIntercepts!.standardDeviation.toPrecision(digits));
+		expect(text).toMatch(new RegExp(`^Standard deviation +${deviation}$`, "m"));
+	});
+
+	it("rounds the components of random slopes", async () => {
+		const pressure = TABLE.pressure!.map(
+			(cell, row) => Number(cell) + (row % 3) * (9 + Number(TABLE.visits![row])),
+		);
+		const mixed = { kind: "glm", formula: "pressure ~ visits + (visits | site)" };
+		const { shown } = await readLast({ ...TABLE, pressure }, repeat(mixed));
+		expect(JSON.stringify(shown.varianceComponents!.components)).not.toMatch(/[1-9]\d*\.?\d{4}/);
+	});
+
+	it("has no more persons than records", async () => {
+		const table = {
+			...TABLE,
+			id: [...TABLE.age!.keys()],
+			first: TABLE.age!.map((_, row) => Number(row < 355)),
+		};
+		const analysis = { kind: "table_one", columns: ["arm"] };
+		const { text, csv, shown } = await readLast(table, [
+			[analysis],
+			[{ ...analysis, where: "first = true" }],
+		]);
+		expect(shown.persons).toBeLessThanOrEqual(shown.records);
+		expect(text).toContain("records of about as many persons");
+		expect(csv).toMatch(/,persons,.*about as many as records/);
+	});
+
+	it("advises a `where` only if one gives the other analysis's records", async () => {
+		const model = (terms: string) => ({ kind: "glm", formula: `pressure ~ ${terms}` });
+		const advise = async (earlier: object, table = TABLE) => {
+			const node = await new ShowingNode().start();
+			const show = (analysis: object, own: Table) => {
+				const job = jobOf(schemaOf(TABLE), { analyses: [analysis] });
+				return node.show(node.complete(job, certify(job, own)));
+			};
+			await show(earlier, table);
+			return ((await show(model("age"), TABLE)).analyses[0] as GlmFit).warnings.at(-1)!.message;
+		};
+		expect(await advise(model("age + obese"))).toContain("`obese is not null`");
+		expect(await advise({ ...model("age"), where: "age < 100" })).toMatch(/that analysis, with a `where`\.$/);
+		const beforeDelivery = siteOf(TABLE, (row) => row < 357);
+		expect(await advise(model("age"), beforeDelivery)).toContain(
+			"at least 10 more records than that analysis",
+		);
+	});
+});
 
 describe("two tables of rates with equally many records", () => {
 	const rates = (formula: string, keys = {}) => ({

@@ -57,13 +57,23 @@ export class ShowingNode {
 	}
 }
 
+/** The job's derived columns, and their values. */
+interface Derived {
+	readonly derive?: object;
+	readonly values?: Table;
+}
+
 /** Runs the studies on a new node, and shows each before the next. */
-export async function runInTurn(table: Table, studies: readonly (readonly object[])[]) {
+export async function runInTurn(
+	table: Table,
+	studies: readonly (readonly object[])[],
+	derived: Derived = {},
+) {
 	const node = await new ShowingNode().start();
 	const results = [];
 	for (const analyses of studies) {
-		const job = jobOf(schemaOf(table), { analyses });
-		const certified = certify(job, table);
+		const job = jobOf(schemaOf(table), { analyses, derive: derived.derive });
+		const certified = certify(job, { ...table, ...derived.values });
 		const answer = await node.show(node.complete(job, certified));
 		results.push({ job, answer, exact: certified.analyses, shown: answer.analyses as AnalysisResult[] });
 	}

@@ -143,7 +143,7 @@ it("events do not differ by a few", () => {
 
 it("a subgroup's Table 1 is rounded if the rest has a small level", () => {
 	const all = { kind: "table_one", columns: ["home"] };
-	expect(printed(cohort(0), [all, { ...all, where: "arm == 'b'" }])).toContain("≈50 (46)");
+	expect(printed(cohort(0), [all, { ...all, where: "arm == 'b'" }])).toContain("≈50 (45)");
 	expect(printed(cohort(0), [all, { ...all, where: "stage == 'I'" }])).not.toContain("≈");
 });
 

@@ -90,7 +90,7 @@ it("counts persons who lack a value, not their rows", () => {
 		y: row % 7,
 		age: row < 27 ? null : ageAt(row),
 	}));
-	expect(publish(rows, { kind: "table_one", columns: ["age"] }).text).toContain("Missing | of <10 persons");
+	expect(publish(rows, { kind: "table_one", columns: ["age"] }).text).toContain("Missing | <10 persons");
 	expect(publish(rows, { kind: "glm", formula: "y ~ age" }).text).toContain(
 		"the incomplete records of fewer than 10 persons",
 	);
