@@ -1,5 +1,5 @@
 /** The local trial on three nodes that approve automatically. The second one streams its records. */
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { Fleet, type FleetNode } from "../daemon/fleet.ts";
@@ -141,6 +141,24 @@ it("her hospital is not asked about her again for another column, even after a r
 	const model = { kind: "glm", formula: "bili ~ albumin + protime", where: WITHOUT_ONE };
 	const job = await submit(fleet.node(1), "third", [model], { waitFor: "all" });
 	expect((await completed(job)).answer).toMatchObject({ organizations: 3 });
+});
+
+it("a repeated study waits after its records were removed, and added again without two", async () => {
+	const node = fleet.node(2);
+	const path = join(node.directory, "patients.csv");
+	const text = await readFile(path, "utf8");
+	const register = async (rows: string[]) => {
+		await node.call("data.remove", { name: "patients" });
+		await writeFile(path, rows.join("\n"));
+		await node.call("data.add", { name: "patients", path, description, accept: true });
+	};
+	await register(text.split("\n").slice(0, -2));
+
+	const job = await submit(fleet.node(0), "again", [PLAIN]);
+	await node.untilEvent("job.approval_wanted", (event) => event.job === job);
+	expect(await althing(node, "inbox", job)).toMatch(/deliveries differ by only 2 of your records/);
+	await althing(node, "job", "reject", job, "--reason", "Two patients");
+	await register(text.split("\n"));
 });
 
 it("a marked column holds an exact study at the submitter's node too, but no private one", async () => {

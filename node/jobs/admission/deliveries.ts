@@ -46,6 +46,13 @@ export async function affordableFor(
 	}
 }
 
+export function rowsOf({
+	trainingRows,
+	heldOutRows,
+}: Pick<RegisteredDataset, "trainingRows" | "heldOutRows">): number {
+	return trainingRows + heldOutRows;
+}
+
 /** Returns the deliveries of an accepted job. Undefined if they are gone, which the job reports when it reads. */
 export function pinnedIfPresent(
 	datasets: Pick<Datasets, "get">,

@@ -10,6 +10,8 @@ const noteSchema = z.strictObject({
 	isFromAdmin: z.literal(true).optional(),
 	/** The job's place among those that this organization has accepted, from 1. */
 	order: z.int().optional(),
+	/** The number of records in the job's deliveries, which may be removed or replaced later. */
+	rows: z.int().optional(),
 	/** The findings that a person was shown and accepted, and the edition of the dataset that they are about. */
 	review: z.strictObject({ edition: z.string(), findingKeys: z.array(z.string()) }).optional(),
 	/** A person approved the study without these analyses. */
@@ -77,7 +79,7 @@ export class StudyNotes {
 		await this.#stored.put(jobId, note);
 	}
 
-	/** Without an earlier review the order decides nothing, so most nodes write no note. */
+	/** Without an earlier review the order decides nothing, so it is not written. */
 	async addAcceptance(jobId: string, review: StudyNote["review"]): Promise<void> {
 		if (review !== undefined || this.#lastOrder > 0)
 			await this.add(jobId, { order: this.#lastOrder + 1, review });

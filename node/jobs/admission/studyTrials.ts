@@ -34,7 +34,7 @@ import type { LocalTrial } from "../../api/operations/inbox.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import type { Logger } from "../../logging/logger.ts";
-import { pinnedIfPresent } from "./deliveries.ts";
+import { pinnedIfPresent, rowsOf } from "./deliveries.ts";
 import { holdOf, type Outcome } from "./holdStates.ts";
 import { listSmallCohortWarnings, type ProposedJob } from "./minimumRecords.ts";
 import type { StartingParameters } from "./startingParameters.ts";
@@ -355,11 +355,13 @@ export class StudyTrials {
 		const mayRun =
 			other.agreement.ownResponse !== undefined ||
 			(isDivisible(other.spec) && other.agreement.holds?.has(other.self));
-		if (other.spec.data.set !== now.name || !mayRun) return [];
-		const { datasets } = this.#options;
+		const { datasets, notes } = this.#options;
+		// The job of an earlier release has no note.
+		const noted = notes.of(other.jobId).rows;
+		if (!mayRun || (noted === undefined && other.spec.data.set !== now.name)) return [];
 		const rows = isMissed
 			? fewestUnreadRows(other, now)
-			: Math.abs(rowsOf(now) - rowsOf(pinnedIfPresent(datasets, other) ?? now));
+			: Math.abs(rowsOf(now) - (noted ?? rowsOf(pinnedIfPresent(datasets, other) ?? now)));
 		if (rows === 0 || rows >= smallestCell) return [];
 
 		const read = isMissed ? "may have read" : "read";
@@ -421,13 +423,6 @@ function fewestUnreadRows({ spec }: Job, { deliveries = [] }: RegisteredDataset)
 	const sizes = deliveries.map(rowsOf).filter((rows) => rows > 0);
 	if (sizes.length < 2) return 0;
 	return Math.min(sizes.at(-1)!, traitsOf(spec).promise === undefined ? Infinity : sizes[0]!);
-}
-
-function rowsOf({
-	trainingRows,
-	heldOutRows,
-}: Pick<RegisteredDataset, "trainingRows" | "heldOutRows">): number {
-	return trainingRows + heldOutRows;
 }
 
 function titleOf({ jobId, spec }: Job): string {

@@ -45,7 +45,7 @@ function nodeWith(changed: { options?: object; parts?: object; policy?: object }
 				if (standingApproval !== undefined) approval.room--;
 			},
 		},
-		notes: { of: () => ({}), addAcceptance() {} },
+		notes: { of: () => ({}), add() {}, addAcceptance() {} },
 		exactResults: () => 0,
 		...changed.parts,
 	};

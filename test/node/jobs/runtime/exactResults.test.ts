@@ -113,7 +113,7 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 		} as never,
 		{
 			work: { plan: async (planned: never, who: never) => planJob(planned, who) },
-			notes: { of: () => ({}), addAcceptance() {} },
+			notes: { of: () => ({}), add() {}, addAcceptance() {} },
 			starting: { fetch: async () => undefined },
 			code: new TravelingCode({} as never),
 			keyChecks: { holds: async () => false, resetHolds: () => {} },
