@@ -125,7 +125,7 @@ export function listModelEvents({
 
 /** Returns the events of a GLM whose outcome is 0 or 1. It prints none, but its null deviance gives them. */
 export function findImpliedEvents(result: AnalysisResult, { listSources }: Rules) {
-	if (result.kind !== "glm") return undefined;
+	if (!("nullDeviance" in result && "family" in result)) return undefined;
 	const columns = namesIn(parseFormula(result.formula).response).map(({ name }) => name);
 	const [second, last] = (result.termTotals ?? []).slice(-2);
 	// The outcome's totals come last: those of the event and the other level, or the sum of a number.

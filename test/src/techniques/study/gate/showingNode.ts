@@ -67,13 +67,13 @@ interface Derived {
 export async function runInTurn(
 	table: Table,
 	studies: readonly (readonly object[])[],
-	derived: Derived = {},
+	{ values, ...keys }: Derived = {},
 ) {
 	const node = await new ShowingNode().start();
 	const results = [];
 	for (const analyses of studies) {
-		const job = jobOf(schemaOf(table), { analyses, derive: derived.derive });
-		const certified = certify(job, { ...table, ...derived.values });
+		const job = jobOf(schemaOf(table), { analyses, ...keys });
+		const certified = certify(job, { ...table, ...values });
 		const answer = await node.show(node.complete(job, certified));
 		results.push({ job, answer, exact: certified.analyses, shown: answer.analyses as AnalysisResult[] });
 	}
