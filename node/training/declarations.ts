@@ -59,7 +59,9 @@ export function declarationsOf(
 		if (name === label) throw badDeclaration(name, "it is the label");
 		declare(name, declaration);
 	}
-	for (const column of ignore) declare(normalText(column), { kind: "ignored" });
+	// A column's name may itself contain a comma.
+	const split = (text: string) => (names.has(text) ? text : rowsOf(text, ",", true).flat().map(normalText));
+	for (const column of ignore.map(normalText).flatMap(split)) declare(column, { kind: "ignored" });
 	return declared;
 }
 

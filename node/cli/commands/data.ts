@@ -192,7 +192,7 @@ export function registerData(program: Command, bind: Bind): void {
 				"declare the categories of these columns public, and copy them from the file without noise; repeatable",
 				repeated,
 			)
-			.option("--ignore <column>", "exclude a column; repeatable", repeated)
+			.option("--ignore <column>", "comma-separated columns to exclude; repeatable", repeated)
 			.option(
 				"--output <file>",
 				"write the schema to this file; on a terminal, the command prompts for details",

@@ -81,7 +81,7 @@ function addSelectionOptions(command: Command): void {
 			"columns to use as features; repeatable (default: all except the label and the columns that it is derived from)",
 			repeated,
 		)
-		.addOption(declaring("--ignore <column>", "column of the file to leave out; repeatable"))
+		.addOption(declaring("--ignore <column>", "comma-separated columns of the file to leave out; repeatable"))
 		.option(...WHERE_OPTION, repeated)
 		.option(...DERIVE_OPTION, repeated);
 }

@@ -98,16 +98,19 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 	};
 }
 
-/** If deliveries differ in a column's format, new files could have either, and inherit none. */
+/**
+ * If deliveries differ in a column's format, new files could have either, and inherit none. They are compared with the
+ * most common one, or else the oldest, so that one stray delivery does not make the next look wrong.
+ */
 function inheritedIfAgreed(formats: EarlierReading["formats"]): EarlierReading["formats"] {
 	const byColumn = Map.groupBy(formats, ({ column }) => caseless(column));
 	return [...byColumn.values()].map((all) => {
 		const latest = all[0]!;
-		const isAgreed = all.every(
-			({ dialect, decimal, dateFormat }) =>
-				dialect !== latest.dialect || (decimal === latest.decimal && dateFormat === latest.dateFormat),
-		);
-		return isAgreed ? latest : { ...latest, dialect: undefined };
+		const alike = all.filter(({ dialect }) => dialect === latest.dialect).reverse();
+		const byFormat = Map.groupBy(alike, ({ decimal, dateFormat }) => [decimal, dateFormat].join());
+		if (byFormat.size === 1) return latest;
+		const [usual] = [...byFormat.values()].sort((a, b) => b.length - a.length)[0]!;
+		return { ...usual!, dialect: undefined };
 	});
 }
 

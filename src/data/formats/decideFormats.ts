@@ -87,7 +87,9 @@ export async function decideFormats(request: FormatRequest): Promise<FormatDecis
 			const { format: index, findings: found } = answer(question);
 			const format = FORMATS[key][index ?? -1];
 			if (format !== undefined) formats.set(column, { ...formats.get(column), [key]: format });
-			findings.push(...found.map((finding) => ({ ...finding, column: column.name, key, format })));
+			findings.push(
+				...found.map((finding) => ({ ...finding, column: column.name, as: column.as, key, format })),
+			);
 			const { ambiguous: records, against } = question.evidence;
 			const isUnshown = records.count > 0 && against.every(({ count }) => count === 0);
 			if (found.length > 0 || isUnshown) toRestate.set(column, formats.get(column)!);

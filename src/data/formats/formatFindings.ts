@@ -1,6 +1,8 @@
 /** Messages about the formats of columns, for the local operator. They name lines and never quote a cell. */
 import { AlthingError } from "#crypto/error.ts";
+import { isLenient } from "../features/featureColumns.ts";
 import { type LineFinder, placeNamer, type RecordTally } from "../recordTally.ts";
+import type { FormatColumn } from "./statedFormats.ts";
 
 const REFUSALS = ["ambiguous", "mixed", "not as stated", "no century", "unlike earlier"] as const;
 type Warning =
@@ -12,6 +14,8 @@ export interface FormatFinding {
 	readonly kind: (typeof REFUSALS)[number] | Warning;
 	/** The format that was stated or chosen, or that most cells have. */
 	readonly format?: string | undefined;
+	/** As a schema has the column. Undefined if it has no schema. */
+	readonly as?: FormatColumn["as"];
 	/** The records that the message points to. */
 	readonly records: RecordTally;
 	/** The names of the files that it points to instead. */
@@ -24,6 +28,7 @@ export function isRefusal({ kind }: Pick<FormatFinding, "kind">): boolean {
 }
 
 const MAX_NAMED_COLUMNS = 10;
+const IGNORE = "To train without such a column, pass --ignore COLUMN.";
 
 const WORDING = {
 	decimal: {
@@ -82,7 +87,7 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 	}
 }
 
-function remedyOf({ key, kind }: FormatFinding): string {
+function remedyOf({ key, kind, as }: FormatFinding): string {
 	if (kind === "typed")
 		return "If these are text values in which the point is a thousands separator, store them as numbers.";
 	if (kind === "other files")
@@ -90,7 +95,10 @@ function remedyOf({ key, kind }: FormatFinding): string {
 	if (kind === "no century" || kind === "missing century")
 		return "Export the dates with four-digit years, or give the column bounds that include all dates and span less than 100 years.";
 	if (kind !== "mixed") return WORDING[key].remedy;
-	return `Write all cells of a column in one format. Without a schema, or with \`unreadable: missing\`, you can instead have only the cells in one format read as ${WORDING[key].cells}. ${WORDING[key].remedy}`;
+	const correct = "Correct those cells, so that the column has one format.";
+	if (as === undefined || isLenient(as))
+		return `${correct} They count as missing instead if you state the format. ${WORDING[key].remedy}`;
+	return `${correct} To count them as missing instead, give the column \`unreadable: missing\`, a value under \`missing\` and its \`${key}\` in the schema.`;
 }
 
 /**
@@ -118,11 +126,11 @@ export async function reportFindings(
 	if (first === undefined)
 		return [...texts.map((text, i) => `${text} Check that this is right. ${remedyOf(named[i]!)}`), ...more];
 	const isContradiction = first.kind === "mixed" || first.kind === "not as stated";
+	const remedies = new Set(all.map(remedyOf));
+	if (all.some(({ as }) => as === undefined)) remedies.add(IGNORE);
 	throw new AlthingError(
 		isContradiction ? "data.not_numeric" : WORDING[first.key].code,
-		[`${source} cannot be read without guessing.`, ...texts, ...more, ...new Set(all.map(remedyOf))].join(
-			" ",
-		),
+		[`${source} cannot be read without guessing.`, ...texts, ...more, ...remedies].join(" "),
 		{ source, columns: refusals.map(({ column }) => column) },
 	);
 }

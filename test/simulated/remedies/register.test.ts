@@ -178,6 +178,18 @@ const CELLS: readonly Case[] = [
 		remedy: (message) => [`${message.line} ${message.match(/--decimal \w+/)}`],
 	},
 	{
+		name: "one number with another decimal mark",
+		before: addColumn("kg", { kind: "number", bounds: [0, 200] }, ['"62,0"', ...Array(700).fill("70.5")]),
+		mistake: ADD,
+		code: "data.not_numeric",
+		remedy: (message) => [
+			setKey(`features.columns.kg.${message.find("unreadable")}`, "missing"),
+			setKey("features.columns.kg.missing", "middle"),
+			setKey(`features.columns.kg.${message.match(/(?<=`)decimal/)}`, "point"),
+			message.line,
+		],
+	},
+	{
 		name: "a record without a person",
 		before: [addCells("pid", [...Array.from({ length: 299 }, (_, person) => `p${person}`), ""])],
 		mistake: `${ADD} --person pid`,

@@ -36,6 +36,13 @@ const TRAINING: readonly Case[] = [
 		remedy: (message) => [message.addFlag("--ignore", message.find("icd_code"))],
 	},
 	{
+		name: "one date in a column of notes",
+		before: [rewrite('{ print $0 "," (NR == 1 ? "unit,notes" : NR == 5 ? "a,03/04/1991" : "b,") }')],
+		mistake: PRIVATE,
+		code: "data.ambiguous_dates",
+		remedy: (message) => [message.addFlag("--ignore", "unit,notes")],
+	},
+	{
 		name: "a misspelled person",
 		before: [rewrite('{ print (NR == 1 ? "pid" : ENVIRON["NAME"] "-" NR) "," $0 }')],
 		mistake: `${PRIVATE} --person pdi`,

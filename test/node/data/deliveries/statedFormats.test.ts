@@ -108,6 +108,16 @@ it("warns of a point after decimal commas in a text, but not in JSON", { tags: "
 	]);
 });
 
+it("does not warn of the usual decimal mark after one stray delivery", { tags: "slow" }, async () => {
+	const write = (id: string, x: string) => site.write(`${id}.csv`, `id,seen,x\n${id},2020-03-04,${x}\n`);
+	const extend = async (id: string, x: string) =>
+		(await site.extend("visits", { path: await write(id, x) })).warnings.join();
+	await site.add("visits", { path: await write("a", "70.5"), description });
+	expect(await extend("b", '"68,5"')).toContain("a decimal comma, unlike in earlier deliveries");
+	expect(await extend("c", "71.5")).not.toContain("unlike");
+	expect(await extend("d", '"66,5"')).toContain("a decimal comma, unlike in earlier deliveries");
+});
+
 describe("a stored format", { tags: "slow" }, () => {
 	const tsv = (first: number, note: string) =>
 		table(first, 28)
