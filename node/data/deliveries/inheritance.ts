@@ -98,19 +98,16 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 	};
 }
 
-/**
- * If deliveries differ in a column's format, new files could have either, and inherit none. They are compared with the
- * most common one, or else the oldest, so that one stray delivery does not make the next look wrong.
- */
+/** If deliveries differ in a column's format, new files could have either, and inherit none. */
 function inheritedIfAgreed(formats: EarlierReading["formats"]): EarlierReading["formats"] {
 	const byColumn = Map.groupBy(formats, ({ column }) => caseless(column));
 	return [...byColumn.values()].map((all) => {
 		const latest = all[0]!;
-		const alike = all.filter(({ dialect }) => dialect === latest.dialect).reverse();
-		const byFormat = Map.groupBy(alike, ({ decimal, dateFormat }) => [decimal, dateFormat].join());
-		if (byFormat.size === 1) return latest;
-		const [usual] = [...byFormat.values()].sort((a, b) => b.length - a.length)[0]!;
-		return { ...usual!, dialect: undefined };
+		const isAgreed = all.every(
+			({ dialect, decimal, dateFormat }) =>
+				dialect !== latest.dialect || (decimal === latest.decimal && dateFormat === latest.dateFormat),
+		);
+		return isAgreed ? latest : { ...latest, dialect: undefined, isDisputed: true };
 	});
 }
 

@@ -1,5 +1,4 @@
 /** What a new file takes over from the files of the same dataset that were read before it. */
-import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
 import type { EarlierFormat } from "#src/data/formats/decideFormats.ts";
 import type { InheritedFormat } from "../files/textFormat.ts";
 import { mayHoldDurations } from "./durationUnits.ts";
@@ -19,7 +18,7 @@ export interface EarlierReading {
 	/** The format of the latest text file. */
 	readonly text?: InheritedFormat | undefined;
 	/** The latest format of each column, by its name in the new files. Files of its `dialect` inherit it. */
-	readonly formats: readonly (DecidedFormats[number] & { readonly dialect?: string | undefined })[];
+	readonly formats: readonly (EarlierFormat & { readonly dialect?: string | undefined })[];
 }
 
 /** Returns the reading of an earlier registration. */

@@ -46,11 +46,8 @@ export async function affordableFor(
 	}
 }
 
-export function rowsOf({
-	trainingRows,
-	heldOutRows,
-}: Pick<RegisteredDataset, "trainingRows" | "heldOutRows">): number {
-	return trainingRows + heldOutRows;
+export function rowsOf(records: Pick<RegisteredDataset, "trainingRows" | "heldOutRows">): number {
+	return records.trainingRows + records.heldOutRows;
 }
 
 /** Returns the deliveries of an accepted job. Undefined if they are gone, which the job reports when it reads. */

@@ -13,7 +13,8 @@ import { DateEvidence, type EvidencePart, NumberEvidence, type Totals } from "./
 import { type FormatFinding, reportFindings } from "./formatFindings.ts";
 import { type FormatColumn, formatsByColumn, mayHold } from "./statedFormats.ts";
 
-export type EarlierFormat = DecidedFormats[number] & Partial<Pick<Question, "isInherited" | "isCompared">>;
+export type EarlierFormat = DecidedFormats[number] &
+	Partial<Pick<Question, "isInherited" | "isCompared" | "isDisputed">>;
 
 export interface FormatRequest {
 	/** Names the source in messages. */
@@ -166,8 +167,8 @@ class Inquiry {
 				FORMATS[key].indexOf(format[key] ?? ""),
 				FORMATS[key].indexOf(before?.[key] ?? ""),
 			];
-			const { isInherited = false, isCompared = false } = before ?? {};
-			const inheritance = { earlier, isInherited, isCompared };
+			const { isInherited = false, isCompared = false, isDisputed = false } = before ?? {};
+			const inheritance = { earlier, isInherited, isCompared, isDisputed };
 			return { column, key, evidence, stated, ...inheritance, isLenient: as === undefined || isLenient(as) };
 		};
 		// Typed numbers can be dates of eight digits.

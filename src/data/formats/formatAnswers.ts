@@ -20,6 +20,8 @@ export interface Question extends Witness {
 	readonly isInherited: boolean;
 	/** Whether the earlier files stay in the dataset, so that another format needs proof. */
 	readonly isCompared: boolean;
+	/** Whether they have several formats, so that differing from the latest is no reason to warn. */
+	readonly isDisputed?: boolean;
 }
 
 type Finding = Pick<FormatFinding, "kind" | "records">;
@@ -97,7 +99,7 @@ function besideEarlier(question: Question, answer: Answer, convention: Conventio
 	const proofs = evidence.against[earlier]!;
 	if (evidence.differ(format, earlier) && (isInherited || (isCompared && proofs.count < FIRM_PROOF)))
 		return { format, findings: [{ kind: "unlike earlier", records: evidence.ambiguous }] };
-	if (!isCompared) return answer;
+	if (!isCompared || question.isDisputed) return answer;
 	// The numbers of JSON and of a workbook have a point, whatever the earlier files had.
 	const isExpected = key === "decimal" && convention === "firm" && DECIMAL_MARKS[format] === "point";
 	return proofs.count === 0 || isExpected

@@ -28,7 +28,6 @@ export function isRefusal({ kind }: Pick<FormatFinding, "kind">): boolean {
 }
 
 const MAX_NAMED_COLUMNS = 10;
-const IGNORE = "To train without such a column, pass --ignore COLUMN.";
 
 const WORDING = {
 	decimal: {
@@ -127,7 +126,7 @@ export async function reportFindings(
 		return [...texts.map((text, i) => `${text} Check that this is right. ${remedyOf(named[i]!)}`), ...more];
 	const isContradiction = first.kind === "mixed" || first.kind === "not as stated";
 	const remedies = new Set(all.map(remedyOf));
-	if (all.some(({ as }) => as === undefined)) remedies.add(IGNORE);
+	if (all.some(({ as }) => !as)) remedies.add("To train without such a column, pass --ignore COLUMN.");
 	throw new AlthingError(
 		isContradiction ? "data.not_numeric" : WORDING[first.key].code,
 		[`${source} cannot be read without guessing.`, ...texts, ...more, ...remedies].join(" "),

@@ -185,12 +185,10 @@ function findReason(one: Candidate, others: readonly Exact[], rules: Rules): Nea
 			.filter((other) => canSubtract(one, other))
 			.map((other) => ({ ...other, name: { other: at + 1, ...(job && { job }) } })),
 	);
-	const name = ({ name, total }: (typeof subtractable)[number], records: number) => ({
-		...name,
-		...((records < one.records && findRestriction(one.total, total, rules)) || {
-			smallestCell: rules.setting.smallestCell,
-		}),
-	});
+	const name = ({ name, total }: (typeof subtractable)[number], records: number) => {
+		const restriction = records < one.records && findRestriction(one.total, total, rules);
+		return { ...name, ...(restriction || { smallestCell: rules.setting.smallestCell }) };
+	};
 	const near = subtractable.find((other) => differByFew(one, other, rules));
 	if (near) return name(near, near.records);
 

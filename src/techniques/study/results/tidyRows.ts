@@ -39,23 +39,19 @@ export function tidyRows(
 			...termTidyRows(one),
 			...flowRows(one, contexts[at]!),
 		].map((row) => {
+			const precision = contexts[at]!.size || ("warnings" in one && isRounded(one)) ? "rounded" : "exact";
 			const full: TidyRow = {
 				...row,
 				...noteApproximation(row, one, contexts[at]!),
 				analysis: at + 1,
 				name: one.name,
 				kind: one.kind,
-				privacy: describePrivacy(one, contexts[at]!),
+				privacy: contexts[at]!.isPrivate ? "noisy" : precision,
 			};
 			return TIDY_COLUMNS.map((column) => named(full[column]) ?? undefined);
 		}),
 	);
 	return [[...TIDY_COLUMNS], ...rows];
-}
-
-function describePrivacy(answer: AnalysisAnswer, { isPrivate, size }: Context): string {
-	if (isPrivate) return "noisy";
-	return size || ("warnings" in answer && isRounded(answer)) ? "rounded" : "exact";
 }
 
 /** Moves a rounded count from its cell to the note, where it reads as in the tables. */

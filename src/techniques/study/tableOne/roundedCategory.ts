@@ -6,7 +6,7 @@ import { sumOf } from "#src/statistics/sumOf.ts";
 import type { LevelSummary, TableOne, TableOneRow } from "../contract/answer.ts";
 import type { Rules } from "../contract/printedCounts.ts";
 import { roundPart } from "../presentation/sizes.ts";
-import { placeOfDigit, roundedAt, roundTest } from "../rounding.ts";
+import { roundedAt, roundTest } from "../rounding.ts";
 import { compareCounts } from "./exact/categoryRow.ts";
 import { comparison, testOfCounts } from "./exact/tests.ts";
 
@@ -37,13 +37,8 @@ export function restateCategory(row: CategoryRow, table: TableOne, rules: Rules)
 function compareRounded(counts: readonly number[][], step: number) {
 	const { standardizedDifference: difference } = compareCounts(counts);
 	const { test, leastExpected = 0 } = testOfCounts(counts.filter((own) => sumOf(own) > 0)) ?? {};
-	const coarse = test && {
-		...test,
-		statistic: roundedAt(test.statistic, placeOfDigit(test.statistic, 2)),
-		pValue: roundTest("pValue", test.pValue, 1),
-	};
-	return comparison(
-		difference && roundedAt(difference, -2),
-		leastExpected < step ** 2 / 3 ? undefined : coarse,
-	);
+	const rounded = difference && roundedAt(difference, -2);
+	if (!test || leastExpected < step ** 2 / 3) return comparison(rounded, undefined);
+	const statistic = Number(test.statistic.toPrecision(2));
+	return comparison(rounded, { ...test, statistic, pValue: roundTest("pValue", test.pValue, 1) });
 }

@@ -23,14 +23,12 @@ import { restateCategory } from "./roundedCategory.ts";
 export type ShownRow = Exclude<TableOneRow, { kind: "withheld" }>;
 type NumberRow = Exclude<ShownRow, { kind: "category" }>;
 
-/** The warnings about tests that a table with rounded counts does not show. */
-const OF_TRUE_COUNTS = ["study.small_expected_counts", "study.fisher_too_large"];
-
 export const tableOneCells: SmallCells<TableOne> = {
 	listCounts: (table, rules) => listCounts(guardStored(table, rules), rules),
 	hideFields(table, rules) {
 		const rows = guardStored(table, rules).rows.map((row) => roundRow(hideZeros(row, table), table, rules));
-		const warnings = table.warnings.filter(({ code }) => !(rules.size && OF_TRUE_COUNTS.includes(code)));
+		// These two are about the tests of the true counts.
+		const warnings = table.warnings.filter(({ code }) => !(rules.size && /small_expected|fisher/.test(code)));
 		if (rules.hasNearSets && rows.some((row) => row.kind !== "withheld" && row.kind !== "category"))
 			warnings.push(createFinding("study.rounded_table"));
 		return { rows, warnings };

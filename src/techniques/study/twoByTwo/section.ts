@@ -9,8 +9,6 @@ import { cellText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
 import { poolStrata } from "./measures.ts";
 import type { ExposureGroup, TwoByTwo } from "./twoByTwo.ts";
 
-const HIDDEN_RATIOS = "For rounded odds ratios, fit a `glm` with the same variables.";
-
 export const twoByTwoCells: SmallCells<TwoByTwo> = {
 	listCounts: (result) => ({
 		...listGroupCounts(result),
@@ -57,7 +55,7 @@ export const twoByTwoPresentation: KindPresentation<AnalysisSpec, TwoByTwo> = {
 					rows: measures,
 				},
 			],
-			notes: [...hiddenNotes([...counts, ...measures], context), ...(context.size ? [HIDDEN_RATIOS] : [])],
+			notes: hiddenNotes([...counts, ...measures], context),
 		};
 	},
 	method: ({ by, groups }, context) =>

@@ -115,7 +115,6 @@ it("does not warn of the usual decimal mark after one stray delivery", { tags: "
 	await site.add("visits", { path: await write("a", "70.5"), description });
 	expect(await extend("b", '"68,5"')).toContain("a decimal comma, unlike in earlier deliveries");
 	expect(await extend("c", "71.5")).not.toContain("unlike");
-	expect(await extend("d", '"66,5"')).toContain("a decimal comma, unlike in earlier deliveries");
 });
 
 describe("a stored format", { tags: "slow" }, () => {
