@@ -56,11 +56,11 @@ export function roundTo(value: number, step: number): number {
  * Rounds the Cholesky factor of a covariance. Each row is first restated in the rounded rows above it, so the variance of
  * every contrast changes by a similarly small share, however collinear the terms are.
  */
-export function roundFactor(lower: Float64Array, step: number): Float64Array {
+export function roundFactor(lower: Float64Array, chooseRowStep: (row: number) => number): Float64Array {
 	const [size, whitening] = [Math.sqrt(lower.length), invertLower(lower)];
 	const rounded = new Float64Array(lower.length);
 	for (let row = 0; row < size; row++) {
-		const residual = lower[row * size + row]!;
+		const [residual, step] = [lower[row * size + row]!, chooseRowStep(row)];
 		const pivot = exp(roundTo(log(residual), step));
 		for (let column = 0; column < row; column++) {
 			let slope = 0;

@@ -21,6 +21,7 @@ import { poolTerm } from "../metaAnalysis/pooling.ts";
 import { waldTable } from "../regression/wald.ts";
 import { placeOfDigit, roundBeyondOne, roundFactor, roundTest, roundTo } from "../rounding.ts";
 import { findFit, type Near } from "./nearFits.ts";
+import { countTermUnits } from "./rareTerms.ts";
 
 type Part = Partial<Record<"records" | "lower", number | null>> & { readonly observed?: Estimate };
 
@@ -68,7 +69,10 @@ export function roundFit(gated: object, exact: object, near: Near, spec: Analysi
 	rounded.warnings.push(createFinding("study.rounded_fit", near));
 	if (fit === undefined) return rounded;
 
-	const table = "pooled" in fit ? roundPooled(fit, spec, countUnits) : roundTable(fit, all);
+	const table =
+		"pooled" in fit
+			? roundPooled(fit, spec, countUnits)
+			: roundTable(fit, countTermUnits(findFit(exact) as Fit, all), all);
 	Object.assign(findFit(rounded)!, table);
 	if ("pooled" in table) return rounded;
 
@@ -123,7 +127,12 @@ function roundPooled(analysis: MetaAnalysis, spec: AnalysisSpec, countUnits: (pa
 	const pooled = analysis.pooled.map(({ term, sites }) => {
 		const effects = sites.map(({ site, estimate, standardError, notAdjustedFor }) => {
 			const units = countUnits(analysis.sites.find((one) => one.site === site) as FittedSite);
-			const { estimates, covariance } = roundEstimates([estimate!], Float64Array.of(standardError!), units);
+			const { estimates, covariance } = roundEstimates(
+				[estimate!],
+				Float64Array.of(standardError!),
+				[units],
+				units,
+			);
 			return { site, estimate: estimates[0]!, variance: covariance[0]!, notAdjustedFor };
 		});
 		return poolTerm(term, effects, { hasRatio: analysis.ratio !== undefined, knappHartung });
@@ -143,32 +152,41 @@ function roundInterval(interval: Record<keyof Estimate, number>, units: number, 
 /**
  * Rounds the estimates in uncorrelated coordinates, so that predictions stay as close as the coefficients do.
  * @param lower the Cholesky factor of their covariance
+ * @param units for each estimate
+ * @param all those of the whole fit
  */
-function roundEstimates(exact: readonly number[], lower: Float64Array, units: number) {
-	const factor = roundFactor(lower, COVARIANCE_STEP / units);
+function roundEstimates(
+	exact: readonly number[],
+	lower: Float64Array,
+	units: readonly number[],
+	all: number,
+) {
+	const factor = roundFactor(lower, (row) => Math.max(COVARIANCE_STEP / all, 1 / units[row]!));
 	const whitened = multiplyVector(invertLower(factor), Float64Array.from(exact));
-	const rounded = whitened.map((value) => roundTo(value, ESTIMATE_STEP / Math.sqrt(units)));
+	const rounded = whitened.map((value, at) => roundTo(value, ESTIMATE_STEP / Math.sqrt(units[at]!)));
 	return { estimates: multiplyVector(factor, rounded), covariance: multiply(factor, transpose(factor)) };
 }
 
-function roundTable(fit: Fit, units: number): Partial<Fit> {
-	const entries = Float64Array.from(fit.covariance.flat(), (entry) => entry ?? Number.NaN);
-	const lower = cholesky(entries, 1e-12);
+function roundTable(fit: Fit, units: readonly number[], all: number): Partial<Fit> {
+	// An estimate's rounding changes only the later ones, so those with wide steps come last.
+	const order = [...units.keys()].sort((a, b) => units[b]! - units[a]!);
+	const entries = order.flatMap((i) => order.map((j) => fit.covariance[i]?.[j] ?? Number.NaN));
+	const lower = cholesky(Float64Array.from(entries), 1e-12);
 	// A singular or incomplete covariance has no coordinates to round in.
 	if (!lower) return { covariance: fit.covariance.map((row) => row.map(() => null)) };
 
-	const exact = fit.coefficients.map(({ estimate }) => estimate!);
-	const { estimates, covariance } = roundEstimates(exact, lower, units);
+	const exact = order.map((at) => fit.coefficients[at]!.estimate!);
+	const ordered = order.map((at) => units[at]!);
+	const { estimates, covariance } = roundEstimates(exact, lower, ordered, all);
+	const places = units.map((_, at) => order.indexOf(at));
+	const restored = places.map((i) => places.map((j) => covariance[i * order.length + j]!));
 	const coefficients = fit.coefficients.map((one, at): Coefficient => {
 		const options = {
 			degreesOfFreedom: one.degreesOfFreedom ?? fit.degreesOfFreedom,
 			hasRatio: "ratio" in one,
 		};
-		const variance = covariance[at * (exact.length + 1)]!;
-		return { ...one, ...waldTable([one.term], [estimates[at]!], [variance], options).coefficients[0] };
+		const table = waldTable([one.term], [estimates[places[at]!]!], [restored[at]![at]!], options);
+		return { ...one, ...table.coefficients[0] };
 	});
-	return {
-		coefficients,
-		covariance: fit.covariance.map((row, i) => row.map((_, j) => covariance[i * row.length + j]!)),
-	};
+	return { coefficients, covariance: restored };
 }

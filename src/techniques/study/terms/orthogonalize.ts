@@ -52,7 +52,7 @@ export function* orthogonalize(
 	const { mean, spread } = moments.at(-1)!;
 	if (lower === undefined || units < MIN_EFFECTIVE_UNITS * (1 + (spread / mean) ** 2)) throw refusal;
 
-	const inverse = invertLower(roundFactor(lower, pow(2, Math.ceil(log2(smallestCell / units)))));
+	const inverse = invertLower(roundFactor(lower, () => pow(2, Math.ceil(log2(smallestCell / units)))));
 	const columns = described.columns.map((row, at) =>
 		row.map((_, power) => inverse[(at + 1) * size + power]!),
 	);

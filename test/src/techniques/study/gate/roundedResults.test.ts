@@ -212,3 +212,37 @@ describe("two tables of rates with equally many records", () => {
 		expect(shown[1]!.personTime).toBe(sumOf(TABLE.days as number[]));
 	});
 });
+
+describe("a rounded fit with a rare level", () => {
+	/** Thirty of 1,800 patients have it, including the second, who alone has no BMI. */
+	function generateTable(seed: number, [common, rare]: readonly (string | number)[]): Table {
+		const parts = [1, 2, 3, 4, 5].map((part) => generateCohort(5 * seed + part, { count: 0, died: 0 }));
+		const join = (name: string) => parts.flatMap((part) => part[name]!);
+		const kind = join("age").map((_, row) => (row % 61 === 1 ? rare! : common!));
+		return { age: join("age"), died: join("died"), days: join("days"), bmi: join("bmi").with(1, null), kind };
+	}
+
+	it.each([
+		[{ kind: "glm", family: "binomial", formula: "died ~ kind + age" }, ["a", "b"]],
+		[{ kind: "glm", family: "binomial", formula: "died ~ kind + age" }, ["b", "a"]],
+		[{ kind: "glm", family: "binomial", formula: "died ~ kind + age" }, [0, 1]],
+		[{ kind: "cox", formula: "Surv(days, died) ~ kind + age" }, ["a", "b"]],
+	])("blurs that term by about what one patient adds, and no other: %j of %j", async (analysis, levels) => {
+		const [added, blurred, others]: [number[], number[], number[]] = [[], [], []];
+		for (const seed of [1, 2, 3, 4, 5, 6]) {
+			const pair = [analysis, { ...analysis, ...COMPLETE }];
+			const { exact, shown } = (await runInTurn(generateTable(seed, levels), [pair]))[0]!;
+			expect(shown.map(isRounded)).toEqual([true, false]);
+			const measure = (fit: unknown, term: number) => {
+				const [own, truth] = [fit, exact[0]].map((one) => (one as CoxFit).coefficients.at(term)!);
+				return (own!.estimate! - truth!.estimate!) / truth!.standardError!;
+			};
+			added.push(measure(exact[1], -2));
+			blurred.push(measure(shown[0], -2));
+			others.push(measure(shown[0], -1));
+		}
+		expect(Math.hypot(...blurred)).toBeGreaterThan(0.25 * Math.hypot(...added));
+		expect(Math.max(...blurred.map(Math.abs))).toBeLessThan(0.4);
+		expect(Math.max(...others.map(Math.abs))).toBeLessThan(0.05);
+	});
+});
