@@ -97,12 +97,17 @@ describe("the measured schema", () => {
 		await expect(measure("month,y", table)).rejects.toThrow("--date-format");
 	});
 
-	it("takes months, notes with numbers, and both F and f", async () => {
-		const notes = ['"1,200"', "03/04/1980 called", "0.5", '"0,5"'];
-		const table = Array.from({ length: 2950 }, (_, i) =>
-			[`0${2 + (i % 2)}/2020`, notes[i] ?? `note ${i}`, "FfM"[i % 3], i % 4 ? "well" : "ill"].join(),
-		);
-		const { path, schema } = await measure("month,remark,sex,y", table);
+	it("takes months, both F and f, and notes whose numbers agree on a format", async () => {
+		const measureNotes = (...notes: string[]) =>
+			measure(
+				"month,remark,sex,y",
+				Array.from({ length: 2950 }, (_, i) =>
+					[`0${2 + (i % 2)}/2020`, notes[i] ?? `note ${i}`, "FfM"[i % 3], i % 4 ? "well" : "ill"].join(),
+				),
+			);
+		await expect(measureNotes("0.5", '"0,5"')).rejects.toThrow(/"remark" mixes formats.*--ignore/);
+
+		const { path, schema } = await measureNotes("0.5", "12", "called on 03/04/1980");
 		expect(schema.features).toMatchObject({
 			columns: [{ values: ["02/2020", "03/2020"] }, { values: ["F", "M", "f"] }],
 		});
