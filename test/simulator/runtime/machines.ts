@@ -24,16 +24,17 @@ const LONGEST_WAIT_MS = 2 * 3_600_000;
 const SHELL_DELAY_MS = 500;
 
 class Machines {
-	readonly folder = mkdtempSync(join(tmpdir(), "althing-machines-"));
+	readonly #folder = mkdtempSync(join(tmpdir(), "althing-machines-"));
 	readonly simulation = new Simulation({
 		seed: process.env.ALTHING_SIMULATOR_SEED ?? "1",
-		folder: this.folder,
+		folder: this.#folder,
 		epochMs: EPOCH_MS,
 		latencyMs: LATENCY_MS,
 	});
 	/** The process in which the test's own calls run, by data directory. */
 	readonly #operators = new Map<string, SimulatedProcess>();
 	#waits = 0;
+	#hasEnded = false;
 	#running: Promise<void> | undefined;
 
 	findOperator(directory: string): SimulatedProcess {
@@ -60,8 +61,16 @@ class Machines {
 
 	async #run(): Promise<void> {
 		// A wait may begin between the scheduler's last look and this one.
-		while (this.#waits > 0) await this.simulation.runUntil(() => this.#waits === 0);
+		const isDone = () => this.#waits === 0 || this.#hasEnded;
+		while (!isDone()) await this.simulation.runUntil(isDone);
 		this.#running = undefined;
+	}
+
+	/** A wait that a test has left behind never settles. */
+	end(): void {
+		this.#hasEnded = true;
+		this.simulation.end();
+		rmSync(this.#folder, { recursive: true, force: true });
 	}
 }
 
@@ -74,9 +83,7 @@ function findMachines(): Machines {
 
 /** Ends all processes, so that the next test file begins with new machines and the same seed. */
 export function discardMachines(): void {
-	if (machines === undefined) return;
-	machines.simulation.end();
-	rmSync(machines.folder, { recursive: true, force: true });
+	machines?.end();
 	machines = undefined;
 }
 
