@@ -8,6 +8,7 @@ import type { ColumnMean } from "../contract/modelTerms.ts";
 import type { Rules } from "../contract/printedCounts.ts";
 import { hidesDegrees, roundPart, SIZE_FIELDS } from "../presentation/sizes.ts";
 import { placeOfDigit, roundBeyondOne } from "../rounding.ts";
+import { findFit } from "./nearFits.ts";
 
 type Warnings = AnalysisResult["warnings"];
 
@@ -22,12 +23,15 @@ interface Totals {
 const MEAN_DIGITS = 3;
 
 export function coarsenParts(result: Pick<AnalysisResult, "records">, rules: Rules, totals: Totals): object {
+	// A fit of an earlier release has no `termMeans`. It keeps its center, because its model's hash covers that.
+	const roundsCenter = "termMeans" in (findFit(result) ?? {});
 	return JSON.parse(JSON.stringify(result), function (this: object, key, value) {
 		if (key === "warnings") return totals.hideWarnings(value);
 		if (key === "termTotals" || key === "termMeans") return undefined;
 		if (key === "means" && "coefficients" in this)
 			return value.map((one: ColumnMean) => roundMean(one, totals.records));
-		if (key === "baselineHazard") return { ...value, center: roundCenter(this as CoxFit, totals.records) };
+		if (key === "baselineHazard" && roundsCenter)
+			return { ...value, center: roundCenter(this as CoxFit, totals.records) };
 		if (key === "dropped" && totals.hidesDropped) return null;
 		if (key === "events" && rules.events && typeof value === "number") return null;
 		if (key === "missing" && "column" in this && rules.hiddenMissing?.includes(String(this.column)))
