@@ -3,6 +3,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Fleet, type FleetNode } from "../daemon/fleet.ts";
+import { letTimePass } from "../eventually.ts";
 import { runCli } from "../node/cli/cli.ts";
 
 let fleet: Fleet;
@@ -89,6 +90,8 @@ describe("a federation's key", () => {
 
 	it("gives a member its lost share back once t organizations approve", async () => {
 		const loser = fleet.node(3);
+		// A holder needs no approval until the others have heard that it received this epoch's share.
+		await letTimePass(10_000);
 		await loser.stop();
 		await rm(join(loser.directory, "keys"), { recursive: true });
 		await loser.start();
