@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { Fleet } from "../daemon/fleet.ts";
-import { after, waitFor } from "../machines.ts";
+import { letTimePass } from "../eventually.ts";
 import { runCli } from "../node/cli/cli.ts";
 
 const category = (...values: string[]) => ({ kind: "category", values });
@@ -47,7 +47,7 @@ async function withApprovals(...args: string[]): Promise<void> {
 					(await node.call("job.show", { job: job! })).decision === "pending"
 				)
 					await node.call("job.approve", { job: job! });
-		await Promise.race([finished, waitFor(new Promise<void>((resolve) => after(500, resolve)))]);
+		await Promise.race([finished, letTimePass(500)]);
 	}
 	await finished;
 }

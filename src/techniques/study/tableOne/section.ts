@@ -28,7 +28,7 @@ type Line = readonly string[];
 
 const JOINED = "†";
 const FROM_ROUNDED =
-	"The percentages, SMDs and tests of categories are computed from the rounded counts, so they are approximate. A test is omitted if the counts are too small for that.";
+	"The percentages, SMDs and tests of categories are computed from the rounded counts, so they are approximate. No test is shown if the counts are so small that rounding would distort it.";
 
 export const tableOnePresentation: KindPresentation<AnalysisSpec, TableOne> = {
 	title: () => "Table 1",

@@ -51,7 +51,7 @@ export const FIT_SENTENCES = {
 	"study.rounded_fit": ({ other, job, smallestCell, isSplit, columns, lacking }) => {
 		const source = job ? `analysis ${other} of job ${job.slice(0, 12)}` : `analysis ${other}`;
 		const rounded =
-			"This result is rounded, by about as much as one record changes it, and has no likelihood.";
+			"This result is rounded, by about as much as one record changes it. The log likelihood and AIC, if any, are omitted.";
 		if (other === undefined && job)
 			return `${rounded} This node cannot read job ${job.slice(0, 12)}, an earlier study that may have nearly the same records. Another participant's node may show exact estimates.`;
 		if (other === undefined)
