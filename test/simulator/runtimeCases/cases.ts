@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { constants, existsSync, readFileSync } from "node:fs";
 import { open, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { createGunzip, gzipSync } from "node:zlib";
 import { admit, DEFAULT_CONFIG, type Simulation, type Site, simulate } from "../runtime/index.ts";
 import {
 	addTables,
@@ -255,6 +257,17 @@ export const CASES: Record<(typeof CASE_NAMES)[number], () => Promise<unknown>> 
 			assert(answeredMs > 700);
 			await expectCompleted(simulation, job);
 			assert(simulation.nowMs - answeredMs > 240_000);
+		}),
+
+	"unpacking a stream takes no simulated time": () =>
+		withMachine(async () => {
+			const bytes = Buffer.alloc(1_000_000, "a");
+			const startedMs = performance.now();
+			const timer = setInterval(() => {}, 1000);
+			assert.deepEqual(await buffer(createGunzip().end(gzipSync(bytes))), bytes);
+			await assert.rejects(buffer(createGunzip().end("not packed")), { code: "Z_DATA_ERROR" });
+			clearInterval(timer);
+			assert.equal(performance.now(), startedMs);
 		}),
 
 	"a paused node sends nothing, and each has its own clock": () =>

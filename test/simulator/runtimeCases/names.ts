@@ -12,6 +12,7 @@ export const CASE_NAMES = [
 	"a job names a link that nobody relays, and both remedies work",
 	"no pair is named while a member is paused, down or returning",
 	"slow links and slow workers take simulated time",
+	"unpacking a stream takes no simulated time",
 	"a paused node sends nothing, and each has its own clock",
 	"a site joins by ticket",
 	"commands back up and restore a member",

@@ -55,6 +55,28 @@ function awaitDuckDb(): void {
 	(require.cache[require.resolve("@duckdb/node-bindings")] as NodeJS.Module).exports = bindings;
 }
 
+/**
+ * A zlib stream works on a native thread, and Node.js lists no request for it. On a busy machine, minutes of simulated
+ * time would pass meanwhile.
+ */
+function runZlibStreamsInEvents(): void {
+	const { _handle: sample } = zlib.createGunzip() as unknown as { _handle: object };
+	const handles: Record<string, (...given: unknown[]) => void> = Object.getPrototypeOf(sample);
+	const callbacks = new WeakMap<object, () => void>();
+	const { init, writeSync } = handles;
+	intercept(handles, "init", function (_, ...given) {
+		callbacks.set(
+			this,
+			given.find((one) => typeof one === "function"),
+		);
+		return init!.apply(this, given);
+	});
+	intercept(handles, "write", function (process, ...given) {
+		writeSync!.apply(this, given);
+		process.after(0, () => callbacks.get(this)!.call(this));
+	});
+}
+
 export function orderNativeWork(): void {
 	runInEvent(zlib, "zstdCompress", zlib.zstdCompressSync);
 	runInEvent(zlib, "zstdDecompress", zlib.zstdDecompressSync);
@@ -62,6 +84,7 @@ export function orderNativeWork(): void {
 	runInEvent(crypto, "argon2", (...[algorithm, options]: Parameters<typeof crypto.argon2Sync>) =>
 		crypto.argon2Sync(algorithm, { ...options, memory: 8 * options.parallelism, passes: 1 }),
 	);
+	runZlibStreamsInEvents();
 	awaitDuckDb();
 	// A module that is being loaded is shared, so it must finish even if the process that asked for it ends.
 	for (const name of ["compile", "instantiate"] as const) {
