@@ -1,6 +1,6 @@
 /** Resolves a formula and its options against the public schema. */
 
-import { AlthingError } from "#crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findErrorClusters, findLocalStrata } from "./clusterCalls.ts";
 import { columnOf, findClusterColumn, findColumn, OTHER, SITE, withOtherLevel } from "./columns.ts";
@@ -148,9 +148,12 @@ function offsetsOf(variables: readonly Syntax[], setting: StudySetting, { offset
 	const written = variables.flatMap((node) =>
 		isCall(node, "offset") ? argumentsOf(node, ["object"], "Write offset(x).") : [],
 	);
-	if (offset === undefined) return written;
-	if (findColumn(setting, offset) === undefined) return [...written, parseExpression(offset, "offset")];
-	return [...written, { key: "offset", position: 1, kind: "name", name: offset }];
+	return offset === undefined ? written : [...written, parseOffset(offset, setting)];
+}
+
+export function parseOffset(offset: string, setting: StudySetting): Syntax {
+	if (findColumn(setting, offset) === undefined) return parseExpression(offset, "offset");
+	return { key: "offset", position: 1, kind: "name", name: offset };
 }
 
 function totalOf(offsets: readonly Syntax[], setting: StudySetting): Model["offset"] {
@@ -167,8 +170,7 @@ export function weightsOf(name: string, setting: StudySetting): Computed<Quantit
 	const column = columnOf(setting, name);
 	const numeric = column.kind === "category" || column.kind === "date" ? undefined : numericColumn(column);
 	if (numeric === undefined || numeric.bounds[0] < 0)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`"${name}" cannot be used as weights. Name a numeric column whose lower bound is 0 or more.`,
 		);
 	return { name: column.name, bounds: numeric.bounds, values: numeric.values };

@@ -5,8 +5,7 @@ import type { AnalysisResult, Curve, CurveAnalysis, KaplanMeier } from "../contr
 import { distinctBy } from "../contract/lists.ts";
 import type { EventTotal, GroupCount, PrintedCounts, Rules, Sources } from "../contract/printedCounts.ts";
 import { findColumn } from "../formula/columns.ts";
-import { parseFormula } from "../formula/parse.ts";
-import { namesIn } from "../formula/syntax.ts";
+import { findOutcomeTotal, mayCountLevel } from "../regression/termTotals.ts";
 import { rangeBeside } from "./ranges.ts";
 
 export interface KeyedCount {
@@ -126,12 +125,9 @@ export function listModelEvents({
 /** Returns the events of a GLM whose outcome is 0 or 1. It prints none, but its null deviance gives them. */
 export function findImpliedEvents(result: AnalysisResult, { listSources }: Rules) {
 	if (!("nullDeviance" in result && "family" in result)) return undefined;
-	const columns = namesIn(parseFormula(result.formula).response).map(({ name }) => name);
-	const [second, last] = (result.termTotals ?? []).slice(-2);
-	// The outcome's totals come last: those of the event and the other level, or the sum of a number.
-	const outcome = last?.reach === undefined ? second : last;
-	if (String(outcome?.columns) !== String(columns) || outcome!.reach! > 1) return undefined;
-	return { sources: listSources!(columns), implied: Math.round(outcome!.total) };
+	const outcome = findOutcomeTotal(result.termTotals ?? [], result.formula);
+	if (outcome === undefined || !mayCountLevel(outcome)) return undefined;
+	return { sources: listSources!(outcome.columns), implied: Math.round(outcome.total) };
 }
 
 /** @param causes for each cause of the event, the curves of all groups */

@@ -27,9 +27,26 @@ export function listTermTotals({ design, terms: moments, response, records }: Gu
 	});
 	if (response.spread === 0) return ofTerms;
 
-	const columns = namesIn(parseFormula(design.formula).response).map(({ name }) => name);
+	const columns = listOutcomeColumns(design.formula);
 	if (design.response.levels) return [...ofTerms, ...countLevels(columns, [response], records)];
 	return [...ofTerms, totalNumber(columns, { ...design.response, ...response }, records)];
+}
+
+export function listOutcomeColumns(formula: string): string[] {
+	return namesIn(parseFormula(formula).response).map(({ name }) => name);
+}
+
+/** Returns the count of an outcome's event, or the sum of a numeric outcome, among those of {@link listTermTotals}. */
+export function findOutcomeTotal(totals: readonly TermTotal[], formula: string): TermTotal | undefined {
+	const outcome = String(listOutcomeColumns(formula));
+	// A term can read the same columns, but its levels have names.
+	const own = totals.filter(({ columns, level }) => level === undefined && String(columns) === outcome);
+	return own.find(({ reach }) => reach === undefined) ?? own.at(-1);
+}
+
+/** A number that one record changes by at most 1 may be the code of two levels. */
+export function mayCountLevel({ reach = 1 }: TermTotal): boolean {
+	return reach <= 1;
 }
 
 export function listTermMeans({ terms }: Guarded): number[] {

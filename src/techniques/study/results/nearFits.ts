@@ -4,11 +4,12 @@ import { quotedName } from "#src/data/expressions/syntax.ts";
 import type { ComparedFit } from "../comparisons/result.ts";
 import type { AnalysisResult, Fit, MetaAnalysis, SiteCounts } from "../contract/answer.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
-import type { TermTotal } from "../contract/modelTerms.ts";
+import type { ColumnMean, TermTotal } from "../contract/modelTerms.ts";
 import type { Averaged, GroupCount, PrintedCounts, Rules, Sources } from "../contract/printedCounts.ts";
 import { SITE } from "../formula/columns.ts";
-import { parseFormula } from "../formula/parse.ts";
-import { namesIn } from "../formula/syntax.ts";
+import { expressionOf } from "../formula/expressions.ts";
+import { parseOffset } from "../formula/model.ts";
+import { columnsIn } from "../formula/variables.ts";
 import {
 	flowTotals,
 	listConditionColumns,
@@ -19,7 +20,8 @@ import {
 import { areSameSources, listOwnGroups, listTermColumns, shareSources } from "../presentation/groupCounts.ts";
 import { listRemainders } from "../presentation/remainders.ts";
 import { isFew } from "../presentation/smallCells.ts";
-import { totalNumber } from "../regression/termTotals.ts";
+import { readLine } from "../regression/lines.ts";
+import { listOutcomeColumns, mayCountLevel, totalNumber } from "../regression/termTotals.ts";
 import { givesTotals } from "../summedSets.ts";
 import { findNearTotal, findReplacedFactor, type NamedTotal, nameTotals } from "./nearTotals.ts";
 
@@ -89,7 +91,7 @@ export function listCandidates(
 	}
 	// Rates with near sizes hide their person-time. With equal sizes, only its mean shows that their records differ.
 	if (counts.personTime !== undefined && "personTime" in spec) {
-		const means = [{ column: `person-time ${spec.personTime}`, mean: counts.personTime / result.records }];
+		const means = [normalizePersonTime(String(spec.personTime), counts.personTime / result.records, rules)];
 		return [{ records: result.records, total, means, givesTotals: false }];
 	}
 	if (fit === undefined)
@@ -99,8 +101,7 @@ export function listCandidates(
 		});
 
 	const { records, means, ratio, formula, termTotals = [] } = fit as Partial<Fit> & typeof fit;
-	const columns = namesIn(parseFormula(formula).response).map(({ name }) => name);
-	const [outcome, scale] = [rules.listSources!(columns), [ratio, spec.weights].join()];
+	const [outcome, scale] = [rules.listSources!(listOutcomeColumns(formula)), [ratio, spec.weights].join()];
 	// A meta-analysis does not tell whether all its terms are categories.
 	const givesEvents = ratio === "odds" && ("pooled" in fit || means?.length === 0);
 	const gives = { givesEvents, givesTotals: givesTotals("pooled" in fit ? { family: fit.model } : fit) };
@@ -114,6 +115,17 @@ export function listCandidates(
 	const whole = { records, means, total, outcome, events: events?.count, ...variables, ...gives };
 	const sites = "sites" in result ? counts.groups.filter(({ by }) => by === SITE) : [];
 	return [whole, ...sites.map((site) => narrowToSite(whole, site, rules))];
+}
+
+/**
+ * Names a mean person-time by its registered columns, so that no wording escapes the comparison. Only a change of unit or
+ * origin is undone. Any other calculation gives another mean, as other records would, and one of the two is rounded.
+ */
+function normalizePersonTime(text: string, mean: number, { setting, listSources }: Rules): ColumnMean {
+	const node = parseOffset(text, setting);
+	const { slope, shift } = readLine(expressionOf(node, setting));
+	const column = `person-time ${listSources!(columnsIn(node, setting))}`;
+	return { column, mean: slope === 0 ? 0 : (mean - shift) / slope };
 }
 
 /** An organization's own estimates can differ by one record, even if those of all organizations differ by many. */
@@ -146,10 +158,10 @@ function listGroupTotals(groups: PrintedCounts["groups"], rules: Rules): TermTot
 	}));
 }
 
-/** A number that one record changes by at most 1 may be the code of two levels. Some stored fits have no totals. */
+/** Some stored fits have no totals. */
 function listFactors(fit: AnyFit, hasTotals: boolean): string[] {
 	if (!hasTotals && !/[*:]/.test(fit.formula)) return [];
-	const levels = (fit as Fit).termTotals?.filter(({ reach = 1 }) => reach <= 1) ?? [];
+	const levels = (fit as Fit).termTotals?.filter(mayCountLevel) ?? [];
 	return [...levels.flatMap(({ columns }) => columns), ...fit.references.map(({ column }) => column)];
 }
 

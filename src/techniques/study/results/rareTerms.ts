@@ -1,6 +1,7 @@
 /** A record in a rare level moves that variable's coefficients by more than a typical record does, so they need wider steps. */
 import type { Fit } from "../contract/answer.ts";
 import type { TermTotal } from "../contract/modelTerms.ts";
+import { mayCountLevel } from "../regression/termTotals.ts";
 
 /** Fewer would let the rounding change an estimate by over a third of its standard error. */
 const MIN_UNITS = 10;
@@ -28,9 +29,8 @@ export function countTermUnits({ coefficients, termTotals = [], records }: Fit, 
 	});
 }
 
-/** A number that one record changes by at most 1 may be the code of two levels. */
-function findShare({ total, reach }: TermTotal, records: number): number {
-	if (reach === undefined) return total / records;
-	const upper = Math.abs(total / records) % 1;
-	return reach <= 1 && upper > 0 ? Math.min(upper, 1 - upper) : 1;
+function findShare(own: TermTotal, records: number): number {
+	if (own.reach === undefined) return own.total / records;
+	const upper = Math.abs(own.total / records) % 1;
+	return mayCountLevel(own) && upper > 0 ? Math.min(upper, 1 - upper) : 1;
 }

@@ -202,6 +202,27 @@ describe("two tables of rates with equally many records", () => {
 		expect(Math.hypot(...errors) / Math.sqrt(errors.length)).toBeGreaterThan(400);
 	});
 
+	it.each(["days / 365.25", "days * 1", "(days + 1) / 7", "abs(days)", "days / 2 + days / 2", "years"])(
+		"are compared if one's person-time is %s",
+		async (personTime) => {
+			const years = TABLE.days!.map((days) => Number(days) / 365.25);
+			const derived = {
+				derive: { years: { expression: "days / 365.25", bounds: [0, 10] } },
+				values: { years },
+			};
+			const pair = [rates("died ~ obese"), rates("died ~ I(risk > 0.5)", { personTime })];
+			for (const studies of [[pair], pair.map((one) => [one])]) {
+				const results = await runInTurn({ ...TABLE, risk: TABLE.risk!.with(4, null) }, studies, derived);
+				expect(results.flatMap(({ shown }) => shown.map(isRounded))).toEqual([false, true]);
+			}
+		},
+	);
+
+	it("are exact if their person-times come from different columns", async () => {
+		const shown = await run(TABLE, [rates("died ~ arm"), rates("died ~ arm", { personTime: "age" })]);
+		expect(shown.map(isRounded)).toEqual([false, false]);
+	});
+
 	it("are exact on the same records, also beside a Table 1", async () => {
 		const years = { personTime: "days / 365.25" };
 		const shown = await run(TABLE, [
