@@ -14,6 +14,8 @@ import type { SurvivalRecords } from "./survival/survivalRecords.ts";
 import { isBeyond } from "./survival/timeGrid.ts";
 
 const BOTH = [0, 1];
+/** Later multiples of a step are near those of any other step, and an analysis counts up to only some of them. */
+const COMPARED_STEPS = 10;
 
 export function summedColumn(column: StudyColumn, by?: ReturnType<typeof groupsBy>): Summed {
 	return {
@@ -112,12 +114,17 @@ export function listCurveSets<Spec extends CurveKeys>(
 		},
 	});
 	const quantities: Quantity[] = [
-		{ ...time, listed: { step, isSingle: revealTimes }, role: "exposure" },
+		{ ...time, listed: { step, isSingle: revealTimes }, ends: listEnds(spec), role: "exposure" },
 		{ ...(horizon === undefined || revealTimes ? whole : cutAt(horizon)), role: "outcome" },
 		...(weights ? [{ ...quantity(weights.name, "weight"), listed: { step: undefined } }] : []),
 		...[by, ...strata].flatMap(groupsOf),
 	];
 	return [{ columns, quantities, inputs: [by, ...strata].flatMap(listGroupInputs), isCurve: revealTimes }];
+}
+
+function listEnds({ times = [], step, horizon }: Pick<CurveKeys, "times" | "step" | "horizon">): number[] {
+	const steps = step === undefined ? [] : Array.from({ length: COMPARED_STEPS }, (_, at) => step * (at + 1));
+	return [...times, ...steps, horizon ?? []].flat().filter((end) => !isBeyond(end, horizon));
 }
 
 /** Whether the inverse of a fit's covariance has the totals of its terms, or of their products with the outcome. */
@@ -212,30 +219,18 @@ export function summedModel(
 		horizon === undefined || !time
 			? whole
 			: { ...quantity(nameCutEvent(whole.name, horizon), cutAt, whole.groups), cut: { horizon, whole } };
+	const readField = (name: string, field: "time" | "start" | "offset" | "weight" | "stratum") =>
+		quantity(name, (frame, row) => frame[field]![row]!);
 	const withRole = (role: Quantity["role"], one: Quantity) => ({ ...one, role });
-	const stratumAt = ({ stratum }: Frame, row: number) => stratum[row]!;
+	const ends = listEnds({ step, horizon });
 	const quantities: Quantity[] = [
-		...(time ? [withRole("time", { ...quantity(time.name, (frame, row) => frame.time[row]!), listed })] : []),
+		...(time ? [withRole("time", { ...readField(time.name, "time"), listed, ends })] : []),
 		withRole("outcome", outcome),
-		...(start
-			? [
-					withRole(
-						"time",
-						quantity(start.name, (frame, row) => frame.start![row]!),
-					),
-				]
-			: []),
-		...(offset
-			? [
-					withRole(
-						"exposure",
-						quantity(offset.name, (frame, row) => frame.offset[row]!),
-					),
-				]
-			: []),
-		...(weights ? [quantity(weights.name, (frame, row) => frame.weight[row]!)] : []),
+		...(start ? [withRole("time", readField(start.name, "start"))] : []),
+		...(offset ? [withRole("exposure", readField(offset.name, "offset"))] : []),
+		...(weights ? [readField(weights.name, "weight")] : []),
 		...(strata.length > 0
-			? [withRole("strata", { ...quantity(nameStrata(strata), stratumAt), columns: design.strataColumns })]
+			? [withRole("strata", { ...readField(nameStrata(strata), "stratum"), columns: design.strataColumns })]
 			: []),
 		...terms.flatMap(({ name, levels, isIndicator, columns: own }, j) => {
 			if (own.length === 0) return [];

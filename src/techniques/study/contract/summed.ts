@@ -25,6 +25,8 @@ export interface Quantity {
 	readonly listed?:
 		| { readonly step: number | undefined; readonly isSingle?: boolean | undefined }
 		| undefined;
+	/** Present for a follow-up time: the times up to which the submitter can have the events counted. */
+	readonly ends?: readonly number[] | undefined;
 	/** Present if it is an event up to a horizon. The set's first quantity is then the time. */
 	readonly cut?: { readonly horizon: number; readonly whole: Quantity } | undefined;
 	/** Present if it marks a factor's reference level. The model has no term for it, but its sums follow from the others'. */

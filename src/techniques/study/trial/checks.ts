@@ -8,6 +8,7 @@ import { findLeverages } from "./leverage.ts";
 import type { Measured } from "./memory.ts";
 import { findSplitMerges } from "./mergedLevels.ts";
 import { findNearCopies } from "./nearCopies.ts";
+import { findNearTimes } from "./nearTimes.ts";
 import { findOverlaps } from "./overlaps.ts";
 import type { TriedJob } from "./parts.ts";
 import type { Reader } from "./records.ts";
@@ -43,17 +44,19 @@ export async function checkStudy(
 	await records.run(reader, measure(parts, sizes, requireTime));
 	const census = new Census(parts, { ...study.setting, ...records.survey!, sizes, requireTime });
 
-	const [identifying, small, near, allCopies, allLeverages, merges, spreads, groupCopies] = await records.run(
-		reader,
-		findIdentifying(study, schema, census),
-		findSmallSets(census),
-		findNearSets(census),
-		findNearCopies(census),
-		findLeverages(census),
-		findSplitMerges(census),
-		findSpreadScenarios(census),
-		findGroupCopies(census),
-	);
+	const [identifying, small, near, allCopies, allLeverages, merges, spreads, groupCopies, times] =
+		await records.run(
+			reader,
+			findIdentifying(study, schema, census),
+			findSmallSets(census),
+			findNearSets(census),
+			findNearCopies(census),
+			findLeverages(census),
+			findSplitMerges(census),
+			findSpreadScenarios(census),
+			findGroupCopies(census),
+			findNearTimes(census),
+		);
 
 	const unaccepted = async <One extends Finding>(findings: One[]) => {
 		const known = findings.length > 0 ? await accepted() : [];
@@ -76,7 +79,7 @@ export async function checkStudy(
 		...overlaps,
 		...copies,
 		...leverages.filter(({ group }) => group === undefined),
-		...(await unaccepted([...merges, ...spreads])),
+		...(await unaccepted([...merges, ...spreads, ...times])),
 	];
 	// What singles out units among all rows usually does so in their groups too, and one approval covers both.
 	const grouped = [...(await unaccepted(groupCopies)), ...leverages.filter(({ group }) => group)];

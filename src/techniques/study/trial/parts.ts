@@ -80,7 +80,7 @@ interface Scenarios {
 export interface Value
 	extends Pick<
 		Quantity,
-		"name" | "groups" | "listed" | "cut" | "isReference" | "input" | "crossed" | "role"
+		"name" | "groups" | "listed" | "ends" | "cut" | "isReference" | "input" | "crossed" | "role"
 	> {
 	readonly part: Part;
 	/** Its place in the part. */
@@ -305,7 +305,7 @@ function partOf(
 		scenarios: undefined as Part["scenarios"],
 	};
 	for (const [index, quantity] of quantities.entries()) {
-		const { name, definition, column, input, groups, listed, cut, isReference, crossed, role } = quantity;
+		const { name, definition, column, input, groups } = quantity;
 		const plain = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
 		const union = plain ? undefined : own.find((one) => one.name === input && isUnionOfLevels(one));
 		const registered = plain ?? union?.column;
@@ -316,7 +316,8 @@ function partOf(
 		const key = digestOf([name, column, groups, digestDefinitions(read), isUnclamped, ...further]);
 		const reads = column === undefined ? quantity.columns : read;
 		const sources = reads ? sourcesOf(reads) : part.sources;
-		const stated = { name, groups, listed, cut, isReference, input, crossed, role };
+		const { listed, ends, cut, isReference, crossed, role } = quantity;
+		const stated = { name, groups, listed, ends, cut, isReference, input, crossed, role };
 		values.push({ ...stated, part, index, key, sources, registered, mergeKey });
 	}
 	part.scenarios = scenarios && traceScenarios(scenarios, values, origins);

@@ -202,6 +202,45 @@ describe("exact values at two times, with only the planted patient between them,
 	});
 });
 
+describe("curves that end steps at nearby times, with only the planted patient between them, wait for a person", () => {
+	const hospital = siteOf(COHORT, (row) => row % SITES === PLANTED_ROW % SITES);
+	const studyOf = (...analyses: object[]) =>
+		jobOf(SCHEMA, { analyses, derive: { years: { expression: "days / 365.25", bounds: [0, 10] } } });
+	const at = (...times: number[]) => ({ ...CURVE, times });
+
+	it.each([
+		["two lists of times", at(360, 720), at(365, 720)],
+		["a curve with both times", at(360, 365), at(365)],
+		["a curve and an incidence", at(360), { ...INCIDENCE, times: [365] }],
+		["days and years", at(360), { ...at(1), time: "years" }],
+		["a time and a horizon", at(360), { ...CURVE, horizon: 365 }],
+		["a time and a step", at(365), { ...CURVE, step: 120 }],
+		["two steps", { ...CURVE, step: 360 }, { ...CURVE, step: 365 }],
+		["a curve and a risk", at(360), { ...RISKS, times: [365] }],
+		[
+			"the steps of two baselines",
+			{ ...COX, baseline: "common", step: 360 },
+			{ ...COX, baseline: "common", step: 365 },
+		],
+	])("%s", async (_, first, second) => {
+		const finding = expect.stringMatching(/up to .* up to .* differ for only 1 of/);
+		const together = await tryOn(hospital, studyOf(first, second));
+		expect(together.findings).toContainEqual(finding);
+		expect(together.flaggedAnalyses).toEqual([1]);
+		const earlier = { title: "job a", isAccepted: true, study: studyOf(first) };
+		expect((await tryOn(hospital, studyOf(second), [earlier])).findings).toContainEqual(finding);
+	});
+
+	it.each([
+		["the same times", at(360, 365), { ...at(360, 365), by: "arm" }],
+		["no event in between", at(360), at(362)],
+		["distant times", at(365), at(300, 730, 1095)],
+		["the same step", { ...CURVE, step: 30 }, { ...CURVE, step: 30, by: "arm" }],
+	])("but not with %s", async (_, ...analyses) => {
+		expect((await tryOn(hospital, studyOf(...analyses))).findings).toEqual([]);
+	});
+});
+
 it("omits a risk difference whose direction the rounding of a small group may have reversed", async () => {
 	const analysis = { kind: "kaplan_meier", time: "days", event: "died", by: "arm", times: [900] };
 	const signs = [];
