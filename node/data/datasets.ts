@@ -502,6 +502,8 @@ export class Datasets implements DataService {
 		return sketches.length === 0 ? undefined : { key: await this.#index.key(), sketches };
 	}
 
+	readonly sumRows = (dataset: RegisteredDataset) => this.#index.sumRows(dataset);
+
 	/** The limits under which the node reads any source. */
 	get settings(): StreamingConfig {
 		return this.#streaming;

@@ -27,6 +27,8 @@ const description = {
 const PLAIN = { kind: "glm", formula: "bili ~ albumin" };
 /** The highest bilirubin is that of one patient, who is at the second node. */
 const WITHOUT_ONE = "bili < 28";
+const NEW_PATIENTS = ["1931-02-03,1.3,3.3,10.5", "1941-05-06,2.1,3.6,11.5"];
+const CHANGED = /records differ from those that job .* read, possibly in only a few/;
 let fleet: Fleet;
 
 beforeAll(async () => {
@@ -143,22 +145,33 @@ it("her hospital is not asked about her again for another column, even after a r
 	expect((await completed(job)).answer).toMatchObject({ organizations: 3 });
 });
 
-it("a repeated study waits after its records were removed, and added again without two", async () => {
-	const node = fleet.node(2);
-	const path = join(node.directory, "patients.csv");
-	const text = await readFile(path, "utf8");
-	const register = async (rows: string[]) => {
-		await node.call("data.remove", { name: "patients" });
-		await writeFile(path, rows.join("\n"));
-		await node.call("data.add", { name: "patients", path, description, accept: true });
-	};
-	await register(text.split("\n").slice(0, -2));
+it.each<[string, (rows: string[]) => string[], RegExp]>([
+	["without two", (rows) => rows.slice(0, -2), /deliveries differ by only 2 of your records/],
+	["with a corrected value", (rows) => rows.with(5, rows[5]!.replace(/,[\d.]+/, ",1.234")), CHANGED],
+	["with two others instead of two", (rows) => [...rows.slice(0, -2), ...NEW_PATIENTS], CHANGED],
+])(
+	"a repeated study waits after its records were removed, and added again %s",
+	async (_, change, finding) => {
+		const node = fleet.node(2);
+		const path = join(node.directory, "patients.csv");
+		const text = await readFile(path, "utf8");
+		const register = async (rows: string[]) => {
+			await node.call("data.remove", { name: "patients" });
+			await writeFile(path, rows.join("\n"));
+			await node.call("data.add", { name: "patients", path, description, accept: true });
+		};
+		await register(change(text.split("\n")));
 
-	const job = await submit(fleet.node(0), "again", [PLAIN]);
-	await node.untilEvent("job.approval_wanted", (event) => event.job === job);
-	expect(await althing(node, "inbox", job)).toMatch(/deliveries differ by only 2 of your records/);
-	await althing(node, "job", "reject", job, "--reason", "Two patients");
-	await register(text.split("\n"));
+		const job = await submit(fleet.node(0), "again", [PLAIN]);
+		await node.untilEvent("job.approval_wanted", (event) => event.job === job);
+		expect(await althing(node, "inbox", job)).toMatch(finding);
+		await althing(node, "job", "reject", job, "--reason", "Two patients");
+		await register(text.split("\n"));
+	},
+);
+
+it("a repeated study runs after the same records were added again", async () => {
+	await completed(await submit(fleet.node(0), "same", [PLAIN]));
 });
 
 it("a marked column holds an exact study at the submitter's node too, but no private one", async () => {

@@ -11,6 +11,7 @@ import { listWholePairings, mayEvadeSample } from "../overlap/extract.ts";
 import { equalImagesIn, sharesImages } from "../overlap/imageSketch.ts";
 import { MIN_OVERLAP } from "../overlap/overlap.ts";
 import { type CommonPersons, comparePersons } from "../overlap/personSketch.ts";
+import { type RowSums, sumRows } from "../overlap/rowSums.ts";
 import { sketchedFiles } from "../overlap/sharedFiles.ts";
 import type { Sketch } from "../overlap/sketch.ts";
 import { unionOf } from "../overlap/union.ts";
@@ -301,6 +302,19 @@ export class RecordIndex {
 		for await (const { content, union, sketch } of this.#sketches.all(name))
 			if (union === undefined ? !later.has(content) : later.size === 0) sketches.push(sketch);
 		return sketches;
+	}
+
+	/** Returns undefined if some records have no sketch. A database is read again, because it changes without notice. */
+	async sumRows(dataset: RegisteredDataset): Promise<RowSums | undefined> {
+		const parts = [];
+		for (const part of dataset.deliveries ? this.#options.partsOf(dataset) : [dataset]) {
+			const records = recordsOf(part);
+			const now = locationOf(part)?.kind === "postgres" ? await this.#readAgain(part) : undefined;
+			const sketch = now?.sketch ?? (await this.#sketches.get(records));
+			if (sketch === undefined || part.content === undefined) return undefined;
+			parts.push({ content: now?.content ?? records.content, sketch });
+		}
+		return sumRows(parts);
 	}
 
 	/** See {@link SketchStore.list}. */

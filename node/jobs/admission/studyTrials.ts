@@ -33,6 +33,7 @@ import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { LocalTrial } from "../../api/operations/inbox.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
+import { countChangedRows, type RowSums } from "../../data/overlap/rowSums.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { pinnedIfPresent, rowsOf } from "./deliveries.ts";
 import { holdOf, type Outcome } from "./holdStates.ts";
@@ -66,6 +67,8 @@ interface Job extends Omit<ProposedJob, "charter"> {
 	};
 }
 
+type SummedDataset = RegisteredDataset & { readonly rowSums: RowSums | undefined };
+
 const NO_FINDINGS: TrialOutcome = {
 	findings: [],
 	flaggedAnalyses: [],
@@ -82,10 +85,10 @@ export function isTried({ spec, self }: Pick<Job, "spec" | "self">): boolean {
 }
 
 export interface StudyTrialsOptions {
-	readonly datasets: Pick<Datasets, "get" | "source" | "streams">;
+	readonly datasets: Pick<Datasets, "get" | "source" | "streams" | "sumRows">;
 	readonly store: { readonly audit: Pick<AuditLog, "entries"> };
 	readonly limits: { readonly taskSeconds?: number | undefined };
-	readonly notes: Pick<StudyNotes, "of">;
+	readonly notes: Pick<StudyNotes, "of" | "add">;
 	readonly log: Pick<Logger, "warn">;
 	readonly starting: Pick<StartingParameters, "fetchPacked">;
 }
@@ -175,6 +178,15 @@ export class StudyTrials {
 	/** Starts the trial of a study that waits for a person anyway. */
 	begin(job: Job): void {
 		void this.#outcomeOf(job);
+	}
+
+	/** Notes the records that a job will read. Their sums may take a pass over a database, which only later trials await. */
+	async noteRecords(jobId: string, dataset: RegisteredDataset): Promise<void> {
+		const { datasets, notes, log } = this.#options;
+		await notes.add(jobId, { rows: rowsOf(dataset) });
+		this.#inTurn(async () => notes.add(jobId, { rowSums: await datasets.sumRows(dataset) })).catch(
+			(error: unknown) => log.warn({ job: jobId, err: error }, "could not note the job's records"),
+		);
 	}
 
 	resetHolds({ spec }: Job): void {
@@ -295,13 +307,13 @@ export class StudyTrials {
 		const others = jobs.map((other) => this.#described(other, dataset, job));
 		const outcome = await this.#try(job, dataset, others, smallestCell);
 
-		const { store } = this.#options;
+		const { store, datasets, notes } = this.#options;
+		const hasSums = jobs.some(({ jobId }) => notes.of(jobId).rowSums);
+		const now = { ...dataset, rowSums: hasSums ? await datasets.sumRows(dataset) : undefined };
 		const missed = new Set(
 			await Array.fromAsync(store.audit.entries({ types: ["backup.job_missed"] }), ({ job }) => job),
 		);
-		const grown = jobs.flatMap((other) =>
-			this.#growthSince(other, dataset, smallestCell, missed.has(other.jobId)),
-		);
+		const grown = jobs.flatMap((one) => this.#changesSince(one, now, smallestCell, missed.has(one.jobId)));
 		return {
 			...outcome,
 			edition: editionOf(dataset),
@@ -349,25 +361,24 @@ export class StudyTrials {
 		return { ...named, ...summarize(job, dataset) };
 	}
 
-	/** The same sums before and after a small delivery differ by its records. */
-	#growthSince(other: Job, now: RegisteredDataset, smallestCell: number, isMissed: boolean): string[] {
+	/** The same sums before and after a small delivery or a correction differ by those records. */
+	#changesSince(other: Job, now: SummedDataset, smallestCell: number, isMissed: boolean): string[] {
 		// The part of a held study may run at any time, on the deliveries that the study has pinned.
 		const mayRun =
 			other.agreement.ownResponse !== undefined ||
 			(isDivisible(other.spec) && other.agreement.holds?.has(other.self));
 		const { datasets, notes } = this.#options;
 		// The job of an earlier release has no note.
-		const noted = notes.of(other.jobId).rows;
+		const { rows: noted, rowSums } = notes.of(other.jobId);
 		if (!mayRun || (noted === undefined && other.spec.data.set !== now.name)) return [];
+		const isFew = (rows: number) => rows > 0 && rows < smallestCell;
 		const rows = isMissed
 			? fewestUnreadRows(other, now)
 			: Math.abs(rowsOf(now) - (noted ?? rowsOf(pinnedIfPresent(datasets, other) ?? now)));
-		if (rows === 0 || rows >= smallestCell) return [];
-
-		const read = isMissed ? "may have read" : "read";
-		return [
-			`Your deliveries differ by only ${rows} of your records from those that ${titleOf(other)} ${read}.`,
-		];
+		const those = `those that ${titleOf(other)} ${isMissed ? "may have read" : "read"}`;
+		if (isFew(rows)) return [`Your deliveries differ by only ${rows} of your records from ${those}.`];
+		if (!rowSums || !now.rowSums || !isFew(countChangedRows(rowSums, now.rowSums))) return [];
+		return [`Your records differ from ${those}, possibly in only a few that were edited, added or removed.`];
 	}
 
 	#failure({ jobId, spec }: Job, error: unknown): TrialOutcome {

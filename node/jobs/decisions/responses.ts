@@ -4,7 +4,7 @@ import { isMeasuring } from "#src/techniques/queries/followedBy.ts";
 import { isExactStudy } from "#src/techniques/study/trial/question.ts";
 import { rangeField } from "../../data/delivery.ts";
 import { mappingOf } from "../../data/registered.ts";
-import { pinnedIfPresent, rowsOf } from "../admission/deliveries.ts";
+import { pinnedIfPresent } from "../admission/deliveries.ts";
 import { filterOf } from "../admission/followUps.ts";
 import type { Acceptance } from "../admission/judgement.ts";
 import { answersExactly } from "../admission/policyChecks.ts";
@@ -28,11 +28,11 @@ export class JobResponses {
 
 	/** Makes the choice of deliveries durable before an acceptance. An approval chooses again, unless a part has read them. */
 	async pin({ jobId, spec, self, agreement }: JobRuntime, { decision, dataset }: Verdict): Promise<void> {
-		const { notes } = this.#parts;
+		const { notes, trials } = this.#parts;
 		if (notes.of(jobId).part !== undefined) return;
 		if (decision === "refuse" || dataset === undefined || agreement.ownResponse !== undefined) return;
 		await this.#options.datasets.deliveries.pin(jobId, dataset);
-		if (answersExactly(spec, self)) await notes.add(jobId, { rows: rowsOf(dataset) });
+		if (answersExactly(spec, self)) await trials.noteRecords(jobId, dataset);
 	}
 
 	async accept(job: JobRuntime, verdict: Acceptance, reason: string, decision: Decision): Promise<void> {

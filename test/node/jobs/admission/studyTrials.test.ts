@@ -15,6 +15,7 @@ vi.mock("node:timers/promises", async (original) => {
 
 const description = schemaOf({ age: [20, 30] });
 const spec = jobOf(description, { analyses: [{ kind: "table_one", columns: ["age"] }] });
+const ROW_SUMS = { rows: 100, sums: Array<number>(256).fill(0) };
 const jobWith = (jobId: string, agreement: object = { isOpen: true }) =>
 	({ jobId, spec, agreement, self: "us", proposal: { submitter: "them" } }) as Parameters<
 		StudyTrials["holds"]
@@ -52,7 +53,7 @@ function trialsWith(
 		log,
 		notes: { of: (jobId: string) => notes[jobId] ?? {} },
 		store: { audit: { entries: () => [{ job: "missed" }] } },
-		datasets: { get, source() {}, streams: { trial } },
+		datasets: { get, source() {}, sumRows: async () => ROW_SUMS, streams: { trial } },
 	};
 	const trials = new StudyTrials(
 		options as never,
@@ -158,6 +159,22 @@ it.each([
 	const rowsOf = (job?: string) => (job === undefined ? sizes.reduce((sum, size) => sum + size) : sizes[0]!);
 	const { trials, others } = trialsWith(() => [], rowsOf, sizes);
 	others.push(jobWith("missed", { ownResponse: { accept: true } }));
+	expect(await trials.holds(jobWith("new"))).toBe(isHeld);
+});
+
+it.each([
+	[0, false],
+	[1, true],
+	[9, true],
+	[10, false],
+	[100, false],
+])("after %i of 100 records were edited, holds a study: %s", async (edited, isHeld) => {
+	const { trials, others, notes } = trialsWith(() => []);
+	others.push(jobWith("earlier", { ownResponse: { accept: true } }));
+	notes.earlier = { rows: 100 };
+	expect(await trials.holds(jobWith("after a note without sums"))).toBe(false);
+
+	notes.earlier = { rows: 100, rowSums: { rows: 100, sums: [...ROW_SUMS.sums].fill(1, 0, 2 * edited) } };
 	expect(await trials.holds(jobWith("new"))).toBe(isHeld);
 });
 
