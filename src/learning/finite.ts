@@ -29,3 +29,9 @@ export function requirePositive(what: string, value: number): void {
 		{ what, value },
 	);
 }
+
+export function holdsFiniteNumbers(value: unknown): boolean {
+	if (value instanceof Float64Array || value instanceof Float32Array) return allFinite(value);
+	if (typeof value === "number") return Number.isFinite(value);
+	return typeof value !== "object" || value === null || Object.values(value).every(holdsFiniteNumbers);
+}

@@ -3,9 +3,9 @@
  * gets the same bits. No function changes its arguments, unless it says so.
  */
 
-export function dot(one: Float64Array, other: Float64Array): number {
+export function dot(one: Float64Array, other: Float64Array, length = one.length): number {
 	let sum = 0;
-	for (let i = 0; i < one.length; i++) sum += one[i]! * other[i]!;
+	for (let i = 0; i < length; i++) sum += one[i]! * other[i]!;
 	return sum;
 }
 

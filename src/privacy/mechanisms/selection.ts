@@ -9,6 +9,7 @@
  * running time thus leaks the rough number and spread of distinct scores. Rejection sampling would leak more,
  * namely how concentrated they are. Run selections off the request path.
  */
+import { countWhile } from "../../statistics/countWhile.ts";
 import type { RandomWords } from "../samplers/randomWords.ts";
 import type { Rational } from "../samplers/rational.ts";
 import { type Bounds, ExponentialWeights } from "./exponentialWeights.ts";
@@ -68,13 +69,7 @@ function decide(sums: readonly Bounds[], uniform: bigint, bits: bigint): number 
 	const total = sums.at(-1)!;
 	const most = (uniform + 1n) * total.high;
 	// Binary search for the first lower bound that certainly exceeds U C_n.
-	let low = 0;
-	let high = sums.length - 1;
-	while (low < high) {
-		const middle = (low + high) >> 1;
-		if (sums[middle + 1]!.low << bits >= most) high = middle;
-		else low = middle + 1;
-	}
+	const low = countWhile(sums.length - 1, (at) => sums[at + 1]!.low << bits < most);
 	if (low === sums.length - 1) return undefined;
 	return sums[low]!.high << bits <= uniform * total.low ? low : undefined;
 }

@@ -1,5 +1,7 @@
 /** Puts variables into at most 256 bins each, for boosted trees. Only a fold's fitted rows decide the bins. */
+
 import { widthOf } from "#src/learning/measures/predictions.ts";
+import { countWhile } from "#src/statistics/countWhile.ts";
 import { FOLDS, type Fold, type Problem, targetOf, usedLevels, type Variable } from "./variables.ts";
 
 export interface Binned {
@@ -52,13 +54,8 @@ function byQuantiles(values: Float64Array, fittedRows: number, maxBins: number):
 
 	const bins = new Uint8Array(values.length);
 	for (let row = 0; row < values.length; row++) {
-		let [low, high] = [0, edges.length];
-		while (low < high) {
-			const middle = (low + high) >> 1;
-			if (values[row]! > edges[middle]!) low = middle + 1;
-			else high = middle;
-		}
-		bins[row] = Number.isNaN(values[row]) ? edges.length + 1 : low;
+		const below = countWhile(edges.length, (at) => values[row]! > edges[at]!);
+		bins[row] = Number.isNaN(values[row]) ? edges.length + 1 : below;
 	}
 	return { bins, count: edges.length + 2, isOrdered: true };
 }

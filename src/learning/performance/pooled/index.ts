@@ -16,8 +16,10 @@
  * while (!step.done) step = steps.next(await sumSecurely(step.value.local(rows), step.value.spans));
  * ```
  */
+
 import { hasCode } from "#crypto/error.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
+import { holdsFiniteNumbers } from "../../finite.ts";
 import { type Census, countOutcomes, takeCensus } from "./census.ts";
 import { boundClassifierSums, measurePooledClassifier } from "./classification.ts";
 import { BAD_TOTALS } from "./counts.ts";
@@ -54,7 +56,7 @@ export function* measurePooled(
 		const ungrouped = overall.records - sumOf(groups.map(({ records }) => records));
 		const performance = settings.groups ? { ...overall, groups, ungrouped } : overall;
 		const isConsistent = Math.abs(overall.records - census.all.records) < 0.5 && ungrouped > -0.5;
-		return isConsistent && hasOnlyFiniteNumbers(performance) ? performance : { refused: "bad_totals" };
+		return isConsistent && holdsFiniteNumbers(performance) ? performance : { refused: "bad_totals" };
 	} catch (error) {
 		if (hasCode(error, BAD_TOTALS)) return { refused: "bad_totals" };
 		throw error;
@@ -73,9 +75,4 @@ function measureTask(census: Census, question: PooledQuestion): PooledSteps<Pool
 	return question.task === "regression"
 		? measurePooledRegression(census)
 		: measurePooledSurvival(census, question);
-}
-
-function hasOnlyFiniteNumbers(value: unknown): boolean {
-	if (typeof value === "number") return Number.isFinite(value);
-	return typeof value !== "object" || value === null || Object.values(value).every(hasOnlyFiniteNumbers);
 }

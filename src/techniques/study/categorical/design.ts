@@ -1,5 +1,5 @@
 /** What a formula with an outcome of three or more levels means under the public schema. */
-import { AlthingError } from "#crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
@@ -72,20 +72,13 @@ export function buildDesign(
 	const column = weights === undefined ? undefined : findColumn(setting, weights);
 	const design = designOf(formula, setting, { response, reference, weights: column?.name });
 	if (design.offset)
-		throw new AlthingError(
-			"job.invalid",
-			"This model does not support an offset. Remove offset() from the formula.",
-		);
+		throw refuseJob("This model does not support an offset. Remove offset() from the formula.");
 	if (!design.hasIntercept)
-		throw new AlthingError(
-			"job.invalid",
-			"This model requires intercepts. Remove 0 or - 1 from the formula.",
-		);
+		throw refuseJob("This model requires intercepts. Remove 0 or - 1 from the formula.");
 
 	const maxParameters = countParameters(levels.length - unordered, design.terms.length);
 	if (maxParameters > MAX_PARAMETERS)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`With ${levels.length - unordered} levels of "${name}", the model has ${maxParameters} parameters, and the limit is ${MAX_PARAMETERS}. Remove terms or merge levels. If the outcome is a number, list the values that occur under \`levels\`.`,
 		);
 	return { outcome, response, design, countParameters, maxParameters, errors };

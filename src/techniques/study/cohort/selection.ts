@@ -1,11 +1,12 @@
 /** The rows that an analysis selects with `where` and `onePerPerson`. A unit's rows depend on no other unit. */
+
 import { hash } from "node:crypto";
 import { z } from "zod";
-import { AlthingError } from "#crypto/error.ts";
 import { checkExpression } from "#src/data/expressions/check.ts";
 import { evaluate } from "#src/data/expressions/evaluate.ts";
 import type { ColumnType, Expression } from "#src/data/expressions/expression.ts";
 import { ListedValues, MAX_CHARACTERS } from "#src/data/expressions/limits.ts";
+import { refuseJob, reportUnder } from "../contract/addedKeys.ts";
 import { cachedView, type View } from "../contract/composition.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
@@ -105,17 +106,11 @@ export function conditionsOf({ where = [] }: Selecting, { columns }: StudySettin
 	const listed = new ListedValues();
 	return [where].flat().map((text, index) => {
 		const key = typeof where === "string" ? "where" : `where[${index}]`;
-		try {
+		return reportUnder(key, () => {
 			const checked = checkExpression(text, types, listed);
 			if (checked.type.kind === "yes-no") return checked;
-			throw new AlthingError(
-				"job.invalid",
-				`Write a condition, such as age > 50, not a ${checked.type.kind}.`,
-			);
-		} catch (cause) {
-			if (!(cause instanceof AlthingError)) throw cause;
-			throw new AlthingError("job.invalid", `${key}: ${cause.message}`, {}, { cause });
-		}
+			throw refuseJob(`Write a condition, such as age > 50, not a ${checked.type.kind}.`);
+		});
 	});
 }
 
@@ -128,18 +123,14 @@ interface Order {
 function orderOf({ onePerPerson }: Selecting, setting: StudySetting): Order | undefined {
 	if (onePerPerson === undefined) return undefined;
 	if (!setting.hasPersons)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			"`onePerPerson` needs a schema that names a `person` column. Add one, or remove the key.",
 		);
 
 	const [name, sign] = "first" in onePerPerson ? [onePerPerson.first, 1] : [onePerPerson.last, -1];
 	const column = columnOf(setting, name);
 	if ("bounds" in column) return { column: column.name, sign };
-	throw new AlthingError(
-		"job.invalid",
-		`\`onePerPerson\` cannot order rows by "${column.name}". Name a numeric or date column.`,
-	);
+	throw refuseJob(`\`onePerPerson\` cannot order rows by "${column.name}". Name a numeric or date column.`);
 }
 
 /**

@@ -1,8 +1,7 @@
 /** Gives any kind of analysis the keys `where` and `onePerPerson`, and a cohort flow. */
 
-import { AlthingError } from "#crypto/error.ts";
 import { isSameValue } from "#src/data/schemaDifferences.ts";
-import { extendKeys } from "../contract/addedKeys.ts";
+import { extendKeys, refuseJob } from "../contract/addedKeys.ts";
 import type { ExactAnalysis, ExactSum, NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import { alongside, mapSteps, overView } from "../contract/composition.ts";
@@ -184,8 +183,7 @@ export function requireWithin(spec: AnalysisSpec, propensity: AnalysisSpec, sett
 	);
 	const hasSameRow = own!.size === theirs!.size && isSameValue(spec.onePerPerson, propensity.onePerPerson);
 	if (theirs!.isSubsetOf(own!) && (propensity.onePerPerson === undefined || hasSameRow)) return;
-	throw new AlthingError(
-		"job.invalid",
+	throw refuseJob(
 		`The weights "${spec.weights}" are estimated from other rows. Repeat the propensity analysis's \`where\` and \`onePerPerson\` here. Further conditions are allowed only without \`onePerPerson\`.`,
 	);
 }

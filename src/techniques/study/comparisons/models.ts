@@ -1,7 +1,6 @@
 /** Derives the further models of an analysis from its formula. They depend on public facts only. */
 
-import { AlthingError } from "#crypto/error.ts";
-import { refuseJob } from "../contract/addedKeys.ts";
+import { refuseJob, reportUnder } from "../contract/addedKeys.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn, refuseUnknown, SITE } from "../formula/columns.ts";
 import { parseExpression } from "../formula/parse.ts";
@@ -134,7 +133,9 @@ function planSubgroups<Spec>(
 	const terms = subgroups.by.map((text) => readTerm(text, setting));
 	if (new Set(terms).size < terms.length) throw refuseJob("List each entry of `subgroups.by` once.");
 	return terms.map((term) => {
-		const model = reportUnderEntry(term, () => build(term, { formula: `${formula} + ${effect} * ${term}` }));
+		const model = reportUnder(`subgroups: with ${term}`, () =>
+			build(term, { formula: `${formula} + ${effect} * ${term}` }),
+		);
 		const levels = findLevels(model.design, term, setting);
 		if (levels === undefined)
 			throw refuseJob(
@@ -156,21 +157,11 @@ function readTerm(text: string, setting: StudySetting): string {
 	const column = findColumn(setting, text);
 	const term = column
 		? quotedName(column.name)
-		: reportUnderEntry(text, () => textOf(parseExpression(text, "formula")));
+		: reportUnder(`subgroups: with ${text}`, () => textOf(parseExpression(text, "formula")));
 	if (term !== SITE) return term;
 	throw refuseJob(
 		"`subgroups` cannot use site(). To compare an effect between organizations, use `kind: meta_analysis`.",
 	);
-}
-
-/** Says which entry of `subgroups` a formula's error is about. */
-function reportUnderEntry<Value>(entry: string, compute: () => Value): Value {
-	try {
-		return compute();
-	} catch (cause) {
-		if (!(cause instanceof AlthingError)) throw cause;
-		throw new AlthingError("job.invalid", `subgroups: with ${entry}: ${cause.message}`, {}, { cause });
-	}
 }
 
 function checkEffect(effect: string, design: Design): void {

@@ -12,6 +12,16 @@ export function refuseJob(message: string): AlthingError {
 	return new AlthingError("job.invalid", message);
 }
 
+/** Says which part of the job an error is about. */
+export function reportUnder<Result>(part: string, action: () => Result, facts = {}): Result {
+	try {
+		return action();
+	} catch (cause) {
+		if (!(cause instanceof AlthingError)) throw cause;
+		throw new AlthingError("job.invalid", `${part}: ${cause.message}`, facts, { cause });
+	}
+}
+
 /** Returns the error for a key that only exact studies take. */
 export function refuseExactKey(key: string): AlthingError {
 	return refuseJob(

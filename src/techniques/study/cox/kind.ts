@@ -1,8 +1,8 @@
 /** The analysis `cox`. */
 
-import { AlthingError } from "#crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
 import { withComparisons } from "../comparisons/withComparisons.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { CoxFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -41,8 +41,7 @@ const ofCompleteRecords: AnalysisKind<CoxSpec, CoxFit> = {
 	private(spec, setting, bounds) {
 		const key = EXACT_KEYS.find((one) => spec[one] !== undefined);
 		if (key === undefined) return privateCox(spec, coxDesignOf(spec, setting), setting, bounds);
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`\`${key}\` has no differentially private form in a Cox model. Remove it, or set privacy.mechanism to none.`,
 		);
 	},

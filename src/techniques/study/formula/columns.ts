@@ -4,6 +4,7 @@ import { AlthingError } from "#crypto/error.ts";
 import { wordsOf } from "#src/data/features/featureColumns.ts";
 import { caseless, normalText } from "#src/data/features/text.ts";
 import { describeMisspelling, nearest } from "#src/yaml/nearest.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { quotedName } from "./syntax.ts";
 
@@ -75,14 +76,12 @@ export function columnOf(setting: Pick<StudySetting, "columns">, name: string): 
 	const column = findColumn(setting, name);
 	if (column !== undefined && "isCluster" in column) {
 		const written = quotedName(column.name);
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`The cluster labels in "${column.name}" stay at each organization. Write cluster(${written}) or strata(${written}) in a glm or cox analysis, or (1 | ${written}) in a glm. For other uses, also list the column as a category under the schema's \`features\`.`,
 		);
 	}
 	if (column?.kind === "category" && column.levels.length === 0)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`"${column.name}" is a column of codes with no listed values, so a study cannot use it. List its values in the schema.`,
 		);
 	if (column !== undefined) return column;
@@ -141,7 +140,7 @@ export function groupsBy(
 		return { ...grouping, columns: [grouping.name] };
 	}
 	if (setting.organizations.length > MAX_LEVELS)
-		throw new AlthingError("job.invalid", `site() allows at most ${MAX_LEVELS} organizations. Remove it.`);
+		throw refuseJob(`site() allows at most ${MAX_LEVELS} organizations. Remove it.`);
 	const values = ({ rows, organization }: StudyTable) => new Float64Array(rows).fill(organization);
 	return { name: SITE, levels: setting.organizations, values, columns: [] };
 }
@@ -157,8 +156,7 @@ export function groupingOf(column: StudyColumn): Grouping {
 	if (column.kind === "yes-no") return { name, levels: ["no", "yes"], values };
 	if (column.kind === "category") {
 		if (formsGroups(column)) return { name, levels: column.levels, values };
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`"${name}" has ${column.levels.length} levels, and the limit is ${MAX_LEVELS}. Merge levels in a derived column.`,
 		);
 	}
@@ -170,8 +168,7 @@ export function groupingOf(column: StudyColumn): Grouping {
 	}
 	const first = Math.ceil(column.bounds[0]);
 	if (!formsGroups(column))
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`"${name}" cannot form groups: it must be a category, a yes-no column, or a number whose bounds span at most ${MAX_LEVELS} integers. List its values under \`levels\`, or group them in a derived column.`,
 		);
 	const length = integersIn(column.bounds);
@@ -204,8 +201,7 @@ function integersIn([least, largest]: readonly [number, number]): number {
 export function binaryOf(column: StudyColumn): Binary {
 	const { name } = column;
 	if (!hasTwoValues(column))
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`"${name}" must have two values: a yes-no column, a category with two levels, or a number with the bounds 0 and 1. Compare it with a value, in the formula or in a derived column.`,
 		);
 	const { levels, values } = groupingOf(column);

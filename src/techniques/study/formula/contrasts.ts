@@ -1,5 +1,5 @@
 /** Turns terms into the columns of R's `model.matrix`, with treatment contrasts. */
-import { AlthingError } from "#crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { Model } from "./model.ts";
 import type { BasisFunction } from "./splineBasis.ts";
 import { MAX_PARAMETERS } from "./terms.ts";
@@ -21,8 +21,7 @@ export function productsOf(model: Model): Part[][] {
 	const sizes = choices.map((term) => term.reduce((size, parts) => size * parts.length, 1));
 	const count = sizes.reduce((sum, size) => sum + size, intercept.length);
 	if (count > MAX_PARAMETERS)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`The formula has more than ${MAX_PARAMETERS} coefficients. Remove terms or interactions, or merge levels.`,
 		);
 	return [...intercept, ...choices.flatMap(combinations)];

@@ -1,5 +1,5 @@
 /** A factor, and the ways to reorder, drop, rename and merge its levels. */
-import { AlthingError } from "#crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyColumn } from "../contract/table.ts";
 import { type Grouping, refuseUnknown } from "./columns.ts";
@@ -90,10 +90,7 @@ export function findLevel({ name, column, levels, isChosen }: Factor, level: str
 export function withReference<Kind extends Factor>(factor: Kind, level: string): Kind {
 	const { name, column, levels } = factor;
 	if (factor.isChosen)
-		throw new AlthingError(
-			"job.invalid",
-			`The reference of "${column?.name ?? name}" is specified twice. Specify it only once.`,
-		);
+		throw refuseJob(`The reference of "${column?.name ?? name}" is specified twice. Specify it only once.`);
 	const index = findLevel(factor, level);
 	return {
 		...withLevels(factor, [index, ...[...levels.keys()].filter((one) => one !== index)]),

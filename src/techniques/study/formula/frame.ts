@@ -125,6 +125,10 @@ export function startsAmong(rows: Uint32Array, starts: Uint32Array): Uint32Array
 	});
 }
 
+export function countCombinations(factors: readonly Pick<Grouping, "levels">[]): number {
+	return factors.reduce((count, { levels }) => count * levels.length, 1);
+}
+
 /** Returns each row's combination of levels, or NaN. The first factor's level changes fastest. */
 export function combineLevels(factors: readonly Grouping[], table: StudyTable): Float64Array {
 	return factors.reduceRight<Float64Array>(

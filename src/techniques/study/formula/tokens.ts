@@ -1,6 +1,7 @@
 /** Splits a formula into R's tokens. */
-import { AlthingError } from "#crypto/error.ts";
+
 import { codePointName, HIDDEN, matchAt } from "#src/data/expressions/tokens.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import { invalid, type Place } from "./syntax.ts";
 
 /** Code points. It also bounds the height of the syntax tree. */
@@ -43,10 +44,7 @@ const ADVICE = new Map([
  */
 export function tokensOf(text: string, key: Place["key"]): Token[] {
 	if (text.length > 2 * MAX_CHARACTERS || [...text].length > MAX_CHARACTERS)
-		throw new AlthingError(
-			"job.invalid",
-			`The ${key} has more than ${MAX_CHARACTERS} characters. Shorten it.`,
-		);
+		throw refuseJob(`The ${key} has more than ${MAX_CHARACTERS} characters. Shorten it.`);
 	const tokens: Token[] = [];
 	let position = 1;
 	for (let offset = 0; offset < text.length;) {

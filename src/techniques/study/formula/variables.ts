@@ -1,5 +1,5 @@
 /** Compiles the variables of a formula into numbers and factors. */
-import { AlthingError } from "#crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { describeChoice, MISSING, readBranches } from "./branches.ts";
 import { findColumn, formsGroups, groupingOf, MAX_LEVELS } from "./columns.ts";
@@ -292,8 +292,7 @@ export function withReferences(
 			column !== undefined &&
 			(one.code === undefined ? one.column === column : one.columns.join() === column.name);
 		if (!changed.some(isNamed))
-			throw new AlthingError(
-				"job.invalid",
+			throw refuseJob(
 				`\`reference\` names "${name}", which is not a factor among the formula's terms. Name a category, or a column inside factor().`,
 			);
 		changed = changed.map((one) => (isNamed(one) ? withReference(one, String(level)) : one));

@@ -1,7 +1,8 @@
 /** The analysis `glm`. */
-import { AlthingError } from "#crypto/error.ts";
+
 import { needsOf } from "../cohort/needs.ts";
 import { withComparisons } from "../comparisons/withComparisons.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -53,8 +54,7 @@ const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 	},
 	private(spec, setting, bounds) {
 		if (checkedTerm(spec, setting) !== undefined)
-			throw new AlthingError(
-				"job.invalid",
+			throw refuseJob(
 				"Random intercepts and strata() have no differentially private form. Remove the term, or set privacy.mechanism to none.",
 			);
 		return privateGlm(
@@ -109,8 +109,5 @@ function checkedTerm(spec: StatedGlm, setting: StudySetting): ClusterTerm | unde
 		(term?.isRandom && withFamily(sharedPart(spec), setting).family === "gaussian")
 	)
 		return term;
-	throw new AlthingError(
-		"job.invalid",
-		"`reml` applies only to the gaussian family with random effects. Remove it.",
-	);
+	throw refuseJob("`reml` applies only to the gaussian family with random effects. Remove it.");
 }

@@ -1,5 +1,5 @@
 /** How a generalized linear model is standardized. */
-import { AlthingError } from "#crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import { sharedPart } from "../mixed/clusteredGlm.ts";
 import { glmDesign } from "../regression/glm.ts";
@@ -11,13 +11,11 @@ import { glmAsModel } from "./model.ts";
 export const glmAveraging: Averaging<StatedGlm, GlmFit> = {
 	buildDesign(spec, setting) {
 		if (spec.family === "gamma" && spec.link !== "log")
-			throw new AlthingError(
-				"job.invalid",
+			throw refuseJob(
 				"`standardize` cannot be combined with the inverse link, under which a scenario can have negative means. Set `link: log`.",
 			);
 		if (sharedPart(spec).formula === spec.formula) return glmDesign(spec, setting);
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			"`standardize` cannot be combined with random effects or strata(). Adjust for organizations with the term site(), or for clusters with cluster().",
 		);
 	},

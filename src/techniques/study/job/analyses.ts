@@ -10,6 +10,7 @@ import { cyclesOf } from "#src/data/features/timestamps.ts";
 import { unitContradiction } from "#src/jobs/keys/privacyUnit.ts";
 import { DEFAULT_SMALLEST_CELL } from "#src/jobs/traits.ts";
 import { type KindWithCohort, requireWithin } from "../cohort/withCohort.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec, WithWeights } from "../contract/kind.ts";
@@ -119,10 +120,7 @@ function built(job: ResolvedStudyJob, index: number, setting: StudySetting): Bui
 	const spec = job.analyses[index]!;
 	const kind = kindOf(spec);
 	if (kind.givesWeights && findColumn(setting, spec.name ?? "") !== undefined)
-		throw new AlthingError(
-			"job.invalid",
-			"A column has the same name, so `weights` could mean either. Rename the analysis.",
-		);
+		throw refuseJob("A column has the same name, so `weights` could mean either. Rename the analysis.");
 	const weightsFrom = weightSource(spec, job.analyses.slice(0, index), setting);
 	if (weightsFrom !== undefined) requireWithin(spec, job.analyses[weightsFrom]!, setting);
 	const mode =

@@ -1,4 +1,5 @@
 /** The list of warnings at the top of a study's answer, which repeats those of its analyses. */
+
 import { type AnswerWarning, warningsField } from "#src/jobs/results/answerWarnings.ts";
 import { readAnalysisIndex } from "#src/jobs/stored/studyAnswers.ts";
 import {
@@ -8,18 +9,13 @@ import {
 	type StudyAnswer,
 	type StudyWarning,
 } from "../contract/answer.ts";
+import { distinctBy } from "../contract/lists.ts";
 import { describeFinding } from "../findings/shared.ts";
 import { analysisLabel } from "./analysisText.ts";
 
-/** Keeps the first of the warnings with the same message. */
-export function dropRepeatedWarnings<Warning extends { readonly message: string }>(
-	warnings: readonly Warning[],
-): Warning[] {
-	return [...Map.groupBy(warnings, ({ message }) => message).values()].map(([first]) => first!);
-}
-
 export function listOwnWarnings({ warnings }: AnalysisResult): AnswerWarning[] {
-	return dropRepeatedWarnings(warnings.map((one) => ({ code: one.code, message: describeFinding(one) })));
+	const described = warnings.map((one) => ({ code: one.code, message: describeFinding(one) }));
+	return distinctBy(described, ({ message }) => message);
 }
 
 /** Returns the warnings that are about the whole job. */

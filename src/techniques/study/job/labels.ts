@@ -1,7 +1,9 @@
 /** The job's key `labels`: how tables and figures name columns and levels. The answer keeps the schema's names. */
+
 import { z } from "zod";
 import { AlthingError } from "#crypto/error.ts";
 import { normalText } from "#src/data/features/text.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { ColumnLabels } from "../contract/presentation.ts";
 import type { StudyColumn, StudySetting } from "../contract/table.ts";
@@ -78,10 +80,7 @@ function compileTerm(written: string, setting: StudySetting): StudyColumn {
 	try {
 		const variable = variableOf(parseTerm(written)!, setting);
 		if ("bases" in variable || "isSite" in variable)
-			throw new AlthingError(
-				"job.invalid",
-				"a spline or a polynomial uses the label of its column, and site() cannot be labeled.",
-			);
+			throw refuseJob("a spline or a polynomial uses the label of its column, and site() cannot be labeled.");
 		const { levels = [], column } = "levels" in variable ? variable : {};
 		return column?.kind === "yes-no" ? column : { name: written, kind: "category", levels };
 	} catch (cause) {
@@ -105,7 +104,7 @@ function readLabel(written: string, given: Given, column: StudyColumn): ColumnLa
 function listLevels(written: string, column: StudyColumn): readonly string[] {
 	try {
 		if (column.kind === "category" && column.levels.length === 0)
-			throw new AlthingError("job.invalid", "it has no levels. Give it only a label.");
+			throw refuseJob("it has no levels. Give it only a label.");
 		return groupingOf(column).levels;
 	} catch (cause) {
 		throw cause instanceof AlthingError ? refuseLabel(written, cause) : cause;

@@ -2,11 +2,13 @@
  * Lets `where` and `derive` take the expressions of formulas, inside `I()`. They are translated into SQL before the job is
  * signed. The marker keeps the two languages apart, because some texts mean other things in each, as `log(x)` does.
  */
+
 import { AlthingError } from "#crypto/error.ts";
 import { effectiveSchema, registeredSchemaOf } from "#src/data/derivation/effectiveSchema.ts";
 import type { DerivedColumn } from "#src/data/features/derivationKeys.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { described } from "#src/jobs/keys/describedRecords.ts";
+import { reportUnder } from "../contract/addedKeys.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { describeCode } from "../formula/factors.ts";
@@ -70,12 +72,7 @@ export function translateMarked(job: StudyJob, own: DatasetSchema | undefined): 
 }
 
 function reportUnderKey<Result>(key: string, action: () => Result): Result {
-	try {
-		return action();
-	} catch (cause) {
-		if (!(cause instanceof AlthingError)) throw cause;
-		throw new AlthingError("job.invalid", `${key}: ${cause.message}`, { key }, { cause });
-	}
+	return reportUnder(key, action, { key });
 }
 
 function translateCondition(text: string, setting: StudySetting): string {

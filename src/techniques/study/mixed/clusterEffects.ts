@@ -4,9 +4,9 @@
  * A hidden mode could follow from the others, so one small cluster withholds them all.
  */
 
-import { AlthingError } from "#crypto/error.ts";
 import { multiplyVector } from "#src/statistics/matrices.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { ClusterEffects, GlmFit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
@@ -50,13 +50,11 @@ export function countEffectWords(
 ): number {
 	const labels = groupings.filter((one) => reportsEffects(one, request)).map(countLabels);
 	if (request.clusterEffects && labels.length === 0)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			"`clusterEffects` needs a random term whose clusters have public names: organizations, or a column under the schema's `clusters` that is also a category under `features`. A person's effects are never reported. Remove the key.",
 		);
 	if (labels.some((count) => count > MAX_LABELS))
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`\`clusterEffects\` takes at most ${MAX_LABELS} combinations of listed labels. Remove the key.`,
 		);
 	return 2 * setting.organizations.length * sumOf(labels) * (1 + effects);

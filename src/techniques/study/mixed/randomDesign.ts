@@ -1,7 +1,7 @@
 /** The designs of a linear mixed model. All have the same rows: those with every value that the model needs. */
 
-import { AlthingError } from "#crypto/error.ts";
 import { needsOf, valueIn } from "../cohort/needs.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { Need } from "../contract/kind.ts";
 import { distinctBy } from "../contract/lists.ts";
@@ -55,8 +55,7 @@ export function buildMixedDesign(spec: StatedGlm, setting: StudySetting): MixedD
 		levels.map(({ terms }) => ({ blocks: terms.flatMap((term) => splitBlocks(term, term.design.terms)) })),
 	);
 	if (parameters > MAX_PARAMETERS)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`The random terms have ${parameters} variances and covariances, and the limit is ${MAX_PARAMETERS}. Remove slopes, or make them uncorrelated with ||.`,
 		);
 

@@ -9,6 +9,7 @@ import {
 } from "#src/learning/performance/localRows.ts";
 import type { GuardedPerformance } from "#src/learning/performance/pooled/result.ts";
 import type { PooledQuestion } from "#src/learning/performance/pooled/settings.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { columnOf, type Grouping, groupingOf, SITE } from "../formula/columns.ts";
 import type { PerformanceSpec } from "./keys.ts";
@@ -30,7 +31,7 @@ export function prepareEvaluation(spec: PerformanceSpec, setting: StudySetting):
 	const source = openSource(spec, setting);
 	const question = buildQuestion(source, spec.thresholds);
 	if (spec.revealTimes && question.task !== "survival")
-		throw new AlthingError("job.invalid", "`revealTimes` applies only to survival models. Remove it.");
+		throw refuseJob("`revealTimes` applies only to survival models. Remove it.");
 	return {
 		source,
 		question: question.task === "survival" ? { ...question, revealTimes: spec.revealTimes } : question,
@@ -43,15 +44,11 @@ export function prepareEvaluation(spec: PerformanceSpec, setting: StudySetting):
 function buildQuestion({ predicts }: Source, stated: readonly number[] | undefined): PooledQuestion {
 	if (predicts.task !== "classification") {
 		if (stated === undefined) return predicts;
-		throw new AlthingError(
-			"job.invalid",
-			"Thresholds apply only to classification models. Remove `thresholds`.",
-		);
+		throw refuseJob("Thresholds apply only to classification models. Remove `thresholds`.");
 	}
 	const { task, classes, ranksOnly } = predicts;
 	if (!ranksOnly && stated?.some((threshold) => threshold <= 0 || threshold >= 1))
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			"The predictions are probabilities, so each of `thresholds` must be above 0 and below 1.",
 		);
 	const thresholds = stated && [...new Set(stated)].sort((one, other) => one - other);

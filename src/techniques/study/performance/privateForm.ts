@@ -1,12 +1,12 @@
 /** A model's performance with differential privacy. The method is that of src/learning/performance/noised. */
-import { AlthingError } from "#crypto/error.ts";
+
 import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import { measureWithNoise, planNoisedSums } from "#src/learning/performance/noised/index.ts";
 import { type NoisedPass, shareBudget, splitRows } from "#src/learning/performance/noised/passes.ts";
 import type { Row } from "#src/learning/performance/passes.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
 import { HELD_OUT_FRACTION } from "../../training/local/localData.ts";
-import { refuseExactKey } from "../contract/addedKeys.ts";
+import { refuseExactKey, refuseJob } from "../contract/addedKeys.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { Prospect } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -46,8 +46,7 @@ export function buildPrivatePerformance(
 	const { shares, maxLength: ofPart } = planNoisedSums(question);
 	const maxLength = (1 + groups + sites) * ofPart + 1;
 	if (maxLength > MAX_LENGTH)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`With differential privacy, the classes or horizons of all subgroups and sites need ${maxLength} sums, and the limit is ${MAX_LENGTH}. Remove \`by\` or \`sites\`, or use an exact study.`,
 		);
 

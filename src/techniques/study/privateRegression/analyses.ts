@@ -1,9 +1,9 @@
 /** The differentially private forms of the `glm` and `cox` analyses. README.md has the method and the proof. */
 
-import { AlthingError } from "#crypto/error.ts";
 import type { PersonBounds } from "#src/jobs/keys/privacyUnit.ts";
 import { packedLength } from "#src/statistics/matrices.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { PrivateAnalysis } from "../contract/analysis.ts";
 import type { CoxFit, Fit, GlmFit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -117,8 +117,7 @@ function* fitGroupedTimes(
 }
 
 function refuse(what: string, remedy: string): never {
-	throw new AlthingError(
-		"job.invalid",
+	throw refuseJob(
 		`A differentially private regression does not support ${what}. ${remedy}, or use exact mode.`,
 	);
 }

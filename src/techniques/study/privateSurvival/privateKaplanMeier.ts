@@ -1,9 +1,10 @@
 /** Kaplan-Meier curves with differential privacy. README.md has the method and the bounds of its sums. */
-import { AlthingError } from "#crypto/error.ts";
+
 import type { PersonBounds } from "#src/jobs/keys/privacyUnit.ts";
 import type { AnswerWarning } from "#src/jobs/results/answerWarnings.ts";
 import { clamp } from "#src/statistics/clamp.ts";
 import { sumOf } from "#src/statistics/sumOf.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
 import type { Finding } from "../contract/finding.ts";
@@ -34,17 +35,14 @@ interface Plan {
 function planOf(spec: KaplanMeierSpec, setting: StudySetting, hasPersons: boolean): Plan {
 	const records = survivalRecordsOf(spec, setting);
 	checkHorizon(records.bounds, spec.horizon);
-	if (records.bounds[1] <= 0)
-		throw new AlthingError("job.invalid", `The time "${spec.time}" must have a positive upper bound.`);
+	if (records.bounds[1] <= 0) throw refuseJob(`The time "${spec.time}" must have a positive upper bound.`);
 	const { step, horizon } = spec;
 	if (spec.weights !== undefined)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			"Weighted curves have no differentially private form. Remove `weights`, or set privacy.mechanism to none.",
 		);
 	if (spec.times !== undefined && (step === undefined || horizon === undefined))
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			"With differential privacy, `times` needs `step` and `horizon`, because the curves are known only on their grid. Set both, or remove `times`.",
 		);
 	checkTimes(spec, records.bounds);

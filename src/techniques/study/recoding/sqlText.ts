@@ -1,7 +1,8 @@
 /** Writes a compiled expression of a formula in the SQL of cohorts and derived columns, which is what a job signs. */
-import { AlthingError } from "#crypto/error.ts";
+
 import { checkLength } from "#src/data/expressions/limits.ts";
 import { quotedName, quotedText } from "#src/data/expressions/syntax.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
@@ -87,8 +88,7 @@ export class SqlWriter {
 	writeNumber(expression: Expression): string {
 		if (typeof expression === "number") return `(${expression})`;
 		if ("spline" in expression)
-			throw new AlthingError(
-				"job.invalid",
+			throw refuseJob(
 				"A spline cannot be used in a condition or a derived column, because it has several columns. Write it directly in the model's formula, as in y ~ ns(age, 3).",
 			);
 		if (this.#isCondition(expression)) return `cast(${this.writeCondition(expression)} as integer)`;
@@ -247,9 +247,6 @@ export class SqlWriter {
 	#findColumn({ column: name }: { readonly column: string }) {
 		const column = findColumn(this.#setting, name);
 		if (column?.kind !== "category" || !column.hashed) return column;
-		throw new AlthingError(
-			"job.invalid",
-			`"${name}" is hashed, so compare it in SQL, as in ${quotedName(name)} = 'value'.`,
-		);
+		throw refuseJob(`"${name}" is hashed, so compare it in SQL, as in ${quotedName(name)} = 'value'.`);
 	}
 }

@@ -8,12 +8,13 @@ import {
 	type ResultView,
 } from "#src/jobs/results/presentation.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
+import { distinctBy } from "../contract/lists.ts";
 import { studyDisclosure } from "../disclosure.ts";
 import { describeFinding } from "../findings/shared.ts";
 import { analysesText } from "../held/studyPart.ts";
 import { kindOf } from "../job/analyses.ts";
 import { analysisText, analysisTitle } from "../job/analysisText.ts";
-import { dropRepeatedWarnings, listGeneralWarnings, listOwnWarnings } from "../job/labeledWarnings.ts";
+import { listGeneralWarnings, listOwnWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { listUsableFits } from "../models/listFits.ts";
 import { listCaveats } from "../presentation/caveats.ts";
@@ -109,12 +110,10 @@ function sectionOf(
 	const { presentation } = kindOf(answer);
 	const { summary, tables, notes } = presentation.section(answer, context);
 	const caveats = listCaveats(answer, context);
+	const warnings = [...listOwnWarnings(answer), ...(presentation.sectionWarnings?.(answer, context) ?? [])];
 	return {
 		title,
-		warnings: dropRepeatedWarnings([
-			...listOwnWarnings(answer),
-			...(presentation.sectionWarnings?.(answer, context) ?? []),
-		]),
+		warnings: distinctBy(warnings, ({ message }) => message),
 		summary: [
 			...summary,
 			...selectionSentences(context),

@@ -1,5 +1,5 @@
 /** A curve's values at the times of the key `times`. */
-import { AlthingError } from "#crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { Curve, TimedEstimate } from "../contract/answer.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
 import { isBeyond, isMultiple } from "./timeGrid.ts";
@@ -12,13 +12,11 @@ export function checkTimes(
 	const end = Math.min(upper, horizon ?? upper);
 	for (const time of times) {
 		if (isBeyond(time, end))
-			throw new AlthingError(
-				"job.invalid",
+			throw refuseJob(
 				`\`times\` lists ${time}, but follow-up is censored at ${end}. Give it in the unit of the time column, or raise the ${end === upper ? "column's upper bound" : "horizon"}.`,
 			);
 		if (step !== undefined && time !== horizon && !isMultiple(time, step))
-			throw new AlthingError(
-				"job.invalid",
+			throw refuseJob(
 				`\`times\` lists ${time}, but the curves are known only at multiples of the step, ${step}. Change one of them.`,
 			);
 	}

@@ -2,7 +2,7 @@
  * Splits each row's follow-up into periods, in each of which some terms have a coefficient of their own. The periods are
  * strata, which gives the risk sets of R's `survSplit` without start times.
  */
-import { AlthingError } from "#crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { CoxFit } from "../contract/fits.ts";
 import type { TermTest } from "../contract/modelTerms.ts";
@@ -43,13 +43,11 @@ export function readSplit(design: Design, times: readonly number[], stated?: rea
 	const split = { times, terms: labels.filter((label) => named?.includes(label) ?? true) };
 
 	if (listColumns(design, split).length > MAX_PARAMETERS)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`The periods give the model more than ${MAX_PARAMETERS} coefficients. List fewer terms in \`splitTerms\`, or fewer times in \`splitAt\`.`,
 		);
 	if (design.strata.length * (times.length + 1) > MAX_STRATA)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`Splitting each stratum by period gives more than ${MAX_STRATA} strata. Stratify by fewer columns, or list fewer times in \`splitAt\`.`,
 		);
 	return split;

@@ -1,11 +1,10 @@
 /** The columns of an analysis of survival curves, and each row's place in it. */
-import { AlthingError } from "#crypto/error.ts";
 import { refuseJob } from "../contract/addedKeys.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { binaryOf, columnOf, findColumn, type Grouping, groupsBy } from "../formula/columns.ts";
 import { followUpOf, type TimeFaults } from "../formula/followUp.ts";
-import { combineLevels } from "../formula/frame.ts";
+import { combineLevels, countCombinations } from "../formula/frame.ts";
 import { weightsOf } from "../formula/model.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
 import { isBeyond } from "./timeGrid.ts";
@@ -50,8 +49,7 @@ export function survivalRecordsOf(
 ): SurvivalRecords {
 	const duration = columnOf(setting, spec.time);
 	if (duration.kind !== "number")
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`The time "${duration.name}" must be a numeric column. For dates, derive a column with the number of days between the two dates.`,
 		);
 	const outcome = status ?? binaryOf(columnOf(setting, spec.event));
@@ -110,8 +108,4 @@ function readStrata({ by, strata: stated }: CurveKeys, setting: StudySetting): S
 			`\`by\` and \`strata\` have ${countCombinations(factors)} combinations of levels, and the limit is ${MAX_STRATIFIED_GROUPS}. Use fewer strata, or a Cox model with strata().`,
 		);
 	return factors.slice(1);
-}
-
-function countCombinations(factors: readonly Grouping[]): number {
-	return factors.reduce((count, { levels }) => count * levels.length, 1);
 }

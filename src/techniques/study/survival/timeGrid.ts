@@ -3,9 +3,9 @@
  * rounded up. Within a cell, events come before censorings.
  */
 
-import { AlthingError } from "#crypto/error.ts";
 import { numberTicks } from "#src/charts/scales.ts";
 import { log10 } from "#src/statistics/elementary.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { Finding } from "../contract/finding.ts";
 import { createFinding } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
@@ -50,8 +50,7 @@ export function censored(frame: Frame, horizon: number | undefined): Frame {
 /** @throws AlthingError `job.invalid` if the horizon would censor every record */
 export function checkHorizon([lower]: Bounds, horizon: number | undefined): void {
 	if (isBeyond(lower, horizon))
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`The horizon ${horizon} is below the time's lower bound, ${lower}. Give it in the unit of the time column.`,
 		);
 }
@@ -83,8 +82,7 @@ export function timeGridOf(
 	const first = stepsTo(start);
 	const cells = stepsTo(end) - first + 1;
 	if (!(cells <= maxCells))
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`A step of ${step} divides the time from ${start} to ${end} into more than ${maxCells - 1} intervals, the limit for this analysis. Use a larger step, or set a horizon.`,
 		);
 	const isAtEnd = (time: number) => horizon !== undefined && (time > horizon || isNear(time, horizon));

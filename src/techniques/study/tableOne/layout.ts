@@ -1,5 +1,5 @@
 /** The public shape of a Table 1: its groups and its columns. */
-import { AlthingError } from "#crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { columnOf, type Grouping, groupingOf, groupsBy } from "../formula/columns.ts";
 
@@ -50,10 +50,7 @@ export function layoutOf(spec: Keys, setting: StudySetting): Layout {
 	const names = [...(by?.columns ?? []), ...columns.map(({ name }) => name)];
 	const repeated = names.find((name, index) => names.indexOf(name) < index);
 	if (repeated !== undefined)
-		throw new AlthingError(
-			"job.invalid",
-			`Table 1 names "${repeated}" twice. Name it once, in \`by\` or in \`columns\`.`,
-		);
+		throw refuseJob(`Table 1 names "${repeated}" twice. Name it once, in \`by\` or in \`columns\`.`);
 	const categories = columns.filter((column) => column.kind === "category");
 	return {
 		by: by?.name,
@@ -72,12 +69,11 @@ export function layoutOf(spec: Keys, setting: StudySetting): Layout {
 function checkTests({ by, columns, skewed = [], fisher = [] }: Keys): void {
 	const stray = [...skewed, ...fisher].find((name) => !columns.includes(name));
 	if (stray !== undefined)
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`"${stray}" is under \`${skewed.includes(stray) ? "skewed" : "fisher"}\`, but not under \`columns\`. Add it there.`,
 		);
 	if (fisher.length > 0 && by === undefined)
-		throw new AlthingError("job.invalid", "Fisher's test compares groups. Set `by`, or remove `fisher`.");
+		throw refuseJob("Fisher's test compares groups. Set `by`, or remove `fisher`.");
 }
 
 function describeColumn(
@@ -88,15 +84,13 @@ function describeColumn(
 	const column = columnOf(setting, name);
 	if ("bounds" in column && column.listed === undefined) {
 		if (!fisher?.includes(name)) return skewed?.includes(name) ? { ...column, isSkewed: true } : column;
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`Fisher's test needs a column with levels, but "${name}" is a ${column.kind}. Remove it from \`fisher\`, or, if it is numeric, list its values under the job's \`levels\`.`,
 		);
 	}
 
 	if (skewed?.includes(name))
-		throw new AlthingError(
-			"job.invalid",
+		throw refuseJob(
 			`"${name}" has levels, so it has no median. Remove it from \`skewed\`, or derive a numeric column from it.`,
 		);
 	return { ...groupingOf(column), kind: "category", ...(fisher?.includes(name) && { usesFisher: true }) };

@@ -1,6 +1,6 @@
 /** Gives every kind of analysis that has a formula its knots and orthogonal polynomials beforehand, and its terms' tests afterward. */
 
-import { AlthingError } from "#crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
@@ -189,17 +189,13 @@ function checkClusterCalls(
 /** A kind that does not read the start would put each row at risk from time 0. */
 function refuseStart({ formula }: Keys): void {
 	if (formula === undefined || !hasStart(parseFormula(formula).response)) return;
-	throw new AlthingError(
-		"job.invalid",
-		"Only a cox analysis supports Surv(start, stop, event). Use kind: cox.",
-	);
+	throw refuseJob("Only a cox analysis supports Surv(start, stop, event). Use kind: cox.");
 }
 
 function refuseOpenRanges(splines: readonly Spline[]): void {
 	const open = splines.find(({ x, states }) => !states.boundary && !x.bounds.every(Number.isFinite));
 	if (open === undefined) return;
-	throw new AlthingError(
-		"job.invalid",
+	throw refuseJob(
 		`${textOf(open.argument)} has no finite bounds, and a differentially private study does not use the data to place knots. Specify Boundary.knots for ${open.name}.`,
 	);
 }

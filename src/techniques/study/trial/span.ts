@@ -2,6 +2,7 @@
  * The linear span of a matrix's columns, built row by row. It keeps the R of a QR decomposition, because a matrix of
  * products would lose a difference of less than 1e-8 between two columns.
  */
+import { dot } from "#src/statistics/matrices.ts";
 
 /** A column adds nothing if this share of its length lies outside the earlier columns' span. */
 const RANK_TOLERANCE = 1e-12;
@@ -111,11 +112,4 @@ function orthonormalBasis(columns: readonly Float64Array[], requireTime: () => v
 function lengthOf(vector: Float64Array): number {
 	const length = Math.sqrt(dot(vector, vector));
 	return Number.isFinite(length) ? length : Number.NaN;
-}
-
-/** @param length the rest of `one` is zero */
-function dot(one: Float64Array, other: Float64Array, length = one.length): number {
-	let sum = 0;
-	for (let i = 0; i < length; i++) sum += one[i]! * other[i]!;
-	return sum;
 }

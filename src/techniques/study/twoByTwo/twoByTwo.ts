@@ -1,4 +1,5 @@
 /** An outcome with two values by exposure, crude and within strata: a regression's guards, and then one sum of counts. */
+
 import { sumOf } from "#src/statistics/sumOf.ts";
 import {
 	countGroups,
@@ -13,6 +14,7 @@ import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { Estimate, HypothesisTest } from "../contract/answer.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { isRefusal } from "../findings/table.ts";
+import { countCombinations } from "../formula/frame.ts";
 import type { Design } from "../formula/types.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
 import { testOfCounts } from "../tableOne/exact/tests.ts";
@@ -47,7 +49,7 @@ type Cell = readonly [number, number];
 export function tabulate(formula: string, design: Design, setting: StudySetting): ExactAnalysis<TwoByTwo> {
 	return {
 		maxSums: MAX_GUARD_SUMS + 1,
-		maxLength: Math.max(guardLength(design), 2 * (countCells(design) + countGroups(design))),
+		maxLength: Math.max(guardLength(design), 2 * (countCombinations(design.factors) + countGroups(design))),
 		*steps() {
 			const guarded = yield* guardCells(design, setting);
 			const { cells, units } = yield* countOutcomes(guarded);
@@ -77,10 +79,6 @@ export function tabulate(formula: string, design: Design, setting: StudySetting)
 	};
 }
 
-function countCells({ factors }: Design): number {
-	return factors.reduce((cells, { levels }) => cells * levels.length, 1);
-}
-
 /** The usual refusals of a small cell advise removing terms that the user has not written. */
 function* guardCells(design: Design, setting: StudySetting): Steps<ExactSum, Guarded> {
 	try {
@@ -101,7 +99,7 @@ function* countOutcomes({
 	design,
 	frameOf,
 }: Guarded): Steps<ExactSum, { cells: Cell[][]; units: Float64Array }> {
-	const [groups, size] = [countGroups(design), countCells(design)];
+	const [groups, size] = [countGroups(design), countCombinations(design.factors)];
 	const local = (table: StudyTable) => {
 		const frame = frameOf(table);
 		const counts = new Float64Array(2 * (size + groups));

@@ -4,7 +4,7 @@ import { z } from "zod";
 import type { Encodable } from "#crypto/encoding/cborWriter.ts";
 import { AlthingError } from "#crypto/error.ts";
 import type { RowStatistic } from "#src/jobs/kernel/statistic.ts";
-import { allFinite } from "#src/learning/finite.ts";
+import { holdsFiniteNumbers } from "#src/learning/finite.ts";
 import { float64ToBytes } from "#src/learning/littleEndian.ts";
 import { calibrationSchema, initialCalibration } from "../automatic/calibration.ts";
 import type { UnitMeans } from "../automatic/measuring.ts";
@@ -161,12 +161,6 @@ export function initialAdditiveState(terms: Terms): AdditiveState {
 export function requireFinite(model: AdditiveState | Float32Array): void {
 	if (holdsFiniteNumbers(model)) return;
 	throw new AlthingError("learning.not_finite", "Training has diverged. Lower training.serverLearningRate.");
-}
-
-function holdsFiniteNumbers(value: unknown): boolean {
-	if (value instanceof Float64Array || value instanceof Float32Array) return allFinite(value);
-	if (typeof value === "number") return Number.isFinite(value);
-	return typeof value !== "object" || value === null || Object.values(value).every(holdsFiniteNumbers);
 }
 
 /** Returns the mean of the phase's sums, including one more. */
