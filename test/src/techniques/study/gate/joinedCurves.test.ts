@@ -236,8 +236,8 @@ describe("curves that end steps at nearby times, with only the planted patient b
 		["no event in between", at(360), at(362)],
 		["distant times", at(365), at(300, 730, 1095)],
 		["the same step", { ...CURVE, step: 30 }, { ...CURVE, step: 30, by: "arm" }],
-	])("but not with %s", async (_, ...analyses) => {
-		expect((await tryOn(hospital, studyOf(...analyses))).findings).toEqual([]);
+	])("but not with %s", async (_, first, second) => {
+		expect((await tryOn(hospital, studyOf(first, second))).findings).toEqual([]);
 	});
 });
 
