@@ -13,6 +13,7 @@ import {
 	repetitionsAmong,
 } from "../../src/data/survey/repeatedRecords.ts";
 import { warnOfPersons } from "./describing/repeatedIds.ts";
+import { countCommonRows } from "./overlap/extract.ts";
 import { areNumberedAlike } from "./overlap/rowNumbers.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
 import { type RegisteredDataset, splitKind } from "./registered.ts";
@@ -92,7 +93,7 @@ export function equalRowsIn(earlier: Sketch, added: Sketch, isIdentified: boolea
 			new Map([...digests].flatMap((digest, row) => (digest < threshold ? [[digest, counts[row]!]] : []))),
 	);
 	const rate = threshold / DIGEST_RANGE;
-	const rows = repetitionsAmong(samples, rate, isIdentified)[0]?.rows ?? 0;
+	const rows = repetitionsAmong(samples, rate, isIdentified)[0]?.rows ?? countCommonRows(earlier, added);
 	return rows > 0 && !areNumberedAlike(earlier, added, rows * rate) ? rows : 0;
 }
 

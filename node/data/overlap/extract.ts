@@ -10,6 +10,8 @@ import { distinctRows, rateOf, type Sketch } from "./sketch.ts";
 const MIN_SAMPLED_ROWS = 42;
 /** A table is an extract if this share of its rows are in the large one, and new records would match as well less often than this. */
 const [MIN_FOUND, MAX_CHANCE] = [0.8, 0.01];
+/** Any smaller share counts from this chance, which is lower because every pair of tables is tried. */
+const MAX_CHANCE_OF_ANY = 1e-4;
 
 /** Whether a table is so small that, if it is an extract of the large one, too few of its rows are in that one's sample. */
 export function mayEvadeSample(large: Sketch, added: Sketch): boolean {
@@ -33,8 +35,7 @@ export function estimateExtracted(
 	guesses: readonly (readonly Pair[])[],
 ): number {
 	if (!mayEvadeSample(large, added)) return 0;
-	// A new record equals an earlier one about as often as the earlier ones equal each other (Good 1953).
-	const chance = 1 - large.counts.filter((count) => count === 1).length / sumOf([...large.counts]);
+	const chance = estimateChance(large);
 
 	const fractions = listWholePairings(large, added, guesses).map((pairs) => {
 		const rows = new Projection(
@@ -54,6 +55,24 @@ export function estimateExtracted(
 		return containment({ ...probe, entropyBits }, found, 1);
 	});
 	return Math.max(0, ...fractions);
+}
+
+/** Estimates how many rows of the smaller table are in the larger one, whatever their share. It is 0 if chance explains them. */
+export function countCommonRows(one: Sketch, other: Sketch): number {
+	const [small, large] = distinctRows(one) < distinctRows(other) ? [one, other] : [other, one];
+	const unmatched = new Set(small.digests);
+	for (const digest of large.allDigests ?? []) unmatched.delete(digest);
+
+	const { length } = small.digests;
+	const known = length - unmatched.size;
+	// An event that never occurs in n trials may still have a probability of 3 / n.
+	const chance = estimateChance(large) + 3 / large.digests.length;
+	return boundChance(known, length, chance) < MAX_CHANCE_OF_ANY ? Math.round(known / rateOf(small)) : 0;
+}
+
+/** A new record equals an earlier one about as often as the earlier ones equal each other (Good 1953). */
+function estimateChance({ counts }: Sketch): number {
+	return 1 - counts.filter((count) => count === 1).length / sumOf([...counts]);
 }
 
 /** Bounds the probability that at least `known` of `size` new records match, by the sum over all choices of that many. */

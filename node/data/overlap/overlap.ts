@@ -13,13 +13,13 @@ import { maxSharedRows, pairsWithoutIds } from "./lostIds.ts";
 import { Projection } from "./projection.ts";
 import { hasSameColumns } from "./remnant.ts";
 import { overlapByFiles } from "./sharedFiles.ts";
-import { distinctRows, estimatedRows, rateOf, rowHash, type Sketch } from "./sketch.ts";
+import { distinctRows, estimatedRows, maxSampledRows, rateOf, rowHash, type Sketch } from "./sketch.ts";
 
 /** Two tables share a budget if they overlap in at least this fraction of the smaller table's records. */
 export const MIN_OVERLAP = 0.2;
 /** Two samples are conclusive only if this many of their rows would match at {@link MIN_OVERLAP}. */
 const MIN_EXPECTED_MATCHES = 100;
-/** Pairings of columns that a pass tries for each earlier table. */
+/** Pairings of columns that a pass tries for a full sample. A smaller one has more, for the same number of digests. */
 const PAIRINGS_IN_A_PASS = 4;
 
 /** Reads all rows of the added table again, and answers as `lookUp` does. */
@@ -64,7 +64,8 @@ function testsOf(key: Uint8Array, earlier: Sketch, added: Sketch): RowTest[] {
 	const comparisons = pairings.map((pairs) => new Comparison(hash, earlier, added, pairs));
 	if (comparisons.some((comparison) => comparison.bySamples() >= MIN_OVERLAP)) return [settled];
 
-	const open = comparisons.slice(0, PAIRINGS_IN_A_PASS).filter(({ needsPass }) => needsPass);
+	const tried = (PAIRINGS_IN_A_PASS * maxSampledRows(earlier.columns.length)) / earlier.digests.length;
+	const open = comparisons.slice(0, tried).filter(({ needsPass }) => needsPass);
 	return [
 		...open.map((comparison) => comparison.byPass()),
 		lostIdsTest(hash, earlier, added),

@@ -32,6 +32,26 @@ it("recognizes an extract of any size, and no other small table", { tags: "slow"
 	expect(await add("other", numbers(LARGE, 20))).toBe("other");
 });
 
+it("recognizes a few known rows among any number of new ones", { tags: "slow" }, async () => {
+	await add("medium", numbers(LARGE, 1000));
+	let next = 2 * LARGE;
+	for (const [account, first] of [
+		["large", 0],
+		["medium", LARGE],
+	] as const)
+		for (const [known, added] of [
+			[3, 3],
+			[5, 50],
+			[10, 100],
+		] as const) {
+			next += 1000;
+			const rows = [...numbers(first + 10 * known, known), ...numbers(next, added)];
+			expect(await add(`${account}${known}`, rows)).toBe(account);
+		}
+	expect(await add("other", numbers(3 * LARGE, 400))).toBe("other");
+	expect(await add("later", numbers(3 * LARGE + 395, 20_000))).toBe("other");
+});
+
 it("recognizes an extract from several deliveries", { tags: "slow" }, async () => {
 	const swapped = visits(numbers(LARGE, 20_000)).replace(/^[^,]+,([^,]+),([^,]+)/gm, "$2,$1");
 	await site.extend("large", { path: await site.write("next.csv", swapped) });

@@ -56,6 +56,14 @@ it("finds a few earlier rows in a large table without reading it again", async (
 	);
 });
 
+it("finds a few earlier rows whose label was inverted in a large table", { tags: "slow" }, async () => {
+	const key = new Uint8Array(32).fill(1);
+	const table = POPULATIONS.clinical(60_000, seededRandomForTests(1));
+	const inverted = table.with(7, { name: "c7", cells: table[7]!.cells.map((x) => 1 - x) });
+	const extracts = [0, 30, 60].map((first) => sketchOf(key, slice(inverted, first, first + 30)));
+	expect(await overlapping(key, sketchOf(key, table, true), extracts)).toEqual(Array(3).fill("overlaps"));
+});
+
 it("keeps the tokens of all rows up to 32 MiB, and only if the rows are those announced", () => {
 	const kept = (announced: number, rows: number) => {
 		const builder = new SketchBuilder(new Uint8Array(32), {}, 1024, announced);
