@@ -77,11 +77,6 @@ export interface SourcePart {
 
 /** A source's cells as text, for format detection. */
 export interface SourceTexts {
-	/**
-	 * For JSON, whose numbers are read as text: whether a column has a typed fractional number. Reads the file
-	 * once.
-	 */
-	readonly hasTypedFractions?: ((place: number) => Promise<boolean>) | undefined;
 	/** All columns, in source order. Typed numbers and dates use a single notation. */
 	readonly columns: readonly {
 		readonly name: string;

@@ -109,7 +109,9 @@ export async function countFirstCells(
 	const rows = Math.ceil(Math.min(SAMPLE_ROWS, SAMPLE_CELLS / places.length / parts.length));
 	const cells = columns.map(() => new Map<string, number>());
 	for (const part of parts)
-		await withTexts({ location: part, columns }, settings, (texts) => countCells(texts, places, rows, cells));
+		await withTexts({ location: part, columns, stated: file.stated }, settings, (texts) =>
+			countCells(texts, places, rows, cells),
+		);
 
 	const byName = new Map(
 		columns.map(({ name }, place) => {
@@ -147,7 +149,7 @@ async function allCellsOf(file: NamedFile, names: readonly string[], settings: S
 	const found = await undescribed(file, settings);
 	const places = found.columns.flatMap(({ name }, place) => (names.includes(name) ? place : []));
 	const counts = places.map(() => new Map<string, number>());
-	await withTexts(found, settings, async (texts) => {
+	await withTexts({ ...found, stated: file.stated }, settings, async (texts) => {
 		if (places.length === 0) return;
 		for await (const chunk of texts.chunks(places)) {
 			for (const [i, own] of counts.entries()) addTexts(own, chunk[i]!);

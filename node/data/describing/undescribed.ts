@@ -82,7 +82,7 @@ export function durationsIn(columns: SourceTexts["columns"]): string[] {
  * @throws AlthingError `data.*`
  */
 export async function withTexts<T>(
-	{ location, columns }: Pick<Undescribed, "location" | "columns">,
+	{ location, columns, stated }: Pick<Undescribed, "location" | "columns"> & Pick<NamedFile, "stated">,
 	settings: StreamSettings,
 	use: (texts: SourceTexts, source: string) => Promise<T>,
 	unitOf: (column: string) => TimeUnit = () => DEFAULT_TIME_UNIT,
@@ -95,6 +95,6 @@ export async function withTexts<T>(
 	};
 	const units = new Map(durationsIn(columns).map((name) => [name, unitOf(name)]));
 	const formats = units.size === 0 ? location.formats : withUnits(location.formats ?? [], units);
-	const source = await openLocation({ ...location, formats }, ignoringAll, settings);
+	const source = await openLocation({ ...location, formats }, ignoringAll, settings, { raw: false, stated });
 	return use(source.texts!, source.name).finally(() => source.close());
 }

@@ -88,7 +88,7 @@ export async function withUndescribedFile<T>(
 ): Promise<T> {
 	const { earlier, found: inspected, ...named } = file;
 	const found = inspected ?? (await undescribed({ ...named, stated }, UNDESCRIBED_READING));
-	return withTexts(found, UNDESCRIBED_READING, async (texts, source) =>
+	return withTexts({ ...found, stated }, UNDESCRIBED_READING, async (texts, source) =>
 		use(await tallier({ ...found, texts, source, stated, person: file.person, earlier, given: file.given })),
 	);
 }

@@ -3,6 +3,7 @@ import type { RecordSource } from "#src/data/columns.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { closing } from "#src/resources.ts";
 import { fileKind } from "../files/fileKind.ts";
+import { buildCommaTest } from "../files/storedNumbers.ts";
 import { needsCopy, writeUtf8Copy } from "../files/textBytes.ts";
 import { formerFormat, type TextFormat } from "../files/textFormat.ts";
 import { aligned, placesIn } from "./engine/alignment.ts";
@@ -120,7 +121,7 @@ export async function openTable(
 		const table =
 			kind === "parquet"
 				? await parquetTable(engine, path, `Data file ${path}`, options.footer)
-				: await jsonTable(engine, path, (await fileKind(path)).gzip, records);
+				: await jsonTable(engine, path, (await fileKind(path)).gzip, records, buildCommaTest(options));
 		return { table, engine };
 	} catch (error) {
 		engine.close();

@@ -6,6 +6,7 @@ import { cohortSource, type RegisteredSplit } from "#src/data/derivation/cohortS
 import type { StatedFormats } from "#src/data/features/columnFormat.ts";
 import type { EmbeddedColumn } from "#src/data/features/embeddedColumns.ts";
 import type { EvidenceGatherer } from "#src/data/formats/decideFormats.ts";
+import { formatsIn, overriding } from "#src/data/formats/statedFormats.ts";
 import { fileSchema, renamer } from "#src/data/mapping/fileSchema.ts";
 import { mappedSource } from "#src/data/mapping/mappedSource.ts";
 import { type DatasetSchema, isEffective } from "#src/data/schema.ts";
@@ -157,10 +158,12 @@ export async function examined(
 	}
 
 	const precedent = await precedentOf(description, settings, how);
-	const source = await openLocation(found, description, settings, { raw: false, signal, shared });
+	const local = fileSchema(description, found.mapping);
+	const opening = { stated: overriding(formatsIn(local), stated), signal };
+	const source = await openLocation(found, description, settings, { ...opening, raw: false, shared });
 	const gather = found.kind === "folder" ? passes?.gather(found) : undefined;
-	const { location, warnings } = await withFormats(found, source, fileSchema(description, found.mapping), {
-		...{ stated, signal, gather, earlyPass, isRegistered, earlier },
+	const { location, warnings } = await withFormats(found, source, local, {
+		...{ ...opening, gather, earlyPass, isRegistered, earlier },
 		...precedent,
 	}).finally(() => source.close());
 	return { location, warnings: [...ofFiles, ...warnings] };

@@ -10,7 +10,6 @@ import { withClusterColumns } from "#src/data/features/clusterColumns.ts";
 import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
 import { decideFormats, type FormatRequest } from "#src/data/formats/decideFormats.ts";
 import type { Convention } from "#src/data/formats/formatChoice.ts";
-import { formatsIn, overriding } from "#src/data/formats/statedFormats.ts";
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { needsCopy } from "../files/textBytes.ts";
 import { CellCounts } from "./columns/cellCounts.ts";
@@ -43,6 +42,7 @@ interface Deciding
 
 /**
  * @param source the location's source, with all columns of a text file opened as text
+ * @param stated includes the formats of the schema
  * @returns the location with its formats, and warnings for the operator
  * @throws AlthingError `data.pass_ended`, and the errors of {@link decideFormats} and {@link withDurationUnits}
  */
@@ -71,7 +71,7 @@ export async function withFormats(
 		gather,
 		earlier: earlier && earlierFormatsFor(given, earlier, pointConvention === "firm"),
 		columns: described.map(({ place, as }) => ({ place, as, name: header[place]! })),
-		stated: overriding(formatsIn(description), stated),
+		stated,
 		pointConvention,
 	};
 	const withDurations = (formats: DecidedFormats) =>
@@ -102,7 +102,6 @@ export async function withFormats(
 		isEarly ? { ...request, texts: { ...request.texts, groups: countedEarly } } : request,
 	);
 	const { formats } = withDurations(decided.formats);
-	await requireOneMark(name, texts, formats);
 	const absent = (("columns" in given && given.columns) || []).filter(({ isAbsent }) => isAbsent);
 	const warnings = [
 		...(texts.warnings ?? []),
@@ -145,17 +144,4 @@ export function textsUntil(source: RecordSource, signal: AbortSignal | undefined
 		chunks: (...asked) => chunksUntil({ name, interrupt, chunks: () => texts.chunks(...asked) }, signal),
 		groups: groups && ((places) => chunksUntil({ name, interrupt, chunks: () => groups(places) }, signal)),
 	};
-}
-
-/** With a decimal comma, the JSON number 1.234 would be read as 1234. @throws AlthingError `data.ambiguous_numbers` */
-async function requireOneMark(source: string, texts: SourceTexts, formats: DecidedFormats): Promise<void> {
-	for (const { column, decimal } of formats) {
-		const place = texts.columns.findIndex(({ name }) => name === column);
-		if (decimal === "comma" && (await texts.hasTypedFractions?.(place)))
-			throw new AlthingError(
-				"data.ambiguous_numbers",
-				`${source}: column "${column}" is read with a decimal comma, but has JSON numbers with a decimal point. Write all its cells in one format.`,
-				{ column },
-			);
-	}
 }

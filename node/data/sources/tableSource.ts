@@ -6,7 +6,6 @@
 import bindings, { type DataChunk, type Vector } from "@duckdb/node-bindings";
 import type { ColumnChunk, PassHints, RecordSource, SourcePart, SourceTexts } from "#src/data/columns.ts";
 import type { Floats } from "#src/data/dataset.ts";
-import type { DecidedFormats } from "#src/data/features/columnFormat.ts";
 import { digestColumn } from "#src/data/features/embeddedCells.ts";
 import { BETWEEN_KEY_COLUMNS } from "#src/data/features/keyColumns.ts";
 import { normalText } from "#src/data/features/text.ts";
@@ -15,6 +14,7 @@ import { type PersonColumn, personHashesOfBytes } from "#src/data/persons/person
 import type { DatasetSchema } from "#src/data/schema.ts";
 import { hashKeyBytes } from "#src/data/survey/repeatedKeys.ts";
 import { MAX_NARROW_COLUMNS } from "../files/limits.ts";
+import { buildCommaTest, type KnownFormats } from "../files/storedNumbers.ts";
 import { type Asked, ColumnPlan } from "./columnPlan.ts";
 import type { CellCounts } from "./columns/cellCounts.ts";
 import { columnCodes } from "./columns/columnCodes.ts";
@@ -25,11 +25,11 @@ import type { LockedEngine } from "./engine/lockedEngine.ts";
 import { describedColumns } from "./engine/rowNames.ts";
 import { sqlText } from "./engine/sql.ts";
 import { inOrderOfNames, labelColumn, type Table, withLengths } from "./engine/table.ts";
-import { isNumeric, tableTexts, textSql } from "./engine/tableTexts.ts";
+import { isNumeric, tableTexts, textSql, withCommas } from "./engine/tableTexts.ts";
 
 const ENGINE_CHUNK_ROWS = bindings.vector_size();
 
-export interface TableSourceOptions {
+export interface TableSourceOptions extends KnownFormats {
 	/** Whether to return {@link ColumnChunk.raw}. */
 	readonly raw: boolean;
 	/** Whether to return {@link ColumnChunk.cells}. */
@@ -40,8 +40,6 @@ export interface TableSourceOptions {
 	readonly keysOnly?: boolean;
 	/** Receives the cells of every pass. */
 	readonly counts?: CellCounts | undefined;
-	/** The formats detected at registration. */
-	readonly formats?: DecidedFormats | undefined;
 }
 
 export class TableSource implements RecordSource {
@@ -74,9 +72,9 @@ export class TableSource implements RecordSource {
 		engine: LockedEngine,
 		stored: Table,
 		description: DatasetSchema,
-		{ raw, cells = false, written = false, keysOnly = false, counts, formats }: TableSourceOptions,
+		{ raw, cells = false, written = false, keysOnly = false, counts, formats, stated }: TableSourceOptions,
 	) {
-		const table = withLengths(stored, formats);
+		const table = withCommas(withLengths(stored, formats), buildCommaTest({ formats, stated }));
 		const described = describedColumns(description, table.columns, table.name);
 		const keys = described.keys.map(({ place }) => textSql(table.columns[place]!));
 		const { features, label } = keysOnly ? { features: [], label: undefined } : described;

@@ -24,7 +24,7 @@ export interface Question extends Witness {
 	readonly isDisputed?: boolean;
 }
 
-type Finding = Pick<FormatFinding, "kind" | "records">;
+type Finding = Pick<FormatFinding, "kind" | "records" | "mayBeStored">;
 
 export interface Answer {
 	/** Undefined where the column is read without a format. */
@@ -44,7 +44,7 @@ export function answerer(
 	const pooledByValues = pooledObjections(open.filter((question) => !hasTextsAmongNumbers(question)));
 	const hasChanged = open.some(({ evidence, earlier }) => evidence.against[earlier]?.count);
 	return (question) => {
-		if (question.stated >= 0) return withCentury(question, asStated(question, convention));
+		if (question.stated >= 0) return withCentury(question, asStated(question));
 		const own = inferred(question, pooled, pooledByValues, convention);
 		const answer = (!hasChanged && inherited(question, own)) || besideEarlier(question, own, convention);
 		return withCentury(question, answer);
@@ -63,7 +63,10 @@ function inferred(
 	const choice = chooseFormat(question, pooled, convention);
 	if (choice.kind === "ambiguous") return ambiguity(question);
 	const { format } = choice;
-	if (choice.kind === "mixed") return { format, findings: [{ kind: "mixed", records: against[format]! }] };
+	if (choice.kind === "mixed") {
+		const mayBeStored = question.key === "decimal" && convention === "firm";
+		return { format, findings: [{ kind: "mixed", records: against[format]!, mayBeStored }] };
+	}
 	if (choice.basis === undefined) return { format, findings: [] };
 	if (choice.basis === "one record") {
 		const records = against.find(({ count }, other) => count === 1 && evidence.differ(format, other))!;
@@ -119,21 +122,9 @@ function hasTextsAmongNumbers({ column, key, evidence }: Question): boolean {
  * Accepts a declared format unless most informative cells contradict it. Other stray cells are found when the
  * records are read.
  */
-function asStated(question: Question, convention: Convention): Answer {
-	const { key, evidence, stated } = question;
-	const { against, ambiguous, open } = evidence;
-	// JSON and workbooks write their typed numbers with a point, whatever their texts have.
-	if (key === "decimal" && convention === "firm" && stated !== 0) {
-		const records = against[0]!.count > 0 ? against[0]! : open;
-		const commas = against[0]!.count + open.count;
-		const hasPoints = against[1]!.count > 0;
-		if (commas === 0 && ambiguous.count === 0) return { format: 0, findings: [] };
-		if (commas === 0 && hasPoints) return { format: 0, findings: [{ kind: "typed", records: ambiguous }] };
-		// Without a number that proves the point, two records with a comma would change how 1.234 is read.
-		if (commas === 0) return { format: stated, findings: [{ kind: "not as stated", records: ambiguous }] };
-		if (hasPoints || (commas === 1 && evidence.hasConventional))
-			return { format: 0, findings: [{ kind: "mixed", records }] };
-	}
+function asStated(question: Question): Answer {
+	const { evidence, stated } = question;
+	const { against } = evidence;
 	const records = against[stated]!;
 	const hasNotes = question.column.as === undefined && evidence.texts > evidence.values;
 	const isRefuted =

@@ -5,8 +5,7 @@ import { type LineFinder, placeNamer, type RecordTally } from "../recordTally.ts
 import type { FormatColumn } from "./statedFormats.ts";
 
 const REFUSALS = ["ambiguous", "mixed", "not as stated", "no century", "unlike earlier"] as const;
-type Warning =
-	"one record" | "other columns" | "typed" | "missing century" | "changed" | "inherited" | "other files";
+type Warning = "one record" | "other columns" | "missing century" | "changed" | "inherited" | "other files";
 
 export interface FormatFinding {
 	readonly column: string;
@@ -20,6 +19,8 @@ export interface FormatFinding {
 	readonly records: RecordTally;
 	/** The names of the files that it points to instead. */
 	readonly files?: string;
+	/** Whether the numbers with a point may be stored as numbers. */
+	readonly mayBeStored?: boolean;
 }
 
 /** Whether a finding prevents the source from being read. Other findings are warnings. */
@@ -61,8 +62,6 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 	switch (kind) {
 		case "ambiguous":
 			return `Column "${column}" has ${cells} ${ambiguity} (${places}).`;
-		case "typed":
-			return `Column "${column}" is read with ${name} despite the stated comma as the decimal mark: none of its numbers has a comma, and this kind of file stores numbers with a point (${places}).`;
 		case "missing century":
 			return `Column "${column}" has ${records.count} dates that count as missing: their years have two digits, and either no century or more than one fits the column's bounds (${places}).`;
 		case "mixed":
@@ -86,15 +85,15 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 	}
 }
 
-function remedyOf({ key, kind, as }: FormatFinding): string {
-	if (kind === "typed")
-		return "If these are text values in which the point is a thousands separator, store them as numbers.";
+function remedyOf({ key, kind, as, mayBeStored }: FormatFinding): string {
 	if (kind === "other files")
 		return `If a file has another format, move it out and add it with \`althing data extend\`. ${WORDING[key].remedy}`;
 	if (kind === "no century" || kind === "missing century")
 		return "Export the dates with four-digit years, or give the column bounds that include all dates and span less than 100 years.";
 	if (kind !== "mixed") return WORDING[key].remedy;
-	const correct = "Correct those cells, so that the column has one format.";
+	const correct = mayBeStored
+		? "If the cells with a point are stored as numbers, pass --decimal comma, which applies only to texts. Otherwise, correct those cells."
+		: "Correct those cells, so that the column has one format.";
 	if (as === undefined || isLenient(as))
 		return `${correct} They count as missing instead if you state the format. ${WORDING[key].remedy}`;
 	return `${correct} To count them as missing instead, give the column \`unreadable: missing\`, a value under \`missing\` and its \`${key}\` in the schema.`;

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DuckDBInstance } from "@duckdb/node-api";
 import { afterAll, describe, expect, it } from "vitest";
 import { type FileLocation, locationSchema, recognized } from "#node/data/sources/location.ts";
 import type { StatedFormats } from "#src/data/features/columnFormat.ts";
@@ -134,12 +135,41 @@ it("reads a dataset that was stored with one notation for its file as it was reg
 	expect([...(await recordsIn(stored, visits)).features]).toEqual([3743, 850]);
 });
 
-it("never takes the point of a JSON number for grouped digits", async () => {
+describe("stored numbers beside texts with a decimal comma", () => {
 	const json = (...values: unknown[]) => values.map((one) => `${JSON.stringify({ value: one })}\n`).join("");
-	expect(await registered(file(json("0,5", "2,25", 7)))).toEqual([0.5, 2.25, 7]);
-	const mixed = json("0,5", "2,25", 1.234);
-	await expect(registered(file(mixed))).rejects.toMatchObject({ code: "data.ambiguous_numbers" });
-	await expect(registered(file(mixed, { decimal: "comma" }))).rejects.toThrow(
-		/"value".*JSON numbers with a decimal point/,
-	);
+	const comma = { decimal: "comma" } as const;
+
+	it("keep their values under the stated comma, whichever are the majority", async () => {
+		expect(await registered(file(json("0,5", "2,25", 7)))).toEqual([0.5, 2.25, 7]);
+		for (const stored of [[1.234], [0.5, 1.234, -1.5e-7, 7]]) {
+			const text = json("0,5", "1.234", null, ...stored);
+			const values = [0.5, 1234, Number.NaN, ...stored];
+			await expect(registered(file(text))).rejects.toThrow("--decimal comma");
+			expect(await registered(file(text, comma))).toEqual(values);
+			expect(await registered(file(text, { formats: { VALUE: comma } }))).toEqual(values);
+			expect(await registered(file(text), schemaOf({ value: { ...value, ...comma } }))).toEqual(values);
+		}
+	});
+
+	it("are read alike without those texts", async () => {
+		expect(await registered(file(json(1.234, 2.125), comma))).toEqual([1.234, 2.125]);
+	});
+
+	it("do not excuse texts with a point", async () => {
+		await expect(registered(file(json("0.5", "1.234"), comma))).rejects.toThrow(/stated to have.*comma/);
+	});
+
+	it("may be in other files of a folder, as may stored dates", async () => {
+		const path = mkdtempSync(join(folder, "parts-"));
+		const engine = await DuckDBInstance.create(":memory:", { threads: "1" });
+		const connection = await engine.connect();
+		const files = ["('04/01/1980', '0,5')", "(DATE '1980-01-04', 1.234::DOUBLE), (DATE '1980-01-13', 0.5)"];
+		for (const [i, rows] of files.entries())
+			await connection.run(`COPY (FROM (VALUES ${rows}) AS t(day, value)) TO '${path}/${i}.parquet'`);
+		connection.closeSync();
+		engine.closeSync();
+
+		const unread = { kind: "file", path, stated: { ...comma, dateFormat: "mdy" } } as const;
+		expect(await registered(unread, visits)).toEqual([3743, 0.5, 3655, 1.234, 3664, 0.5]);
+	});
 });

@@ -8,6 +8,8 @@ import { seededRandomForTests } from "#src/data/testnetPartition.ts";
 export type Row = readonly string[];
 
 export interface Table {
+	/** It is saved as JSON Lines, in which fractions without quotes are numbers. */
+	readonly isJson?: boolean;
 	readonly description: DatasetSchema;
 	readonly header: Row;
 	readonly rows: readonly Row[];

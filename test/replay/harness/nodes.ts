@@ -11,7 +11,7 @@ import { createKeystore } from "#node/keystore/keystore.ts";
 import { createRpcClient, type RpcClient } from "#node/rpc/client.ts";
 import { techniqueNames } from "#src/catalog/techniques.ts";
 import { characteristicsAt } from "../../generated/generator/admission.ts";
-import type { Table } from "../cases/tables.ts";
+import type { Row, Table } from "../cases/tables.ts";
 import { world } from "../process/network.ts";
 import { nodeContext } from "../process/nodeContext.ts";
 import { reseed } from "../process/randomness.ts";
@@ -174,9 +174,13 @@ function rulesFor(members: number, corrupt: number): Record<string, unknown> {
 }
 
 /** Writes a table into the node's directory, always under the same name and date. @returns its path */
-export async function writeTable({ directory }: Node, { header, rows }: Table): Promise<string> {
+export async function writeTable({ directory }: Node, { header, rows, isJson }: Table): Promise<string> {
 	const path = join(directory, TABLE_FILE);
-	await writeFile(path, `${[header, ...rows].map((row) => row.join(",")).join("\n")}\n`);
+	const parseCell = (cell: string) => (/^(?:".*"|[1-9]\d*\.\d+)$/.test(cell) ? JSON.parse(cell) : cell);
+	const writeJson = (row: Row) =>
+		JSON.stringify(Object.fromEntries(header.map((name, i) => [name, parseCell(`${row[i]}`)])));
+	const lines = isJson ? rows.map(writeJson) : [header, ...rows].map((row) => row.join(","));
+	await writeFile(path, `${lines.join("\n")}\n`);
 	await utimes(path, 1e9, 1e9);
 	return path;
 }

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe } from "vitest";
 import { Fleet } from "../../daemon/fleet.ts";
 import { openWithPatients } from "../../daemon/remedies/patients.ts";
 import { type Case, followRemedies } from "../../daemon/remedies/remedy.ts";
+import type { Shell } from "../../daemon/remedies/shell.ts";
 
 const PRIVATE = "althing train patients.csv --label died --epsilon 4 --model logistic_regression";
 const DESCRIBE = "althing data describe patients.csv --label died --default-bounds 0,400 --output draft.yaml";
@@ -11,7 +12,26 @@ const ADD = 'althing data add "$NAME" patients.csv --schema schema.yaml';
 /** Rewrites the file with an `awk` program. */
 const rewrite = (program: string) => `awk -F, '${program}' patients.csv > new.csv; mv new.csv patients.csv`;
 
+/** Saves the patients as JSON Lines, with every third BMI as a text with a decimal comma. */
+function saveWithCommas(shell: Shell): void {
+	const [, ...rows] = shell.read("patients.csv").trim().split("\n");
+	const lines = rows.map((row, i) => {
+		const [age, sex, ward, bmi = "", days, died] = row.split(",");
+		return JSON.stringify({ age, sex, ward, bmi: i % 3 ? Number(bmi) : bmi.replace(".", ","), days, died });
+	});
+	shell.write("patients.jsonl", lines.join("\n"));
+}
+
+const withCommas = (line: string): Case => ({
+	name: "texts with a decimal comma beside stored numbers",
+	before: [saveWithCommas],
+	mistake: line.replace(".csv", ".jsonl"),
+	code: "data.not_numeric",
+	remedy: (message) => [`${message.line} ${message.match(/--decimal \w+/)}`],
+});
+
 const TRAINING: readonly Case[] = [
+	{ ...withCommas(PRIVATE), check: "grep 'bmi.*number' model/model-card.md" },
 	{
 		name: "--hidden for a linear model",
 		mistake: `${PRIVATE} --schema schema.yaml --hidden 8`,
@@ -79,6 +99,7 @@ const DESCRIBING: readonly Case[] = [
 ];
 
 const REGISTERING: readonly Case[] = [
+	withCommas(ADD),
 	{
 		name: "a misspelled file",
 		mistake: ADD.replace("patients", "patient"),

@@ -61,12 +61,6 @@ describe("the decimal mark", () => {
 		["another column", [["1.234"], ["0,5"]], {}, [[1234], [0.5]]],
 		["the operator", [["1,200"]], { stated: { decimal: "comma" } }, [[1.2]]],
 		[
-			"JSON's own numbers",
-			[["1.234", "0.5"]],
-			{ convention: "firm", stated: { decimal: "comma" } },
-			[[1.234, 0.5]],
-		],
-		[
 			"a code that is no evidence",
 			[["0,5", "-9.9"]],
 			{ stated: { missingValues: ["-9.9"] } },
@@ -122,16 +116,6 @@ describe("the decimal mark", () => {
 		await expect(read(LENIENT, cells)).rejects.toThrow(/mixes formats.*--decimal/);
 		const { values } = await read(LENIENT, cells, { stated: { decimal: "point" } });
 		expect(values[0]!.slice(0, 2)).toEqual([Number.NaN, 0.5]);
-	});
-
-	it("is a point in JSON and workbooks despite a stated comma, with a warning", async () => {
-		const options = { convention: "firm", stated: { decimal: "comma" } } as const;
-		await expect(read(NUMBER, [["1.234"]], options)).rejects.toThrow(/stated to have.*--decimal point/);
-		expect((await read(NUMBER, [["1.234", "0.5"]], options)).warnings).toEqual([
-			expect.stringMatching(/"c0" .* despite the stated comma/),
-		]);
-		await expect(read(NUMBER, [["1.234", "0,5"]], options)).rejects.toThrow(/mixes formats.*record 2/);
-		expect((await read(NUMBER, [["1.234", "0,5", "2,5"]], options)).values).toEqual([[1234, 0.5, 2.5]]);
 	});
 
 	it("is not shown by codes among texts, in a file without a schema", async () => {

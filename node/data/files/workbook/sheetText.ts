@@ -7,6 +7,7 @@ import { closing } from "#src/resources.ts";
 import { empty } from "../fileKind.ts";
 import { knownNames, MAX_ROWS_ABOVE } from "../header.ts";
 import { pastLimit } from "../limits.ts";
+import { markAsText } from "../storedNumbers.ts";
 import { CommaColumns, withoutDecimalMark } from "./commaColumns.ts";
 import type { Sheet, Worksheet } from "./sheet.ts";
 import { sheetRows } from "./sheetRows.ts";
@@ -123,8 +124,10 @@ export async function* sheetText(path: string, sheet: Sheet): AsyncGenerator<Buf
 			const cells = all.filter(({ column }) => column >= firstColumn && column < firstColumn + columns);
 			if (totals.has(number) || cells.length === 0) return "";
 			const row = new Array<string>(columns).fill("");
-			for (const { column, text, isNumber } of cells)
-				row[column - firstColumn] = isNumber && commas.has(column) ? withoutDecimalMark(text) : quoted(text);
+			for (const { column, text, isNumber } of cells) {
+				if (!isNumber) row[column - firstColumn] = quoted(markAsText(text));
+				else row[column - firstColumn] = commas.has(column) ? withoutDecimalMark(text) : text;
+			}
 			const emptyRows = "\n".repeat(number - written - 1);
 			written = number;
 			return `${emptyRows}${row.join(",")}\n`;

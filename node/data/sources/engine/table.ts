@@ -31,6 +31,8 @@ export interface TableColumn {
 	readonly lengthSql?: string;
 	/** For durations, the SQL expression that replaces the stored cell in raw codes: a number, or an interval's text. */
 	readonly sketched?: { readonly sql: string; readonly isText: boolean };
+	/** The SQL expression of its texts, with a decimal comma in stored numbers. */
+	readonly commaSql?: string;
 	/** A warning for the operator, shown if the column is read. */
 	readonly warning?: string | undefined;
 	/** Set if the file lacks this column of its dataset, which is then empty. */
@@ -61,7 +63,8 @@ export interface Table {
 	/** Warnings for the operator about how the file's structure was read. */
 	readonly warnings?: readonly string[];
 	readonly linesOf?: LineFinder;
-	readonly hasTypedFractions?: SourceTexts["hasTypedFractions"];
+	/** Whether its text columns can hold stored numbers too: see storedNumbers.ts. */
+	readonly storesNumbers?: boolean;
 	/** The notation used for raw cell codes, and for datasets that were registered without formats. */
 	readonly notation: LegacyNotation;
 	/** Converts a DuckDB error, whose own message may quote a record. */

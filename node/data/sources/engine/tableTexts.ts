@@ -4,6 +4,7 @@ import type { CellGroup, SourceTexts } from "#src/data/columns.ts";
 import { CellDictionary } from "#src/data/features/cellDictionary.ts";
 import { standInFor } from "#src/data/formats/standIns.ts";
 import { MAX_NARROW_COLUMNS } from "../../files/limits.ts";
+import { STORED_FRACTION } from "../../files/storedNumbers.ts";
 import { repeatedTextsOf, SHORT_BYTES, slicingDecoder, textsOf, wholeText } from "./chunkTexts.ts";
 import { engineChunks } from "./engineChunks.ts";
 import type { LockedEngine } from "./lockedEngine.ts";
@@ -30,9 +31,23 @@ export function textSql({
 
 /** Like {@link textSql}, but with durations in their unit. The split, the sketches and ids keep the stored cells. */
 export function valueTextSql(column: TableColumn): string {
-	const { lengthSql } = column;
+	const { lengthSql, commaSql } = column;
+	if (commaSql !== undefined) return commaSql;
 	if (lengthSql === undefined) return textSql(column);
 	return `coalesce(regexp_replace(CAST(${lengthSql} AS VARCHAR), '\\.0$', ''), '')`;
+}
+
+/** Gives the stored numbers of some columns a decimal comma. */
+export function withCommas(table: Table, hasComma: (column: string) => boolean): Table {
+	const columns = table.columns.map((column) => {
+		const mayBeStored = table.storesNumbers || column.type !== "VARCHAR";
+		if (!mayBeStored || !hasComma(column.name)) return column;
+		return {
+			...column,
+			commaSql: `regexp_replace(${valueTextSql(column)}, '^${STORED_FRACTION}$', '\\1,\\2')`,
+		};
+	});
+	return { ...table, columns };
 }
 
 /** Returns a decoder that makes few strings: a short cell gets the one that it had before. */
@@ -96,7 +111,6 @@ export function tableTexts(engine: LockedEngine, table: Table): SourceTexts {
 		})),
 		warnings: table.warnings,
 		linesOf: table.linesOf,
-		hasTypedFractions: table.hasTypedFractions,
 		groups:
 			(table.records ?? 0) < MIN_GROUPED_RECORDS ? undefined : (places) => groupsIn(engine, table, places),
 		chunks(places, withStandIns) {

@@ -173,11 +173,6 @@ export async function openFolder(
 			chunks: (...asked) => ofAll((source) => source.texts!.chunks(...asked)),
 			linesOf: placesOf,
 			files: { records: files.map((file) => file.records), nameOf },
-			async hasTypedFractions(place) {
-				for (const file of files.filter(({ kind }) => kind === "json"))
-					if (await ask(file, passSignal(), ({ texts }) => texts!.hasTypedFractions!(place))) return true;
-				return false;
-			},
 		},
 		async parts() {
 			const parts: SourcePart[] = [];

@@ -9,10 +9,11 @@ import {
 	MAX_NARROW_COLUMNS,
 	tooManyColumns,
 } from "../../files/limits.ts";
+import { STORED_FRACTION } from "../../files/storedNumbers.ts";
 import { explainOutOfMemory } from "../engine/engineMemory.ts";
 import type { LockedEngine } from "../engine/lockedEngine.ts";
 import { markingRowNames } from "../engine/rowNames.ts";
-import { sqlText } from "../engine/sql.ts";
+import { sqlName, sqlText } from "../engine/sql.ts";
 import type { Table } from "../engine/table.ts";
 import { columnsOf, NO_PATH_COLUMNS } from "./parquetTable.ts";
 
@@ -30,6 +31,7 @@ export async function jsonTable(
 	path: string,
 	gzip: boolean,
 	records: number | undefined,
+	hasComma: (column: string) => boolean,
 ): Promise<Table> {
 	const explain = () =>
 		new AlthingError(
@@ -38,29 +40,25 @@ export async function jsonTable(
 			{ path },
 		);
 	const file = `${sqlText(path)}, format = 'auto', ${NO_PATH_COLUMNS}, maximum_object_size = ${MAX_JSON_RECORD_BYTES}, compression = '${gzip ? "gzip" : "uncompressed"}'`;
-	const read = (options: string) => `read_json(${file}, ${options})`;
 	const names = await findKeys(engine, file).catch((error: unknown) => {
 		throw explainOutOfMemory(`Data file ${path}`, engine.limits, error) ?? explain();
 	});
 	if (names.length > MAX_COLUMNS) throw tooManyColumns(path);
 	const columns = names.map((name) => markingRowNames({ name, sqlName: name, type: "VARCHAR" }));
-	const types = columns.map(({ name }) => `${sqlText(name)}: 'VARCHAR'`).join(", ");
-	const from = read(`columns = {${types}}`);
-	const hasTypedFractions = async (place: number) => {
-		const typed = read(`columns = {${sqlText(columns[place]!.name)}: 'JSON'}`);
-		const fractions = `SELECT 1 FROM ${typed} AS cells(cell) WHERE json_type(cell) = 'DOUBLE' LIMIT 1`;
-		const result = await engine.connection.runAndReadAll(fractions).catch(() => {
-			throw explain();
-		});
-		return result.currentRowCount > 0;
-	};
+	// Only the type JSON tells a text from a number, and it is slower to read.
+	const types = names.map((name) => `${sqlText(name)}: ${hasComma(name) ? "'JSON'" : "'VARCHAR'"}`);
+	const read = `read_json(${file}, columns = {${types.join(", ")}})`;
+	const marked = names
+		.filter(hasComma)
+		.map(sqlName)
+		.map((cell) => `regexp_replace(${cell}, '^"(${STORED_FRACTION})"$', '"\\1 "') ->> '$' AS ${cell}`);
 	return {
 		name: `Data file ${path}`,
-		from,
+		from: marked.length === 0 ? read : `(SELECT * REPLACE (${marked.join(", ")}) FROM ${read})`,
 		columns,
 		records,
 		notation: { decimal: "." },
-		hasTypedFractions,
+		storesNumbers: true,
 		explain,
 	};
 }

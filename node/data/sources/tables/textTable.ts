@@ -59,6 +59,7 @@ export function textTable(format: TextFormat, { path, copy, plain = new Set() }:
 		// Release 0.1 did not scan its texts.
 		records: format.bytes === 0 ? undefined : format.records,
 		notation: format,
+		storesNumbers: format.sheet !== undefined,
 		linesOf: (records) =>
 			linesOfRecords(copy ?? path, copy === undefined ? format : asCopied(format), records),
 		warnings: [

@@ -26,7 +26,10 @@ export async function runRegistrationTask(
 		}
 		case "formats": {
 			const gather = (source: RecordSource) => evidenceIn(textsUntil(source, signal), task.request);
-			return { kind: "evidence", evidence: await reading(task.set, gather, { signal }) };
+			return {
+				kind: "evidence",
+				evidence: await reading(task.set, gather, { signal, stated: task.request.stated }),
+			};
 		}
 		case "validate": {
 			const validate = async (source: RecordSource) => {

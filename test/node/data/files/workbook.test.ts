@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync } from "node:fs";
+import { mkdtempSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { crc32, deflateRawSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
@@ -146,6 +146,25 @@ it("lets texts alone decide the decimal mark, and keeps the values of stored num
 	const codes = { kind: "category", values: ["1.5", "1.234", "7,8"] };
 	expect(await valuesIn(codes, 1.234, 1.5)).toEqual([1, 0]);
 	expect(await valuesIn(codes, 1.234, 1.5, "7,8")).toEqual([1, 0, 2]);
+});
+
+it("applies a stated comma to the texts of all workbooks in a folder, and to no stored number", {
+	tags: "slow",
+}, async () => {
+	const path = mkdtempSync(join(folder, "months-"));
+	renameSync(column("0,5", 0.5), join(path, "1.xlsx"));
+	renameSync(column(1.234, 0.25, "1.234"), join(path, "2.xlsx"));
+	const schema = schemaOf({ name: { ...NUMBER, bounds: [0, 2000] } });
+	await expect(surveyed(unread(path), schema)).rejects.toThrow("stored as numbers, pass --decimal comma");
+	expect([...(await recordsIn(unread(path, ","), schema)).features]).toEqual([0.5, 0.5, 1.234, 0.25, 1234]);
+	await expect(surveyed(unread(column("0.5", "1.234"), ","), schema)).rejects.toThrow("stated to have");
+});
+
+it("reads texts with a point from a workbook whose column an earlier release gave to the engine", async () => {
+	const schema = schemaOf({ name: NUMBER });
+	const { location } = await surveyed(unread(column("0.5", 2.5)), schema);
+	const stored = { ...(location as FileLocation), texts: [] };
+	expect([...(await recordsIn(stored, schema)).features]).toEqual([0.5, 2.5]);
 });
 
 it("finds the same person in a number and in its text", async () => {

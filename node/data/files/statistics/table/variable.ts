@@ -1,4 +1,5 @@
 /** One column of an SPSS, Stata or SAS file, and the text of its cells. */
+import { markAsText } from "../../storedNumbers.ts";
 import type { StoredVariable, Value } from "../readstat/readStat.ts";
 import {
 	countsSeconds,
@@ -95,6 +96,7 @@ export class Variable {
 		if (this.isMissingCode(value)) return "";
 		// No date looks like a number with an exponent, so the node reports the cell.
 		if (this.writeDate && typeof value === "number") return this.writeDate(value) ?? formatExponential(value);
-		return (isLabelled ? this.labels.get(value) : undefined) ?? this.writeCode(value);
+		const text = (isLabelled ? this.labels.get(value) : undefined) ?? this.writeCode(value);
+		return this.isText ? markAsText(text) : text;
 	}
 }
