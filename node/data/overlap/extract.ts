@@ -38,11 +38,8 @@ export function estimateExtracted(
 	const chance = estimateChance(large);
 
 	const fractions = listWholePairings(large, added, guesses).map((pairs) => {
-		const rows = new Projection(
-			added,
-			hash,
-			pairs.map(([, column]) => column),
-		);
+		const columns = pairs.map(([, column]) => column);
+		const rows = new Projection(added, hash, columns);
 		const probe = rows.probe(true);
 		const found = new Map([...rows.keys, ...probe.decoys].map((key) => [key, 0]));
 		for (const digest of large.allDigests!) if (found.has(digest)) found.set(digest, found.get(digest)! + 1);

@@ -42,7 +42,6 @@ interface Deciding
 
 /**
  * @param source the location's source, with all columns of a text file opened as text
- * @param stated includes the formats of the schema
  * @returns the location with its formats, and warnings for the operator
  * @throws AlthingError `data.pass_ended`, and the errors of {@link decideFormats} and {@link withDurationUnits}
  */

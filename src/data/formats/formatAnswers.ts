@@ -24,7 +24,7 @@ export interface Question extends Witness {
 	readonly isDisputed?: boolean;
 }
 
-type Finding = Pick<FormatFinding, "kind" | "records" | "mayBeStored">;
+type Finding = Pick<FormatFinding, "kind" | "records">;
 
 export interface Answer {
 	/** Undefined where the column is read without a format. */
@@ -63,10 +63,7 @@ function inferred(
 	const choice = chooseFormat(question, pooled, convention);
 	if (choice.kind === "ambiguous") return ambiguity(question);
 	const { format } = choice;
-	if (choice.kind === "mixed") {
-		const mayBeStored = question.key === "decimal" && convention === "firm";
-		return { format, findings: [{ kind: "mixed", records: against[format]!, mayBeStored }] };
-	}
+	if (choice.kind === "mixed") return { format, findings: [{ kind: "mixed", records: against[format]! }] };
 	if (choice.basis === undefined) return { format, findings: [] };
 	if (choice.basis === "one record") {
 		const records = against.find(({ count }, other) => count === 1 && evidence.differ(format, other))!;

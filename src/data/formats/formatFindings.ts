@@ -19,8 +19,6 @@ export interface FormatFinding {
 	readonly records: RecordTally;
 	/** The names of the files that it points to instead. */
 	readonly files?: string;
-	/** Whether the numbers with a point may be stored as numbers. */
-	readonly mayBeStored?: boolean;
 }
 
 /** Whether a finding prevents the source from being read. Other findings are warnings. */
@@ -36,6 +34,7 @@ const WORDING = {
 		ambiguity:
 			"such as 1,200 or 1.200 in which the separator could be either a thousands separator or a decimal mark",
 		code: "data.ambiguous_numbers",
+		correct: "If the file stores those with a point as numbers, pass --decimal comma. Or correct the cells.",
 		remedy:
 			"State the decimal mark with --decimal point or --decimal comma (--decimal COLUMN=comma for one column), or with `decimal` in the schema.",
 	},
@@ -43,6 +42,7 @@ const WORDING = {
 		cells: "dates",
 		ambiguity: "whose order of day, month and year cannot be determined",
 		code: "data.ambiguous_dates",
+		correct: "Correct those cells, so that the column has one format.",
 		remedy:
 			"State the order with --date-format dmy, mdy or ymd (--date-format COLUMN=dmy for one column), or with `dateFormat` in the schema.",
 	},
@@ -85,15 +85,13 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 	}
 }
 
-function remedyOf({ key, kind, as, mayBeStored }: FormatFinding): string {
+function remedyOf({ key, kind, as }: FormatFinding): string {
 	if (kind === "other files")
 		return `If a file has another format, move it out and add it with \`althing data extend\`. ${WORDING[key].remedy}`;
 	if (kind === "no century" || kind === "missing century")
 		return "Export the dates with four-digit years, or give the column bounds that include all dates and span less than 100 years.";
 	if (kind !== "mixed") return WORDING[key].remedy;
-	const correct = mayBeStored
-		? "If the cells with a point are stored as numbers, pass --decimal comma, which applies only to texts. Otherwise, correct those cells."
-		: "Correct those cells, so that the column has one format.";
+	const { correct } = WORDING[key];
 	if (as === undefined || isLenient(as))
 		return `${correct} They count as missing instead if you state the format. ${WORDING[key].remedy}`;
 	return `${correct} To count them as missing instead, give the column \`unreadable: missing\`, a value under \`missing\` and its \`${key}\` in the schema.`;
