@@ -1,12 +1,16 @@
-/** A node's work in the first round of a private study or of private trees, on an empty or a full cohort in memory. */
+/** A node's work in a round of a private study, of private trees or of a training, on records in memory. */
 import { padRound } from "#node/data/paddedScan.ts";
 import type { RegisteredDataset } from "#node/data/registered.ts";
 import { checkAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
 import { asProposed } from "#src/catalog/techniques.ts";
 import { type Dataset, gather } from "#src/data/dataset.ts";
 import { JobCache } from "#src/jobs/jobCache.ts";
+import { type Engine, sumSample } from "#src/jobs/kernel/sampleSums.ts";
+import { Sampler } from "#src/jobs/kernel/samples.ts";
+import type { WriteRow } from "#src/jobs/kernel/statistic.ts";
 import type { LocalJob } from "#src/jobs/localJob.ts";
 import type { SumPlan, SumTasks } from "#src/jobs/sumRounds.ts";
+import { makeSample, takeSample } from "#src/privacy/kernel/custody.ts";
 import type { ResolvedStudyJob } from "#src/techniques/study/job/studyJob.ts";
 import { studies } from "#src/techniques/study/technique.ts";
 import { studyWorkerTasks } from "#src/techniques/study/workerTasks.ts";
@@ -29,6 +33,8 @@ export interface TimedWork {
 	prepare(side: number): () => unknown;
 	/** Pads a run as a node does. By default, the slot is rehearsed. */
 	pad?(work: () => unknown): Promise<unknown>;
+	/** Replaces `prepare` in the padded runs, if the work hides its secret itself. */
+	preparePadded?: TimedWork["prepare"];
 }
 
 export function prepareStudy(rows: number): TimedWork {
@@ -51,6 +57,32 @@ export function prepareTrees(rows: number): TimedWork {
 		train,
 		heldOut: selectNone(train),
 	}));
+}
+
+/** The classes are the samples below and above the mean size. */
+export function prepareSamples(rows: number): TimedWork {
+	const { records: train } = generatedTable("readmissions", rows);
+	const samplingRate = 0.2;
+	const keys = {
+		privacy: { mechanism: "distributed_gaussian", samplingRate },
+		model: { kind: "additive" },
+		training: {},
+	};
+	const engine = { model: { inputs: train.columns.length }, trainer: {} } as Engine;
+	const write: WriteRow = ({ features }, into) => {
+		for (let i = 0; i < into.length; i++) into[i] = Math.cos(i * features[i % features.length]!);
+	};
+	const statistic = { kind: "rows", length: 100, factor: 1, write } as const;
+
+	const prepareWith = (isFilled: boolean) => (side: number) => {
+		const sampler = new Sampler(keys, { train, streamed: undefined, expectedBatch: rows, isFilled });
+		for (;;) {
+			const { units, origin } = takeSample(sampler.draw());
+			const isLarge = units.inPlace!.indices.length > samplingRate * rows;
+			if (Number(isLarge) === side) return () => sumSample(makeSample(units, origin), statistic, engine);
+		}
+	};
+	return { prepare: prepareWith(false), preparePadded: prepareWith(true), pad: async (work) => work() };
 }
 
 function resolveJob(keys: object) {

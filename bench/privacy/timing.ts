@@ -14,7 +14,7 @@ import { sumRecords } from "#src/techniques/queries/streamedSums.ts";
 import { seededWordsForTests } from "#test/src/privacy/seededWordsForTests.ts";
 import { type Bench, median, quantile } from "../bench.ts";
 import { amount, type Cells, describeRun, record } from "../results/results.ts";
-import { prepareStudy, prepareTrees, type TimedWork } from "./timedRounds.ts";
+import { prepareSamples, prepareStudy, prepareTrees, type TimedWork } from "./timedRounds.ts";
 
 /** A larger |t| counts as a leak. */
 const MAX_T = 4.5;
@@ -28,7 +28,8 @@ type Prepare = TimedWork["prepare"];
 
 export const timing: Bench<{ releases: readonly number[]; record: string }> = {
 	name: "timing",
-	summary: "whether a private release's duration reveals its noise or its cohort, with and without padding",
+	summary:
+		"whether a private release's duration reveals its noise, its cohort or its sample's size, with and without padding",
 	options: {
 		releases: { description: "timed releases for each figure", default: [10_000] },
 		record: { description: "yes to update the benchmarks page", default: "no", choices: ["yes", "no"] },
@@ -38,6 +39,7 @@ export const timing: Bench<{ releases: readonly number[]; record: string }> = {
 		`Each figure is the largest |t| of ${CROPS.length} crops. Above ${MAX_T} is a leak, which the unpadded control must show.`,
 		`A release is a count of ${ROWS} records in memory, with a slot that is rehearsed on this machine.`,
 		"A round of a study or of trees reads as many records, and has the slot that a node gives it.",
+		"A sample has a fifth of them on average, and is filled instead.",
 	],
 	async run(options) {
 		const [releases = 0] = options.releases;
@@ -48,15 +50,16 @@ export const timing: Bench<{ releases: readonly number[]; record: string }> = {
 			"Empty or full cohort": { prepare: prepareCohort() },
 			"Empty or full cohort of a study": prepareStudy(ROWS),
 			"Empty or full cohort of trees": prepareTrees(ROWS),
+			"Small or large sample": prepareSamples(ROWS),
 		};
 		const rows: Cells[] = [];
 		let hasPassed = true;
-		for (const [secret, { prepare, pad }] of Object.entries(secrets)) {
+		for (const [secret, { prepare, preparePadded = prepare, pad }] of Object.entries(secrets)) {
 			for (let i = 0; i < WARM_UP_RUNS; i++) await prepare(i % 2)();
 			const rehearsedMs = await new Padding().rehearsedMs(secret, async () => prepare(1)());
 			const control = await timeClasses(prepare, releases, async (work) => work());
 			const hidden = await timeClasses(
-				prepare,
+				preparePadded,
 				releases,
 				pad ?? ((work) => padded(rehearsedMs, async () => work())),
 			);

@@ -35,7 +35,7 @@ export function padScan<Result>(
 }
 
 /**
- * Like {@link padScan}, for a round of a private study, or of private trees on a cohort. Other work runs as it is.
+ * Like {@link padScan}, for a round of a private study, or of private trees on a cohort or a sample. Other work runs as it is.
  * @param readsSource whether the work reads the dataset's files, and not records in memory
  */
 export function padRound<Result>(
@@ -58,7 +58,8 @@ function estimateRoundMs(dataset: RegisteredDataset, passes: Passes): number | u
 	}
 	if (!isHistogramPasses(passes)) return undefined;
 	const { privacy, data } = passes.spec;
-	if (privacy.mechanism === "none" || !choosesRows(data.description)) return undefined;
+	if (privacy.mechanism === "none") return undefined;
+	if (privacy.samplingRate === 1 && !choosesRows(data.description)) return undefined;
 	const { columns, outputs } = tableOf(passes.spec);
 	return TREES.roundMs + countRows(dataset) * outputs * (TREES.rowMs + TREES.cellMs * columns.length);
 }

@@ -7,7 +7,7 @@ import type { Trainer } from "../../learning/trainer.ts";
 import { concatenateSums, padSum, scaleSum } from "../../privacy/kernel/boundedSums.ts";
 import { makeSum, misuse, type OpenSample, takeSample, takeSum } from "../../privacy/kernel/custody.ts";
 import type { BoundedSum, Sample } from "../../privacy/kernel/opaque.ts";
-import { type Values, type Vector, valuesOf } from "../../privacy/values.ts";
+import { discard, type Values, type Vector, valuesOf } from "../../privacy/values.ts";
 import { sumMoments } from "./momentSums.ts";
 import { CHUNK_ROWS, reachOfRecord } from "./recordReach.ts";
 import { mapFeatures } from "./rowSums.ts";
@@ -36,7 +36,16 @@ export async function sumSample(
 	statistic: Statistic,
 	engine: Engine,
 ): Promise<BoundedSum> {
-	return await sumUnits(takeSample(sample), statistic, engine);
+	const { units, origin } = takeSample(sample);
+	// The filler comes first, because an attached trainer's sum is valid only until its next one. Sums of rows add
+	// their own, while other threads work.
+	if (units.filler !== undefined && statistic.kind !== "rows") {
+		const unused: Vector[] = [];
+		const onComputed = (vector: Vector) => unused.push(vector);
+		await sumUnits({ units: units.filler, origin }, statistic, { ...engine, onComputed });
+		unused.forEach(discard);
+	}
+	return await sumUnits({ units, origin }, statistic, engine);
 }
 
 /** For a job without noise, returns a batch's sum, padded with zeros. @throws AlthingError as {@link sumSample} */

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "#crypto/error.ts";
 import { batchOfExamples, sampleExamples } from "../../data/batches/exampleBatches.ts";
 import type { StepSampling } from "../../data/batches/streamedPass.ts";
+import { blankRows } from "../../data/blankRecords.ts";
 import type { Dataset } from "../../data/dataset.ts";
 import { noPerson, personCount } from "../../data/persons/drawRows.ts";
 import type { SplitDataset } from "../../data/split/partition.ts";
@@ -15,6 +16,7 @@ import { discard } from "../../privacy/values.ts";
 import { DEFAULT_SAMPLED_ROWS } from "../keys/personLimits.ts";
 import type { UnitChoice } from "../keys/privacyUnit.ts";
 import type { StreamedRound } from "../passes.ts";
+import { chooseFiller, countMissing } from "./filler.ts";
 import { maxSampleSize } from "./recordReach.ts";
 import { sampleSlack } from "./sampleSlack.ts";
 
@@ -36,6 +38,8 @@ export interface SampledUnits {
 	readonly rowsPerPerson?: number | undefined;
 	/** Whether the rows only name the records of an attached trainer. */
 	readonly isAttached: boolean;
+	/** Units whose sum is computed too, and discarded (./filler.ts). */
+	readonly filler?: SampledUnits | undefined;
 }
 
 export interface SampleSource {
@@ -46,6 +50,8 @@ export interface SampleSource {
 	readonly expectedBatch: number;
 	/** With correlated noise, the examples whose turn it is. They replace the Poisson sample. */
 	readonly turn?: { readonly separation: number; readonly examples: Int32Array } | undefined;
+	/** Whether the work on a sample must hide its size, because other members see how long it takes. */
+	readonly isFilled?: boolean | undefined;
 }
 
 /** Draws one fresh sample for each step of one contribution. */
@@ -56,7 +62,7 @@ export class Sampler {
 	/** Present if the unit is the person. */
 	readonly #rowsPerPerson: number | undefined;
 	#steps = 0;
-	#last: Batch | undefined;
+	readonly #copies: Batch[] = [];
 
 	/** @throws AlthingError `job.batch_too_small`; `privacy.misuse` if a pass has not sampled as the job says */
 	constructor({ privacy, model, training }: SamplingKeys, source: SampleSource) {
@@ -86,36 +92,61 @@ export class Sampler {
 
 	/** Draws the next sample, and frees the last. @throws AlthingError as the constructor */
 	draw(): Sample<SampledUnits> {
-		const { train, streamed, expectedBatch, turn } = this.#source;
-		if (this.#last !== undefined) discard(this.#last.features);
-		this.#last = undefined;
+		const { train, streamed, expectedBatch, turn, isFilled } = this.#source;
+		for (const { features } of this.#copies.splice(0)) discard(features);
 
-		const rowsPerPerson = this.#rowsPerPerson;
-		const examples = streamed
-			? undefined
-			: (turn?.examples ?? sampleExamples(train, this.#origin.samplingRate));
-		let batch: Batch | undefined = streamed?.batches[this.#steps++];
+		const rate = this.#origin.samplingRate;
+		const examples = streamed ? undefined : (turn?.examples ?? sampleExamples(train, rate));
+		const batch = streamed?.batches[this.#steps++];
 		const size = examples?.length ?? (batch && personCount(batch));
 		if (size === undefined) throw misuse("the round has more steps than streamed batches");
 		// A keyed hash spreads the turns of correlated noise as evenly as random sampling, but see `unfitForCycles`.
 		requireRoom(size <= maxSampleSize(expectedBatch));
 
-		const fetchBatch = (): Batch => {
-			batch ??= batchOfExamples(train, examples!, rowsPerPerson ?? 1);
-			this.#last = batch;
+		const sampled = examples ?? batch!;
+		const filler = isFilled && rate < 1 ? this.#describe(this.#chooseFiller(sampled)) : undefined;
+		return makeSample(this.#describe(sampled, filler), { ...this.#origin });
+	}
+
+	#chooseFiller(sampled: Int32Array | Batch): Int32Array | Batch {
+		const { train, streamed } = this.#source;
+		const rate = this.#origin.samplingRate;
+		if (sampled instanceof Int32Array) return chooseFiller(train, sampled, rate, this.#rowsPerPerson ?? 1);
+
+		// A pass keeps no other records, and does not count the rows of other persons.
+		const { features, rows, personStarts } = sampled;
+		if (rows === 0) return sampled;
+		const missing = countMissing(personCount(sampled), rate, streamed!.trainingRows);
+		const blank = {
+			rows: Math.round((missing * rows) / personCount(sampled)),
+			persons: personStarts && missing,
+		};
+		return blankRows(features.length / rows, blank);
+	}
+
+	/** @param chosen a batch, or indices of examples, which are copied only when the batch is read */
+	#describe(chosen: Int32Array | Batch, filler?: SampledUnits): SampledUnits {
+		const { train, expectedBatch } = this.#source;
+		const rowsPerPerson = this.#rowsPerPerson;
+		const copy = () => {
+			const batch =
+				chosen instanceof Int32Array ? batchOfExamples(train, chosen, rowsPerPerson ?? 1) : chosen;
+			this.#copies.push(batch);
 			return batch;
 		};
-		const units = {
+		let batch: Batch | undefined;
+		const isInPlace = chosen instanceof Int32Array && train.personStarts === undefined;
+		return {
 			get batch() {
-				return fetchBatch();
+				batch ??= copy();
+				return batch;
 			},
-			inPlace:
-				examples && train.personStarts === undefined ? { records: train, indices: examples } : undefined,
+			inPlace: isInPlace ? { records: train, indices: chosen } : undefined,
 			expectedBatch,
 			rowsPerPerson,
 			isAttached: this.#isAttached,
+			filler,
 		};
-		return makeSample(units, { ...this.#origin });
 	}
 }
 

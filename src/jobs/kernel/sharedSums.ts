@@ -50,11 +50,14 @@ export async function sumRowsInThreads(
 	helpers: SampleHelpers | undefined,
 ): Promise<BoundedSum> {
 	const { recipe, width, length, canaries } = rowFunction;
-	const { inPlace } = sample.units;
+	const { inPlace, filler } = sample.units;
+	const sumFiller = () => filler && sumRows({ units: filler, origin: sample.origin }, rowFunction);
 	const count = Math.floor((inPlace?.indices.length ?? 0) / MIN_ROWS_PER_THREAD) - 1;
 	const isPortable = recipe !== undefined && canaries === undefined;
-	if (!(helpers && inPlace && count > 0 && isPortable && isShared(inPlace.records)))
+	if (!(helpers && inPlace && count > 0 && isPortable && isShared(inPlace.records))) {
+		sumFiller();
 		return sumRows(sample, rowFunction);
+	}
 
 	const { features, labels, rows } = inPlace.records;
 	const indices = new Int32Array(new SharedArrayBuffer(inPlace.indices.byteLength));
@@ -65,6 +68,7 @@ export async function sumRowsInThreads(
 	// A helper that fails before it has claimed a chunk is not missed.
 	for (const result of offered) result.catch(() => {});
 
+	sumFiller();
 	const steps = await completeSum(sumChunks(shared, rowFunction), offered, countChunks(shared));
 	return boundRowSum(convertSteps(steps, 1), sample.origin);
 }

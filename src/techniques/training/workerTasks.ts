@@ -225,6 +225,8 @@ async function openSite(
 			ownLoop: attached,
 			// Whether other threads take part would depend on the size of a cohort.
 			helpers: paddedTo === undefined ? helpers : undefined,
+			// The padding of a cohort already covers the largest sample.
+			isFilled: paddedTo === undefined,
 			participationKey: splitKey,
 			slots: records?.kind === "parts" ? records.slots : undefined,
 		}),

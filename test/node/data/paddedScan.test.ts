@@ -76,6 +76,7 @@ describe("a round on 50,000 rows", () => {
 	it.each([
 		["a private study", study("distributed_gaussian"), 150],
 		["private trees on a cohort", trees(PRIVATE, "age > 80"), 30],
+		["private trees on a sample", trees({ ...PRIVATE, samplingRate: 0.5 }), 30],
 	])("of %s takes as long for any number of matching rows", async (_, passes, fullMs) => {
 		expect(await timeRound(passes, fullMs)).toBeCloseTo(await timeRound(passes, 0));
 		expect(await timeRound(passes, fullMs + 400, true)).toBeCloseTo(await timeRound(passes, 200, true));

@@ -159,6 +159,7 @@ export class LocalTrainer {
 	readonly #protectsUnits: boolean;
 	readonly #canaries: WriteRow | undefined;
 	readonly #helpers: SampleHelpers | undefined;
+	readonly #isFilled: boolean;
 	readonly #roundingWords: FillWords;
 	readonly #localNoise: ReturnType<typeof localStepNoise> | undefined;
 	/** With correlated noise, the round of each cycle in which each record or person is used. */
@@ -190,6 +191,8 @@ export class LocalTrainer {
 		 */
 		readonly canaries?: WriteRow;
 		readonly helpers?: SampleHelpers | undefined;
+		/** See `SampleSource`. */
+		readonly isFilled?: boolean;
 	}) {
 		const { spec, plan } = input;
 		const data = inUnitOf(spec, input.data);
@@ -200,6 +203,7 @@ export class LocalTrainer {
 		this.#protectsUnits = spec.privacy.mechanism !== "none" && spec.privacy.unit !== "client";
 		this.#canaries = input.canaries;
 		this.#helpers = input.helpers;
+		this.#isFilled = input.isFilled ?? false;
 		const train = this.#protectsUnits ? gather(data.train, new Int32Array(0)) : data.train;
 		this.#site = { spec, plan, train, trainer, ownLoop, random };
 		this.#roundingWords = input.roundingWords ?? systemWords;
@@ -453,7 +457,8 @@ export class LocalTrainer {
 			separation: correlation.minimumSeparation,
 			examples: rowsOfRound(this.#slots!, correlation.minimumSeparation, round),
 		};
-		const source = { train: this.#data.train, streamed, expectedBatch: expectedBatchOf(spec, plan), turn };
+		const expectedBatch = expectedBatchOf(spec, plan);
+		const source = { train: this.#data.train, streamed, expectedBatch, turn, isFilled: this.#isFilled };
 		const engine = {
 			model,
 			trainer,
@@ -481,6 +486,7 @@ export class LocalTrainer {
 			train: this.#data.train,
 			streamed,
 			expectedBatch: training.localBatch,
+			isFilled: this.#isFilled,
 		});
 		return privateLocalUpdate(site, round, state, async (parameters) => {
 			const sum = await sumSample(
