@@ -131,7 +131,11 @@ describe("an organization's trainers", () => {
 	async function answerUntil(
 		over: Promise<unknown>,
 		session: string,
-		by: (kind: string, facts: Readonly<Record<string, unknown>>) => Promise<[object, number[]?]>,
+		by: (
+			kind: string,
+			facts: Readonly<Record<string, unknown>>,
+			records: number,
+		) => Promise<[object, number[]?]>,
 	): Promise<string> {
 		const ended = over.then(() => "over");
 		try {
@@ -139,7 +143,8 @@ describe("an organization's trainers", () => {
 				const asked = await Promise.race([ended, attachments.next("ward", session, 60_000)]);
 				if (typeof asked === "string") return asked;
 				if (asked === undefined) continue;
-				const [said, values] = await by(`${asked.message.facts.kind}`, asked.message.facts);
+				const { facts: question, arrays: sent } = asked.message;
+				const [said, values] = await by(`${question.kind}`, question, sent.records?.length ?? 0);
 				const given = values === undefined ? {} : { values: Float32Array.from(values) };
 				attachments.answer("ward", session, asked.id, { facts: { ...said }, arrays: given });
 			}
@@ -295,15 +300,15 @@ describe("an organization's trainers", () => {
 				() => "contributed",
 				({ code }: AlthingError) => code,
 			);
-			await answerUntil(contributed, session, async (kind) => {
-				if (kind === "clippedSum") sums++;
+			await answerUntil(contributed, session, async (kind, { steady }) => {
+				if (kind === "clippedSum" && steady) sums++;
 				return [{ within: 0, lossSum: 1, correct: 1 }, [answer, 0, 0]];
 			});
 			expect(await contributed).toBe(Number.isNaN(answer) ? "trainer.no_answer" : "contributed");
 			return sums;
 		};
 		expect([await sumsAsked("job", 0), await sumsAsked("job", 0), await sumsAsked("other", 0)]).toEqual([
-			5, 1, 5,
+			4, 0, 4,
 		]);
 		const round = { jobId: "job", round: 0, participants: 3 };
 		for (const answer of [Number.NaN, 0, Number.NaN, Number.NaN, Number.NaN]) {
@@ -315,6 +320,22 @@ describe("an organization's trainers", () => {
 		// As when a person resumes the job.
 		await jobs.forget("job");
 		await jobs.untilAttached("ward", round);
+	});
+
+	it("work on as many records in each round, whatever was sampled", async () => {
+		const session = await attachments.attach("ward", { facts, arrays: arrays() });
+		const job = jobOf({ training: { expectedBatch: 100 } });
+		const totals: number[] = [];
+		for (let round = 0; round < 9; round++) {
+			let total = 0;
+			await answerUntil(contribute(job), session, async (kind, { steady }, records) => {
+				if (kind === "clippedSum" && !steady) total += records;
+				return [{ within: 0, lossSum: 1, correct: 1 }, [0, 0, 0]];
+			});
+			totals.push(total);
+		}
+		// A rare sample is larger than the filled size.
+		expect(totals.filter((total) => total === Math.min(...totals)).length).toBeGreaterThanOrEqual(8);
 	});
 
 	it("are told which package to install if they speak another protocol", async () => {

@@ -72,8 +72,10 @@ interface Preemption {
 class Cluster {
 	readonly site: Site;
 	readonly #create: () => ScriptedProcess;
-	/** The requests for training that its processes have answered. */
+	/** The steps of training that its processes have answered. */
 	trained = 0;
+	/** A step on a sample also asks for the sum of its filler. */
+	requestsPerStep = 1;
 	/** The kinds of the requests during which its processes have vanished. */
 	readonly interrupted: string[] = [];
 	/** The parameters that its last process got when the job ended. */
@@ -105,7 +107,7 @@ class Cluster {
 
 				const kind = classify(question);
 				if (leavesAt(kind)) return void this.interrupted.push(kind);
-				if (kind === "train") this.trained++;
+				if (kind === "train") this.trained += 1 / this.requestsPerStep;
 				if (kind === "finished") this.model = [...question.arrays.parameters!];
 				reply = await process.send(`answer/${question.id}`, answer(question)).catch(attach);
 				if (kind === "finished") return;
@@ -133,6 +135,8 @@ async function submit(simulation: Simulation, keys: object) {
 	const all = await Promise.all(simulation.sites.map((site) => prepare(simulation, site)));
 	const [first, ...others] = all as [Cluster, ...Cluster[]];
 	const partners = "technique" in keys ? [] : others;
+	if ("privacy" in keys && "samplingRate" in Object(keys.privacy))
+		for (const cluster of all) cluster.requestsPerStep = 2;
 	await restart(first.site);
 
 	const model = { kind: "trainer", name: "ward" };

@@ -2,12 +2,13 @@ import { describe, expect, it } from "vitest";
 import { chooseFiller } from "#src/jobs/kernel/filler.ts";
 import { sumSample } from "#src/jobs/kernel/sampleSums.ts";
 import { Sampler } from "#src/jobs/kernel/samples.ts";
+import type { Batch } from "#src/learning/batch.ts";
 import { takeSum } from "#src/privacy/kernel/custody.ts";
 import { whole } from "#src/privacy/values.ts";
 import { planJob, tableOf } from "./site.ts";
 
 const { model } = planJob({}).planned;
-const listFirst = (count) => Int32Array.from({ length: count }, (_, index) => index);
+const listFirst = (count: number) => Int32Array.from({ length: count }, (_, index) => index);
 
 describe("a filler", () => {
 	// The mean is 200, and the standard deviation 10.
@@ -46,7 +47,7 @@ describe("a filled sample", () => {
 		};
 		const all = { train: tableOf(400), streamed: undefined, expectedBatch: 200, isFilled: true, ...source };
 		let worked = 0;
-		const clippedGradientSum = async (_, { rows, personStarts }) => {
+		const clippedGradientSum = async (_: unknown, { rows, personStarts }: Batch) => {
 			worked += rows;
 			return { sum: Float64Array.of(personStarts ? personStarts.length - 1 : rows) };
 		};
@@ -54,7 +55,7 @@ describe("a filled sample", () => {
 			kind,
 			factor: 1,
 			length: 1,
-			write: (_, into) => into.fill(1),
+			write: (_: unknown, into: Float64Array) => into.fill(1),
 			parameters: new Float32Array(1),
 			clipping: { mode: "flat", norm: 1 },
 		};
