@@ -212,7 +212,9 @@ export class RecordIndex {
 		large: Sketched,
 	): Promise<Relation | "unread"> {
 		const hasOwnPersons = sketch.persons !== undefined && large.sketch.persons !== undefined;
-		const mayBeExtract = mayEvadeSample(large.sketch, sketch) && hasLikeColumns(large.sketch, sketch);
+		// A table that keeps all its digests is small enough to be read for any other, whatever its columns are called.
+		const isWorthPass = large.sketch.allDigests !== undefined || hasLikeColumns(large.sketch, sketch);
+		const mayBeExtract = mayEvadeSample(large.sketch, sketch) && isWorthPass;
 		if (hasOwnPersons || trainerOf(added) !== undefined || !mayBeExtract) return "distinct";
 
 		// Without the large table's rows or digests, only the names suggest an extract.

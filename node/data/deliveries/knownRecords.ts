@@ -41,7 +41,8 @@ const VOUCH = "If this match is a coincidence, repeat the command with `--reason
 export function knownRecords(added: Delivery, compared: Compared): KnownRecords {
 	const { dataset, related, isVouched } = compared;
 	requireNewToDataset(added, compared);
-	const mayHaveRows = (one: Related) => hasRows(one, isVouched) || (isAlike(one) && !isVouched);
+	const mayHaveRows = (one: Related) =>
+		hasRows(one, isVouched) || ((isAlike(one) || one.equalRows > 0) && !isVouched);
 	const isOwn = ({ account }: Related) => account === accountOf(dataset);
 	const foreign = listForeignRecords(compared);
 	if (foreign.length > 0) {
@@ -66,12 +67,13 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	const unpaid = related.filter((one) => isOwn(one) && !areNested(accounts, paidBy(one).accounts));
 	requireComparedPersons(unpaid, compared);
 	requireComparedRows(unpaid, compared);
+	requireNoRepetition(compared);
 	const doubts = related.filter((one) => one.rows === "contains");
 	const doubt = `Every row of an earlier delivery to ${namesOf(doubts)} also appears in this delivery. This may be a coincidence, because the earlier delivery is small or its values are common. If the rows are duplicates, those records are now counted twice and are charged to two separate privacy budgets.`;
 	return {
 		accounts,
 		mayChangeSides: own.length > 0,
-		warnings: [...(doubts.length === 0 ? [] : [doubt]), ...repetitionWarning(compared)],
+		warnings: doubts.length === 0 ? [] : [doubt],
 	};
 }
 
@@ -153,14 +155,7 @@ export function requireExactSuccession(
 	compared: Compared,
 ): void {
 	const { dataset, related } = compared;
-	const repeated = listRepetitions(compared);
 	const command = `althing data extend ${dataset.name} FILE`;
-	if (repeated.length > 0)
-		throw new AlthingError(
-			"data.known_records",
-			`The file repeats earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Nothing was added. Export it without those records. To add it anyway, run \`${command}\`.`,
-		);
-
 	requireComparable(added, compared);
 
 	const lacked = replaced.find(
@@ -227,21 +222,17 @@ function describeRecoding(
 	return undefined;
 }
 
-/** An overlap that is too small to be refused still doubles the sensitivity of its records. */
-function repetitionWarning(compared: Compared): string[] {
-	const repeated = listRepetitions(compared);
-	if (repeated.length === 0) return [];
-	return [
-		`The new files repeat earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Export the files without the repeated records, and use --replace.`,
-	];
-}
-
-function listRepetitions({ kept, related }: Compared): string[] {
-	const repeating = related.filter(({ equalRows }) => equalRows > 0);
-	return kept.flatMap((one) => {
-		const rows = equalRowsOf(one, repeating);
+/** The error names no range of deliveries, because so few repeated rows are no reason to replace one. */
+function requireNoRepetition({ dataset, kept, related, isVouched }: Compared): void {
+	const repeated = kept.flatMap((one) => {
+		const rows = equalRowsOf(one, related);
 		return rows === 0 ? [] : `about ${rows} of ${deliveriesText(one)}`;
 	});
+	if (repeated.length === 0 || isVouched) return;
+	throw new AlthingError(
+		"data.known_records",
+		`The new files repeat earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Nothing was added. Export the files without those records. If this match is a coincidence, run \`althing data extend ${dataset.name} FILE --reason TEXT\`.`,
+	);
 }
 
 /**
@@ -254,9 +245,7 @@ export function requireOneRowEach(
 	{ dataset, kept, related, isVouched }: Compared,
 ): void {
 	if (dataset.description.person !== undefined || dataset.isPerRow || isVouched) return;
-	// Copied rows also share their ids, and have a warning of their own.
-	const unrepeated = kept.filter((one) => equalRowsOf(one, related) === 0);
-	const returning = unrepeated.map((one) => sharedIdOf(one, related)).find(Boolean);
+	const returning = kept.map((one) => sharedIdOf(one, related)).find(Boolean);
 	const column = returning ?? findRepeatedId(repetitions)?.column;
 	if (column === undefined) return;
 	throw new AlthingError(

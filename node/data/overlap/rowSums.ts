@@ -4,6 +4,8 @@ import type { Sketch } from "./sketch.ts";
 
 /** Each row's digest is added to one of so many sums. */
 const SUMS = 256;
+/** Unrelated tables differ in all sums, which counts as half as many rows. */
+const MAX_COUNTED = 100;
 
 export const rowSumsSchema = z.strictObject({ rows: z.int(), sums: z.array(z.int()) });
 export type RowSums = z.infer<typeof rowSumsSchema>;
@@ -28,4 +30,9 @@ export function countChangedRows(one: RowSums, other: RowSums): number {
 	const differing = one.sums.filter((sum, at) => sum !== other.sums[at]).length;
 	// An edited row leaves one sum, and enters another.
 	return Math.max(growth, Math.ceil((differing + growth) / 2));
+}
+
+export function differInFewRows(one: RowSums, other: RowSums, few: number): boolean {
+	const changed = countChangedRows(one, other);
+	return changed > 0 && changed < Math.min(few, MAX_COUNTED);
 }

@@ -33,7 +33,7 @@ import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { LocalTrial } from "../../api/operations/inbox.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
-import { countChangedRows, type RowSums } from "../../data/overlap/rowSums.ts";
+import { differInFewRows, type RowSums } from "../../data/overlap/rowSums.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { pinnedIfPresent, rowsOf } from "./deliveries.ts";
 import { holdOf, type Outcome } from "./holdStates.ts";
@@ -371,13 +371,17 @@ export class StudyTrials {
 		// The job of an earlier release has no note.
 		const { rows: noted, rowSums } = notes.of(other.jobId);
 		if (!mayRun || (noted === undefined && other.spec.data.set !== now.name)) return [];
-		const isFew = (rows: number) => rows > 0 && rows < smallestCell;
 		const rows = isMissed
 			? fewestUnreadRows(other, now)
 			: Math.abs(rowsOf(now) - (noted ?? rowsOf(pinnedIfPresent(datasets, other) ?? now)));
 		const those = `those that ${titleOf(other)} ${isMissed ? "may have read" : "read"}`;
-		if (isFew(rows)) return [`Your deliveries differ by only ${rows} of your records from ${those}.`];
-		if (!rowSums || !now.rowSums || !isFew(countChangedRows(rowSums, now.rowSums))) return [];
+		if (rows > 0 && rows < smallestCell)
+			return [`Your deliveries differ by only ${rows} of your records from ${those}.`];
+		if (!rowSums || !now.rowSums) return [];
+
+		// A correction of one person may change all of that person's rows.
+		const persons = now.persons ? now.persons.training + now.persons.heldOut : rowsOf(now);
+		if (!differInFewRows(rowSums, now.rowSums, (smallestCell * rowsOf(now)) / persons)) return [];
 		return [`Your records differ from ${those}, possibly in only a few that were edited, added or removed.`];
 	}
 

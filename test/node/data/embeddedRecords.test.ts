@@ -102,9 +102,10 @@ describe("image files", { tags: "slow" }, () => {
 		await expect(site.extend("set", { path, reason })).rejects.toMatchObject(known);
 	});
 
-	it("cause a warning if a few are delivered again", async () => {
-		const { warnings } = await site.extend("set", { path: await scans("june", 17, "export-") });
-		expect(warnings.join()).toContain("repeat earlier records: about 3 of");
+	it("are refused if a few are delivered again, unless a reason is given", async () => {
+		const path = await scans("june", 17, "export-");
+		await expect(site.extend("set", { path })).rejects.toThrow("repeat earlier records: about 3 of");
+		expect((await site.extend("set", { path, reason })).newAccount).toBe(true);
 	});
 
 	it("cannot be delivered to a dataset with another budget", async () => {

@@ -91,7 +91,7 @@ export function listCandidates(
 	}
 	// Rates with near sizes hide their person-time. With equal sizes, only its mean shows that their records differ.
 	if (counts.personTime !== undefined && "personTime" in spec) {
-		const means = [normalizePersonTime(String(spec.personTime), counts.personTime / result.records, rules)];
+		const means = listPersonTimes(String(spec.personTime), counts.personTime / result.records, rules);
 		return [{ records: result.records, total, means, givesTotals: false }];
 	}
 	if (fit === undefined)
@@ -121,11 +121,13 @@ export function listCandidates(
  * Names a mean person-time by its registered columns, so that no wording escapes the comparison. Only a change of unit or
  * origin is undone. Any other calculation gives another mean, as other records would, and one of the two is rounded.
  */
-function normalizePersonTime(text: string, mean: number, { setting, listSources }: Rules): ColumnMean {
+function listPersonTimes(text: string, mean: number, { setting, listSources }: Rules): ColumnMean[] {
 	const node = parseOffset(text, setting);
 	const { slope, shift } = readLine(expressionOf(node, setting));
-	const column = `person-time ${listSources!(columnsIn(node, setting))}`;
-	return { column, mean: slope === 0 ? 0 : (mean - shift) / slope };
+	const columns = columnsIn(node, setting);
+	// The second name is that of a table's row with the same column.
+	const names = [`person-time ${listSources!(columns)}`, `${columns}`];
+	return names.map((column) => ({ column, mean: slope === 0 ? 0 : (mean - shift) / slope }));
 }
 
 /** An organization's own estimates can differ by one record, even if those of all organizations differ by many. */

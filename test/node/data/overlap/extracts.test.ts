@@ -117,6 +117,48 @@ it("refuses an extract with a few new rows, even if some records are equal by ch
 	}
 });
 
+it("refuses a delivery that begins with the last rows of the one before", { tags: "slow" }, async () => {
+	const overlapping = numbers(LARGE - 30, 1000);
+	await expect(deliver("large", overlapping)).rejects.toMatchObject({
+		code: "data.known_records",
+		message: expect.stringContaining("about 30 of delivery 1"),
+	});
+	expect((await deliver("large", overlapping.slice(30))).newAccount).toBe(true);
+});
+
+it("keeps the budget of replaced records that return among many new ones", { tags: "slow" }, async () => {
+	await deliver("large", numbers(30, LARGE), { replace: { first: 1, last: 1 } });
+	const rows = [...numbers(0, 30), ...numbers(2 * LARGE, 1000)];
+	expect((await deliver("large", rows)).newAccount).toBe(false);
+});
+
+it("recognizes an extract whose columns were renamed, and one dropped", { tags: "slow" }, async () => {
+	const { x, y } = PLAIN.features.columns;
+	const widen = (text: string) =>
+		text.replace(
+			/^([\d.]+),([\d.]+),.*$/gm,
+			(row, a, b) => `${row},${(a * b).toFixed(2)},${Math.round(a * 977) % 89}`,
+		);
+	const columns = { x, y, z: x, w: x };
+	const wide = widen(writeRows(numbers(LARGE, LARGE))).replace("x,y,ill", "x,y,ill,z,w");
+	await site.add("wide", {
+		path: await site.write("wide.csv", wide),
+		description: { ...PLAIN, features: { ...PLAIN.features, columns } },
+	});
+
+	const description = {
+		...PLAIN,
+		label: { ...PLAIN.label, column: "c" },
+		features: { ...PLAIN.features, columns: { a: x, b: y, d: x } },
+	};
+	const addPart = async (name: string, rows: number[]) => {
+		const text = widen(writeRows(rows)).replace("x,y,ill", "a,b,c,d,e").replace(/,\w+$/gm, "");
+		return add(name, [], { path: await site.write(`${name}.txt`, text), description });
+	};
+	expect(await addPart("extract", numbers(LARGE + 100, 100))).toBe("wide");
+	expect(await addPart("new", numbers(3 * LARGE, 100))).toBe("new");
+});
+
 it("keeps the budget of a few records that a correction left out", { tags: "slow" }, async () => {
 	await deliver("large", numbers(10, LARGE), { replace: { first: 1, last: 1 } });
 	expect((await deliver("large", numbers(2 * LARGE, 10))).newAccount).toBe(true);

@@ -26,6 +26,7 @@ function trialsWith(
 	findingsOf: (question: TrialQuestion) => string[],
 	rowsOf = (_job?: string) => 100,
 	deliverySizes?: number[],
+	persons?: number,
 ) {
 	const others: ReturnType<typeof jobWith>[] = [];
 	const trial = vi.fn(async (_: unknown, question: TrialQuestion) => {
@@ -45,6 +46,7 @@ function trialsWith(
 		addedAt: "",
 		trainingRows: rowsOf(job),
 		heldOutRows: 0,
+		persons: persons && { training: persons, heldOut: 0 },
 		deliveries: deliverySizes?.map((trainingRows, serial) => ({ serial, trainingRows, heldOutRows: 0 })),
 	});
 	const log = { warn: vi.fn() };
@@ -163,13 +165,16 @@ it.each([
 });
 
 it.each([
-	[0, false],
-	[1, true],
-	[9, true],
-	[10, false],
-	[100, false],
-])("after %i of 100 records were edited, holds a study: %s", async (edited, isHeld) => {
-	const { trials, others, notes } = trialsWith(() => []);
+	[0, undefined, false],
+	[1, undefined, true],
+	[9, undefined, true],
+	[10, undefined, false],
+	[100, undefined, false],
+	[39, 25, true],
+	[40, 25, false],
+	[128, 2, false],
+])("after %i of 100 rows of %s persons were edited, holds a study: %s", async (edited, persons, isHeld) => {
+	const { trials, others, notes } = trialsWith(() => [], undefined, undefined, persons);
 	others.push(jobWith("earlier", { ownResponse: { accept: true } }));
 	notes.earlier = { rows: 100 };
 	expect(await trials.holds(jobWith("after a note without sums"))).toBe(false);

@@ -218,6 +218,18 @@ describe("two tables of rates with equally many records", () => {
 		},
 	);
 
+	it("are compared with a table's mean of the same column", async () => {
+		const table = { kind: "table_one", columns: ["days"], where: "risk is not null" };
+		const studies = [[rates("died ~ obese")], [table]];
+		for (const [order, code] of [
+			[studies, "study.rounded_table"],
+			[studies.toReversed(), "study.rounded_fit"],
+		] as const) {
+			const [, second] = await runInTurn({ ...TABLE, risk: TABLE.risk!.with(4, null) }, order);
+			expect(second!.shown[0]!.warnings).toContainEqual(expect.objectContaining({ code }));
+		}
+	});
+
 	it("are exact if their person-times come from different columns", async () => {
 		const shown = await run(TABLE, [rates("died ~ arm"), rates("died ~ arm", { personTime: "age" })]);
 		expect(shown.map(isRounded)).toEqual([false, false]);
