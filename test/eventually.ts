@@ -4,7 +4,7 @@ const LIMIT_MS = 90_000;
 const PAUSE_MS = 200;
 
 /** Repeats a check until it passes, for states that no event announces. Unlike `expect.poll`, it lets simulated time pass. */
-export async function eventually<Result>(check: () => Promise<Result>): Promise<Result> {
+export async function eventually<Result>(check: () => Promise<Result>, pauseMs = PAUSE_MS): Promise<Result> {
 	const deadlineMs = readClock() + LIMIT_MS;
 	for (;;) {
 		try {
@@ -12,7 +12,7 @@ export async function eventually<Result>(check: () => Promise<Result>): Promise<
 		} catch (error) {
 			if (readClock() > deadlineMs) throw error;
 		}
-		await letTimePass(PAUSE_MS);
+		await letTimePass(pauseMs);
 	}
 }
 

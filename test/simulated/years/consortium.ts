@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
 import type { JobDetail } from "#node/api/jobs/jobs.ts";
-import { eventually } from "../../eventually.ts";
 import { readClock } from "../../machines.ts";
 import { CENSUS, PURPOSE } from "./jobs.ts";
 import { leap } from "./leap.ts";
 import { DATASET, Member } from "./member.ts";
+import { eventually } from "./patience.ts";
 import { followDoctor } from "./remedies.ts";
 
 const HOUR_MS = 3_600_000;

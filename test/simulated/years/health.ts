@@ -1,9 +1,9 @@
 /** What must hold after every event. */
 import { expect } from "vitest";
-import { eventually } from "../../eventually.ts";
 import type { Consortium } from "./consortium.ts";
 import { COUNT } from "./jobs.ts";
 import { type Member, ROWS_PER_DELIVERY } from "./member.ts";
+import { eventually } from "./patience.ts";
 
 /** Runs a job with all members, and checks what each node then does by itself and on request. */
 export async function expectHealthy(consortium: Consortium, spec: Record<string, unknown>): Promise<void> {

@@ -1,7 +1,7 @@
 /** An operator who does what `althing doctor` says, and nothing else. */
 import { expect } from "vitest";
-import { eventually } from "../../eventually.ts";
 import type { Member } from "./member.ts";
+import { eventually } from "./patience.ts";
 
 /** These checks describe the machine that runs the test. That of the clock compares with the time at which its module was loaded. */
 const OF_THE_HOST = /^(disk$|clock$|engine )/;

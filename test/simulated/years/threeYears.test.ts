@@ -2,12 +2,12 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { eventually } from "../../eventually.ts";
 import { Consortium, DAY_MS } from "./consortium.ts";
 import { expectHealthy } from "./health.ts";
 import { COUNT, STUDY, TRAINING } from "./jobs.ts";
 import { leap } from "./leap.ts";
 import { BUDGET_PERIOD_DAYS, DATASET, type Member } from "./member.ts";
+import { eventually } from "./patience.ts";
 
 /** The ordinary days before each event. With the events themselves, they add up to more than three years. */
 const GAP_DAYS = Number(process.env.ALTHING_YEARS_GAP_DAYS ?? 123);
