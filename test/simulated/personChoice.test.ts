@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { seededRandomForTests } from "../../src/data/testnetPartition.ts";
 import { Fleet } from "../daemon/fleet.ts";
 import { runCli } from "../node/cli/cli.ts";
+import { shortenTrainings } from "./shortTrainings.ts";
 
 const SCHEMA = {
 	name: "visits",
@@ -19,6 +20,7 @@ let fleet: Fleet;
 let files = 0;
 const random = seededRandomForTests(1);
 
+shortenTrainings();
 beforeAll(async () => {
 	fleet = await Fleet.start(3, () => ({ budgets: { epsilon: 20, delta: 1e-4 } }));
 	await fleet.found({

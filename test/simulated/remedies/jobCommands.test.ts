@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe } from "vitest";
 import type { Fleet } from "../../daemon/fleet.ts";
 import { openWithPatients } from "../../daemon/remedies/patients.ts";
 import { type Case, followRemedies } from "../../daemon/remedies/remedy.ts";
+import { shortenTrainings } from "../shortTrainings.ts";
 import { startMembers } from "./members.ts";
 
 const ADD = 'althing data add "$NAME" patients.csv --schema schema.yaml';
@@ -89,6 +90,7 @@ const TRAININGS: readonly Case[] = [
 ];
 
 let fleet: Fleet;
+shortenTrainings();
 beforeAll(async () => {
 	fleet = await startMembers();
 });

@@ -9,6 +9,7 @@ import { generatePatients, openWithPatients, SCHEMA } from "../../daemon/remedie
 import { type Case, followRemedies, type Step } from "../../daemon/remedies/remedy.ts";
 import type { Shell } from "../../daemon/remedies/shell.ts";
 import { althing } from "../../daemon/visits.ts";
+import { shortenTrainings } from "../shortTrainings.ts";
 
 const ADD = 'althing data add "$NAME" patients.csv --schema schema.yaml';
 const TRAIN = 'althing train --data "$NAME" --epsilon 1 --model logistic_regression';
@@ -245,6 +246,7 @@ const APPROVING: readonly Case[] = [
 ];
 
 let fleet: Fleet;
+shortenTrainings();
 beforeAll(async () => {
 	const names = ["North", "Harbor", "Lakeside"];
 	fleet = await Fleet.start(names.length, (index) => ({

@@ -9,6 +9,7 @@ import { type Case, followRemedies, type Step } from "../../daemon/remedies/reme
 import { dicomOf } from "../../node/encoders/fixtures.ts";
 import { IMAGE_MODEL, writeFiles } from "../../node/encoders/tinyEncoders.ts";
 import { provoke } from "../../src/data/refusals.ts";
+import { shortenTrainings } from "../shortTrainings.ts";
 
 const QUICK = "--epsilon 1 --model logistic_regression";
 const TRAIN = `althing train patients.csv --label died --schema schema.yaml ${QUICK}`;
@@ -195,6 +196,7 @@ const AS_ROOT: Case = {
 };
 
 let fleet: Fleet;
+shortenTrainings();
 beforeAll(async () => {
 	fleet = await Fleet.start(1, () => ({
 		policy: { maximumMemoryMiB: 100 },

@@ -10,6 +10,7 @@ import type { Shell } from "../../daemon/remedies/shell.ts";
 import { eventually } from "../../eventually.ts";
 import { startCli } from "../../node/cli/cli.ts";
 import { provoke } from "../../src/data/refusals.ts";
+import { shortenTrainings } from "../shortTrainings.ts";
 
 const HARBOR = 'althing --data-dir "$SECOND"';
 const LAKESIDE = 'althing --data-dir "$THIRD"';
@@ -123,6 +124,7 @@ const APPROVING: readonly Case[] = [
 	},
 ];
 
+shortenTrainings();
 beforeAll(async () => {
 	const names = ["North", "Harbor", "Lakeside"];
 	fleet = await Fleet.start(3, (index) => ({

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe } from "vitest";
 import { Fleet } from "../../daemon/fleet.ts";
 import { generatePatients, openWithPatients, SCHEMA } from "../../daemon/remedies/patients.ts";
 import { type Case, followRemedies, type Step } from "../../daemon/remedies/remedy.ts";
+import { shortenTrainings } from "../shortTrainings.ts";
 
 /** The schema and the linear model make a training quick. */
 const QUICK = "--epsilon 1 --model logistic_regression";
@@ -216,6 +217,7 @@ const REPEATING: readonly Case[] = [
 ];
 
 let fleet: Fleet;
+shortenTrainings();
 beforeAll(async () => {
 	fleet = await Fleet.start(1);
 });
