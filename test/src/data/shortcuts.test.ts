@@ -134,6 +134,13 @@ it("keeps the smallest distinct hashes", async () => {
 	);
 });
 
+it.each([342, 5000, 100_000])("loses no hash while a sample of %d grows", (k) => {
+	const descending = Array.from({ length: 20_000 }, (_, i) => 20_000 - i);
+	const sample = new SmallestHashes(k, 2 ** 48);
+	for (const hash of descending) sample.add(hash);
+	expect([...sample.sample()]).toEqual(descending.toReversed().slice(0, k));
+});
+
 it("spreads serial ids evenly, without a collision in either half", () => {
 	for (const half of textHashes(Array.from({ length: 100_000 }, (_, i) => `P-${i}`))) {
 		expect(new Set(half).size).toBe(100_000);
