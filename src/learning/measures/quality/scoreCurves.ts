@@ -217,7 +217,11 @@ function occupiedKnots(histograms: readonly [NoisySums, NoisySums]): [first: num
 	const whole = histograms.map((released) => new ScoreHistogram(released, [0, length]));
 	const holdsRecords = (within: (other: number) => number, deviations: number) => {
 		const terms = SCORE_KNOTS.map((_, other) => Math.max(0, Math.min(1, within(other) / RAMP_KNOTS)));
-		return whole.some((one) => one.over(terms) > deviations * Math.sqrt(one.noiseIn(terms)));
+		return whole.some((one) => {
+			const count = one.over(terms);
+			// The noise costs most of the time, and is needed only for a positive count.
+			return count > 0 && count > deviations * Math.sqrt(one.noiseIn(terms));
+		});
 	};
 	const upTo = (knot: number, deviations: number) => holdsRecords((other) => knot + 1 - other, deviations);
 	const from = (knot: number, deviations: number) => holdsRecords((other) => other + 1 - knot, deviations);

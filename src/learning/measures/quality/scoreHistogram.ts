@@ -124,8 +124,9 @@ export class ScoreHistogram {
 	}
 
 	#covariance(a: readonly number[], b: readonly number[]): number {
+		const variances = this.#variances;
 		let total = 0;
-		for (let i = 0; i < this.#variances.length; i++) total += this.#variances[i]! * a[i]! * b[i]!;
+		for (let i = 0; i < variances.length; i++) total += variances[i]! * a[i]! * b[i]!;
 		return total;
 	}
 }
