@@ -43,6 +43,7 @@ beforeAll(async () => {
 	await register("declared", 1, { ignore: ["id"] }, { capacity: 1000 });
 	await register("streamed", 1, { ignore: ["id"] }, { stream: true });
 	await register("streamed-persons", 3, { person: "id" }, { stream: true });
+	await register("keyed", 3, { key: "id", person: "id" });
 }, 60_000);
 afterAll(async () => {
 	await datasets.streams.stop();
@@ -83,6 +84,12 @@ it.each(DATASETS)("counts %s and its cohort exactly in a study", async (set) => 
 	expect(findRefusal(STUDY, set, UNITS + 1)).toBeDefined();
 	await checkStart(STUDY, set, 10, { where: "age < 30" });
 	await expect(checkStart(STUDY, set, 11, { where: "age < 30" })).rejects.toThrow("cohort");
+});
+
+it("counts the whole cohort of a set intersection, however the random split falls", async () => {
+	const psi = { name: "common", technique: "psi", privacy: { mechanism: "none" } };
+	await checkStart(psi, "keyed", UNITS - 1, { where: "age > 20" });
+	await expect(checkStart(psi, "keyed", UNITS, { where: "age > 20" })).rejects.toThrow("cohort");
 });
 
 it("admits a training on all records if they reach the minimum together", () => {
