@@ -6,6 +6,7 @@ import type { Message } from "../../daemon/remedies/message.ts";
 import { generatePatients, openWithPatients } from "../../daemon/remedies/patients.ts";
 import { type Case, followRemedies, type Step } from "../../daemon/remedies/remedy.ts";
 import { althing } from "../../daemon/visits.ts";
+import { shortenTrainings } from "../shortTrainings.ts";
 import { startMembers } from "./members.ts";
 
 /** Enough for noisy metrics on the test sets. */
@@ -209,6 +210,7 @@ const CASES: readonly Case[] = [
 ];
 
 let fleet: Fleet;
+shortenTrainings();
 beforeAll(async () => {
 	fleet = await startMembers(PATIENTS_PER_MEMBER);
 	const train =

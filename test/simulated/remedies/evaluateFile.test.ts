@@ -6,6 +6,7 @@ import { Fleet } from "../../daemon/fleet.ts";
 import { generatePatients, openWithPatients, SCHEMA } from "../../daemon/remedies/patients.ts";
 import { type Case, followRemedies } from "../../daemon/remedies/remedy.ts";
 import { althing } from "../../daemon/visits.ts";
+import { shortenTrainings } from "../shortTrainings.ts";
 
 const EVALUATE = "althing model evaluate risk";
 const ON_FILE = `${EVALUATE} --data patients.csv`;
@@ -149,6 +150,7 @@ const RECORDS: readonly Case[] = [
 ];
 
 let fleet: Fleet;
+shortenTrainings();
 beforeAll(async () => {
 	fleet = await Fleet.start(1);
 	const [file, schema] = [join(fleet.base, "patients.csv"), join(fleet.base, "schema.yaml")];

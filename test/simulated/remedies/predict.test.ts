@@ -9,6 +9,7 @@ import type { Fleet } from "../../daemon/fleet.ts";
 import { generatePatients, openWithPatients } from "../../daemon/remedies/patients.ts";
 import { type Case, followRemedies, type Step } from "../../daemon/remedies/remedy.ts";
 import { althing } from "../../daemon/visits.ts";
+import { shortenTrainings } from "../shortTrainings.ts";
 import { startMembers } from "./members.ts";
 
 const STUDY = `name: fits
@@ -225,6 +226,7 @@ const EVALUATING: readonly Case[] = [
 ];
 
 let fleet: Fleet;
+shortenTrainings();
 beforeAll(async () => {
 	fleet = await startMembers();
 	const train = (name: string, flags: string) =>

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe } from "vitest";
 import { Fleet } from "../../daemon/fleet.ts";
 import { openWithPatients } from "../../daemon/remedies/patients.ts";
 import { type Case, followRemedies, type Step } from "../../daemon/remedies/remedy.ts";
+import { shortenTrainings } from "../shortTrainings.ts";
 
 const ADD = 'althing data add "$NAME" patients.csv --schema schema.yaml';
 const MAPPED = `${ADD} --mapping mapping.yaml`;
@@ -226,6 +227,7 @@ const FILES: readonly Case[] = [
 ];
 
 let fleet: Fleet;
+shortenTrainings();
 beforeAll(async () => {
 	fleet = await Fleet.start(1);
 });

@@ -4,6 +4,7 @@ import { Fleet } from "../../daemon/fleet.ts";
 import { openWithPatients } from "../../daemon/remedies/patients.ts";
 import { type Case, followRemedies } from "../../daemon/remedies/remedy.ts";
 import type { Shell } from "../../daemon/remedies/shell.ts";
+import { shortenTrainings } from "../shortTrainings.ts";
 
 const PRIVATE = "althing train patients.csv --label died --epsilon 4 --model logistic_regression";
 const DESCRIBE = "althing data describe patients.csv --label died --default-bounds 0,400 --output draft.yaml";
@@ -154,6 +155,7 @@ const REGISTERING: readonly Case[] = [
 ];
 
 let fleet: Fleet;
+shortenTrainings();
 beforeAll(async () => {
 	fleet = await Fleet.start(1);
 });
