@@ -10,6 +10,8 @@ export const SIMULATOR_FLAGS = [
 	// With the default heap sizes, collecting garbage takes much of the CPU time.
 	"--max-semi-space-size=64",
 	"--initial-old-space-size=512",
+	// Otherwise every 64 MB of short-lived buffers cause a full collection.
+	"--external-memory-accounted-in-global-limit",
 	"--import",
 	join(import.meta.dirname, "prepare.ts"),
 ];
