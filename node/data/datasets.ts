@@ -361,7 +361,7 @@ export class Datasets implements DataService {
 		if (this.#known.has(name) || this.#reading.get(name)?.error === null) {
 			throw new AlthingError(
 				"data.exists",
-				`A dataset named ${name} already exists. Remove it first, or choose another name.`,
+				`A dataset named ${name} already exists. Remove it first, or choose another name. To correct its records, use \`althing data extend ${name} FILE --replace NUMBER\`.`,
 			);
 		}
 		requireValidOverride(name, params, this.#latest);

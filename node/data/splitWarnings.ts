@@ -93,7 +93,8 @@ export function equalRowsIn(earlier: Sketch, added: Sketch, isIdentified: boolea
 			new Map([...digests].flatMap((digest, row) => (digest < threshold ? [[digest, counts[row]!]] : []))),
 	);
 	const rate = threshold / DIGEST_RANGE;
-	const rows = repetitionsAmong(samples, rate, isIdentified)[0]?.rows ?? countCommonRows(earlier, added);
+	const rows =
+		repetitionsAmong(samples, rate, isIdentified)[0]?.rows ?? countCommonRows(earlier, added, isIdentified);
 	return rows > 0 && !areNumberedAlike(earlier, added, rows * rate) ? rows : 0;
 }
 

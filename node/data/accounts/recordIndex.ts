@@ -13,7 +13,7 @@ import { MIN_OVERLAP } from "../overlap/overlap.ts";
 import { type CommonPersons, comparePersons } from "../overlap/personSketch.ts";
 import { type RowSums, sumRows } from "../overlap/rowSums.ts";
 import { sketchedFiles } from "../overlap/sharedFiles.ts";
-import type { Sketch } from "../overlap/sketch.ts";
+import { MAX_DIGESTS, type Sketch } from "../overlap/sketch.ts";
 import { unionOf } from "../overlap/union.ts";
 import {
 	accountOf,
@@ -311,8 +311,12 @@ export class RecordIndex {
 		const parts = [];
 		for (const part of dataset.deliveries ? this.#options.partsOf(dataset) : [dataset]) {
 			const records = recordsOf(part);
-			const now = locationOf(part)?.kind === "postgres" ? await this.#readAgain(part) : undefined;
-			const sketch = now?.sketch ?? (await this.#sketches.get(records));
+			const stored = await this.#sketches.get(records);
+			// Earlier releases kept no digests of all rows, and a sample's sums cannot be compared with theirs.
+			const isPartial = stored?.allDigests === undefined && rowsIn(records) <= MAX_DIGESTS;
+			const isRead = isPartial || locationOf(part)?.kind === "postgres";
+			const now = isRead ? await this.#readAgain(part) : undefined;
+			const sketch = now?.sketch ?? (isPartial ? undefined : stored);
 			if (sketch === undefined || part.content === undefined) return undefined;
 			parts.push({ content: now?.content ?? records.content, sketch });
 		}

@@ -54,17 +54,32 @@ export function estimateExtracted(
 	return Math.max(0, ...fractions);
 }
 
-/** Estimates how many rows of the smaller table are in the larger one, whatever their share. It is 0 if chance explains them. */
-export function countCommonRows(one: Sketch, other: Sketch): number {
+/**
+ * Estimates how many rows of the smaller table are in the larger one, whatever their share. It is 0 if chance explains them.
+ * Only rows that occur once count, because a frequent one, such as a row without measurements, is in any such table.
+ * @param hasIds whether a column identifies records. One equal row then counts, unless a table repeats rows itself
+ */
+export function countCommonRows(one: Sketch, other: Sketch, hasIds: boolean): number {
 	const [small, large] = distinctRows(one) < distinctRows(other) ? [one, other] : [other, one];
-	const unmatched = new Set(small.digests);
-	for (const digest of large.allDigests ?? []) unmatched.delete(digest);
+	const all = large.allDigests ?? new Float64Array();
+	const found = new Map<number, number>();
+	for (const [row, digest] of small.digests.entries()) if (small.counts[row] === 1) found.set(digest, 0);
+	for (const digest of all) if (found.has(digest)) found.set(digest, found.get(digest)! + 1);
+	const known = [...found.values()].filter((count) => count === 1).length;
+	if (known === 0) return 0;
 
-	const { length } = small.digests;
-	const known = length - unmatched.size;
-	// An event that never occurs in n trials may still have a probability of 3 / n.
-	const chance = estimateChance(large) + 3 / large.digests.length;
-	return boundChance(known, length, chance) < MAX_CHANCE_OF_ANY ? Math.round(known / rateOf(small)) : 0;
+	// A new record equals a row that occurs once about as often as a row has exactly one twin (Good 1953). An event that
+	// never occurs in n trials may still have a probability of 3 / n.
+	const sorted = all.toSorted();
+	const twins = sorted.filter(
+		(digest, at) => digest === sorted[at + 1] && digest !== sorted[at - 1] && digest !== sorted[at + 2],
+	).length;
+	// The small table may have far fewer distinct values, as one ward does.
+	const ownTwins = small.counts.filter((count) => count === 2).length;
+	const ofSmall = (2 * ownTwins * all.length * rateOf(small)) / small.digests.length ** 2;
+	const isCertain = hasIds && twins + ownTwins === 0;
+	const chance = isCertain ? 0 : Math.max((2 * (twins + 3)) / all.length, ofSmall);
+	return boundChance(known, found.size, chance) < MAX_CHANCE_OF_ANY ? Math.round(known / rateOf(small)) : 0;
 }
 
 /** A new record equals an earlier one about as often as the earlier ones equal each other (Good 1953). */

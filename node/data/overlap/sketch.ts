@@ -20,7 +20,7 @@ const MAX_COLUMNS = 1024;
 /** 32 MiB of tokens: see {@link Sketch.allTokens}. */
 const MAX_KEPT_CELLS = 2 ** 23;
 /** 8 MiB, which is half of what the store takes in one value: see {@link Sketch.allDigests}. */
-const MAX_DIGESTS = 2 ** 20;
+export const MAX_DIGESTS = 2 ** 20;
 export const PROFILE_VALUES = 64;
 /** Small enough for the JavaScript engine to store as integers in a Map. */
 export const PROFILE_RANGE = 2 ** 30;

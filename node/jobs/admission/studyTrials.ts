@@ -31,9 +31,10 @@ import {
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { LocalTrial } from "../../api/operations/inbox.ts";
+import { columnsNeeded } from "../../approvals/terms.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
-import { differInFewRows, type RowSums } from "../../data/overlap/rowSums.ts";
+import { countChangedRows, differInFewRows, type RowSums } from "../../data/overlap/rowSums.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { pinnedIfPresent, rowsOf } from "./deliveries.ts";
 import { holdOf, type Outcome } from "./holdStates.ts";
@@ -313,7 +314,12 @@ export class StudyTrials {
 		const missed = new Set(
 			await Array.fromAsync(store.audit.entries({ types: ["backup.job_missed"] }), ({ job }) => job),
 		);
-		const grown = jobs.flatMap((one) => this.#changesSince(one, now, smallestCell, missed.has(one.jobId)));
+		const unsettled = this.#isChangeAccepted(job, jobs, now)
+			? jobs.filter(({ jobId }) => missed.has(jobId))
+			: jobs;
+		const grown = unsettled.flatMap((one) =>
+			this.#changesSince(one, now, smallestCell, missed.has(one.jobId)),
+		);
 		return {
 			...outcome,
 			edition: editionOf(dataset),
@@ -361,6 +367,22 @@ export class StudyTrials {
 		return { ...named, ...summarize(job, dataset) };
 	}
 
+	/** Whether accepted jobs have read these very records, in every column that the job reads. */
+	#isChangeAccepted(job: Job, others: readonly Job[], now: SummedDataset): boolean {
+		const listColumns = ({ spec, proposal, self }: Job) =>
+			columnsNeeded({ spec, submitter: proposal.submitter }, now, self);
+		const accepted = others.filter(({ jobId, spec, agreement }) => {
+			const { rowSums } = this.#options.notes.of(jobId);
+			const isSame = rowSums && now.rowSums && countChangedRows(rowSums, now.rowSums) === 0;
+			return isSame && agreement.ownResponse !== undefined && spec.data.set === now.name;
+		});
+		if (accepted.length === 0) return false;
+
+		const [needed, read] = [listColumns(job), accepted.map(listColumns)];
+		if (read.includes("all")) return true;
+		return needed !== "all" && new Set(needed).isSubsetOf(new Set(read.flat()));
+	}
+
 	/** The same sums before and after a small delivery or a correction differ by those records. */
 	#changesSince(other: Job, now: SummedDataset, smallestCell: number, isMissed: boolean): string[] {
 		// The part of a held study may run at any time, on the deliveries that the study has pinned.
@@ -382,7 +404,9 @@ export class StudyTrials {
 		// A correction of one person may change all of that person's rows.
 		const persons = now.persons ? now.persons.training + now.persons.heldOut : rowsOf(now);
 		if (!differInFewRows(rowSums, now.rowSums, (smallestCell * rowsOf(now)) / persons)) return [];
-		return [`Your records differ from ${those}, possibly in only a few that were edited, added or removed.`];
+		return [
+			`Your records differ from ${those}, possibly in only a few that were edited, added or removed. Subtracting the results can reveal the change. Your approval also covers later jobs that read the same columns.`,
+		];
 	}
 
 	#failure({ jobId, spec }: Job, error: unknown): TrialOutcome {
@@ -390,7 +414,10 @@ export class StudyTrials {
 		// A reader's error can have counts and line numbers, which are for the operator.
 		if (!isExplained) this.#options.log.warn({ job: jobId, err: error }, "could not try the job");
 
-		const why = isExplained ? (error as Error).message : "the node's log says why";
+		const unexplained = hasCode(error, "data.changed")
+			? `the dataset's files have changed. Restore them, or register them with \`althing data extend ${spec.data.set} FILE --replace NUMBER\``
+			: "the node's log says why";
+		const why = isExplained ? (error as Error).message : unexplained;
 		return {
 			...NO_FINDINGS,
 			findings: [`The trial did not finish: ${why}.`],

@@ -44,6 +44,7 @@ export interface CellCounts {
 		readonly by: string | undefined;
 		readonly group: string;
 		readonly column: string;
+		readonly level?: string;
 		readonly sources?: Sources;
 		readonly count: number | undefined;
 	}[];
@@ -106,6 +107,8 @@ export interface Rules extends Bounds {
 	readonly setting: StudySetting;
 	/** Noisy counts need no hiding. */
 	readonly isPrivate: boolean;
+	/** The printed counts that are rounded in place of nearly equal ones: by the size of a group, or by the key of a cell. */
+	readonly anchors?: Readonly<Record<number | string, number>> | undefined;
 	/** What the answer gives as the result's `records`. */
 	readonly shownRecords?: number;
 	/** The categories of which a Table 1 of the study hides a cell, or may do so later. */

@@ -144,7 +144,8 @@ export function describeIntervals(
 
 export function explainNoValue({ isGrouped }: CurveAnalysis, { isPrivate }: Context): string {
 	if (isPrivate) return `${NO_VALUE}: the noise hides the number at risk, or the grid has ended.`;
-	if (isGrouped) return `${NO_VALUE}: too few records leave around or after that time to give a value.`;
+	if (isGrouped)
+		return `${NO_VALUE}: too few records leave around or after that time to give a value, or rounding may have reversed a difference.`;
 	return `${NO_VALUE}: follow-up has ended.`;
 }
 

@@ -23,7 +23,9 @@ import {
 	groupSizes,
 	isNearDivision,
 	type KeyedCount,
+	listCells,
 	listModelEvents,
+	listOwnGroups,
 	shareSources,
 } from "./groupCounts.ts";
 import { exactly, findMiddle, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
@@ -71,6 +73,7 @@ export interface BoundedTotals {
 	/** The numbers that replace the bounded totals, for programs that calculate with them. */
 	readonly middles: { readonly records?: number | undefined; readonly events?: number | undefined };
 	readonly printed?: Printed;
+	readonly anchors?: Rules["anchors"];
 }
 
 /**
@@ -99,7 +102,11 @@ export function boundTotals(
 	const bounded = new Map(added.map((flow) => [flow, printed.add(flow, hasSubgroups)]));
 	return analyses.map(
 		({ first }, at) =>
-			bounded.get(flows[at]!) ?? { bounds: first?.bounds ?? {}, middles: first?.middles ?? {} },
+			bounded.get(flows[at]!) ?? {
+				bounds: first?.bounds ?? {},
+				middles: first?.middles ?? {},
+				anchors: first?.anchors,
+			},
 	);
 }
 
@@ -156,6 +163,7 @@ class PrintedTotals {
 					this.#tellsEvents(counts.events, total) ||
 					this.#tellsSubgroup(counts, total) ||
 					this.#tellsGroup(groupEvents(counts), total)));
+		const anchors = isRounded ? this.#findAnchors(flow, total) : undefined;
 		if (!isRounded) this.#addGroups(sizes, total, { groups: counts.groups, divisions });
 		if (!isRounded && cells) this.#addTable(counts, cells, total);
 
@@ -168,6 +176,7 @@ class PrintedTotals {
 		const flowTexts = this.#flowTexts(flow, shown);
 		const isOwn = (one: { total: Total }) => totals.includes(one.total);
 		return {
+			anchors,
 			printed: {
 				totals: this.#totals.filter(isOwn),
 				present: this.#present.filter(isOwn),
@@ -184,6 +193,20 @@ class PrintedTotals {
 				events: events && findMiddle(events),
 			},
 		};
+	}
+
+	/** Beside a printed count of 144, about 150 would show that the few further records are in that group. */
+	#findAnchors({ result, counts }: Flow, own: Total): Rules["anchors"] {
+		const anchor = (one: KeyedCount, name: number | string) => {
+			const isNear = (printed: number) => Math.abs(printed - one.count) < this.#rules.setting.smallestCell;
+			const near = this.#listAlike(one, own).find(isNear) ?? one.count;
+			return roundPart(near, this.#rules) === roundPart(one.count, this.#rules) ? [] : [[name, near]];
+		};
+		const groups = counts.cells ? listOwnGroups(result, counts) : counts.groups;
+		return Object.fromEntries([
+			...groupSizes(result, { ...counts, groups }).flatMap((one) => anchor(one, one.count)),
+			...listCells(counts).flatMap((one) => anchor(one, one.key)),
+		]);
 	}
 
 	#addGroups(
@@ -241,7 +264,7 @@ class PrintedTotals {
 	}
 
 	#addTable(counts: PrintedCounts, cells: CellCounts, total: Total): void {
-		this.#addGroups(groupEvents(counts), total);
+		this.#addGroups([...groupEvents(counts), ...listCells(counts)], total);
 		this.#present.push(...cells.present.map((one) => ({ total, ...one })));
 		this.#events.push(...counts.events.map((one) => ({ total, ...one })));
 	}

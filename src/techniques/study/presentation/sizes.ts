@@ -6,8 +6,8 @@ import type { Rules } from "./smallCells.ts";
 /** The fields that count a part of an analysis's records. */
 export const SIZE_FIELDS = ["records", "persons", "effectiveRecords", "count", "missing", "atRisk"];
 
-export function roundPart(count: number, { setting: { smallestCell } }: Rules): number {
-	return smallestCell * Math.round(count / smallestCell);
+export function roundPart(count: number, { setting: { smallestCell }, anchors }: Rules): number {
+	return smallestCell * Math.round((anchors?.[count] ?? count) / smallestCell);
 }
 
 /** Writes the size of a group or a site, which is approximate if the whole is bounded. */

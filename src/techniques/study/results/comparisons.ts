@@ -78,6 +78,7 @@ export function compareAnalyses(
 			hiddenColumns: listHidden("hiddenColumns"),
 			hiddenMissing: listHidden("hiddenMissing"),
 			externalRecords: counts.externalRecords,
+			anchors: totals[turn]!.anchors,
 		};
 		// A table rounds its own means, and the gate rounds any other result.
 		const reason = counts.averaged ? undefined : near.get(at);

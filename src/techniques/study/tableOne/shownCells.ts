@@ -94,9 +94,10 @@ function listCounts(table: TableOne, rules: Rules): PrintedCounts {
 	const numbers = rows.filter((row) => row.kind !== "withheld" && row.kind !== "category");
 	const levels = groups.flatMap(({ group }, at) => [
 		...categories.flatMap((row) =>
-			row.groups[at]!.levels.map(({ count, withMissing }) => ({
+			row.groups[at]!.levels.map(({ level, count, withMissing }) => ({
 				by,
 				group,
+				level,
 				column: row.column,
 				count: count ?? withMissing?.count,
 			})),

@@ -16,12 +16,15 @@ type End = Value & { readonly end: number };
 interface Pair {
 	readonly ends: readonly [End, End];
 	readonly differing: number[];
+	/** Whether the ends lie far apart in the time of a row between them. */
+	isFar?: boolean;
 }
 
 export function* findNearTimes(census: Census): Passes<Finding[]> {
 	const candidates = () => listPairs(census);
 	const near = yield* census.nearPairs(candidates, (pair, slice) => compare(pair, slice, census));
-	return near.map(({ ends, differing: chosen }) => {
+	const dating = near.filter(({ isFar }) => !isFar);
+	return dating.map(({ ends, differing: chosen }) => {
 		const [one, other] = [nameEvents(ends[0]), nameEvents(ends[1])];
 		const facts = { code: "near_copy", units: census.countUnits(chosen.length), one, other } as const;
 		const [parts, topic] = [ends.map(({ part }) => part), [one.name, other.name].sort().join()];
@@ -33,12 +36,25 @@ export function* findNearTimes(census: Census): Passes<Finding[]> {
 function* listPairs({ parts }: Census): Generator<Pair> {
 	// A repetition counts nothing that the accepted analysis has not.
 	const accepted = new Set(parts.filter(({ isAccepted }) => isAccepted).map(({ key }) => key));
-	const all = parts
+	const times = parts
 		.filter(({ isNew, key }) => !(isNew && accepted.has(key)))
-		.flatMap(({ values: [time] }) => time?.ends?.map((end) => ({ ...time, end })) ?? []);
-	for (const [at, one] of all.entries())
-		for (const other of one.part.isNew ? all.slice(at + 1) : [])
-			if (mayBeNear(one, other)) yield { ends: [one, other], differing: [] };
+		.flatMap(({ values: [time] }) => (time?.ends ? [time] : []));
+	for (const [at, time] of times.entries())
+		for (const otherTime of time.part.isNew ? times.slice(at + 1) : [])
+			for (const one of listEnds(time, otherTime))
+				for (const other of listEnds(otherTime, time))
+					if (mayBeNear(one, other)) yield { ends: [one, other], differing: [] };
+}
+
+/** Adds the multiples of a time's step that lie around each end of the other. */
+function listEnds(time: Value, other: Value): End[] {
+	const step = time.key === other.key ? time.listed?.step : undefined;
+	const around = step
+		? other.ends!.flatMap((end) => [Math.floor(end / step) * step, Math.ceil(end / step) * step])
+		: [];
+	const horizon = time.part.values[1]?.cut?.horizon;
+	const ends = [...new Set([...time.ends!, ...around])].filter((end) => end > 0 && !isBeyond(end, horizon));
+	return ends.map((end) => ({ ...time, ends, end }));
 }
 
 function mayBeNear(one: End, other: End): boolean {
@@ -50,16 +66,18 @@ function mayBeNear(one: End, other: End): boolean {
 }
 
 /** The two times may have different units, so each end is measured in the row's own time. */
-function compare({ ends: [one, other], differing }: Pair, slice: Slice, { few }: Census): void {
+function compare(pair: Pair, slice: Slice, { few }: Census): void {
+	const [one, other] = pair.ends;
 	const [own, its] = [slice.read(one.part), slice.read(other.part)];
 	const [events, otherEvents] = [own.uncut ?? own.values[1]!, its.uncut ?? its.values[1]!];
 	const isBetween = (row: number) => {
 		if (!events[row] || !otherEvents[row]) return false;
 		const [time, otherTime] = [own.values[0]![row]!, its.values[0]![row]!];
-		const isNear = Math.abs(one.end / time - other.end / otherTime) < NEAR;
-		return isNear && isBeyond(time, one.end) !== isBeyond(otherTime, other.end);
+		if (isBeyond(time, one.end) === isBeyond(otherTime, other.end)) return false;
+		pair.isFar ||= Math.abs(one.end / time - other.end / otherTime) >= NEAR;
+		return true;
 	};
-	slice.addUnits(differing, isBetween, few);
+	slice.addUnits(pair.differing, isBetween, few);
 }
 
 function nameEvents({ part, end }: End) {

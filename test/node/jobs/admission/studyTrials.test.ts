@@ -115,6 +115,11 @@ it("tries a study once, and again after another job has come", async () => {
 it.each([
 	[new AlthingError("study.trial_unfinished", "it took too long"), "it took too long", 0],
 	[new AlthingError("data.not_numeric", "Line 17 has no number."), "the node's log says why", 1],
+	[
+		new AlthingError("data.changed", "Line 17 is new."),
+		"the dataset's files have changed. Restore them, or register them with `althing data extend t FILE --replace NUMBER`",
+		1,
+	],
 	[new RangeError("63.2"), "the node's log says why", 1],
 ])("holds a study whose trial fails: %s", async (error, why, logged) => {
 	const { trials, log } = trialsWith(() => {

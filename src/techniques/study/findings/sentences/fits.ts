@@ -60,7 +60,7 @@ export const FIT_SENTENCES = {
 			return `${rounded} A count or total of \`${columns}\` differs from one of ${source} by only a few records, whose values could follow by subtraction. Of two such fits, only the one that is shown first is exact.`;
 		const example = lacking === undefined ? "" : ` such as \`${lacking} is not null\``;
 		const remedy = smallestCell
-			? `leave out at least ${smallestCell} more records than ${isSplit ? "this" : "that"} analysis does, or whole persons if the schema names them, with a \`where\``
+			? `leave out at least ${smallestCell} more records than ${isSplit ? "this" : "that"} analysis does, or whole persons if the schema names them, with a \`where\`. Each group must lose none, or as many`
 			: `fit it to the records of ${isSplit ? "the subgroups" : "that analysis"}, with a \`where\`${example}`;
 		if (isSplit)
 			return `${rounded} With ${source}, it is one of the fits of a cohort and its subgroups, and a few records of that cohort are in no subgroup. Their values would follow by subtraction. For exact estimates, ${remedy}.`;
