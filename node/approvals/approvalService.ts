@@ -19,10 +19,11 @@ import type { Datasets, RegisteredDataset } from "../data/datasets.ts";
 import type { Federation } from "../federation/federation.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import type { JobPolicy } from "../jobs/admission/judgement.ts";
+import { columnsNeeded } from "../jobs/admission/readColumns.ts";
 import { type Claim, statedShare } from "../jobs/admission/standing.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import type { StandingApprovals } from "./standingApprovals.ts";
-import { type Columns, columnsNeeded, leftOf, namedColumnsOf, type Terms } from "./terms.ts";
+import { type Columns, leftOf, namedColumnsOf, type Terms } from "./terms.ts";
 
 /** How long a grant waits for the trials of waiting studies. They continue after its answer. */
 const PATIENCE_MS = 10_000;

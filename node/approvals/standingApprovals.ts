@@ -19,8 +19,9 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Datasets } from "../data/datasets.ts";
+import { columnsNeeded } from "../jobs/admission/readColumns.ts";
 import type { Claim, Standing } from "../jobs/admission/standing.ts";
-import { claims, columnsNeeded, missesOf, type Terms } from "./terms.ts";
+import { claims, missesOf, type Terms } from "./terms.ts";
 
 interface StandingApprovalsParts {
 	readonly self: PeerId;

@@ -1,17 +1,14 @@
 /** Compares a job with the terms of a standing approval. Only public facts are used, never the records. */
 
-import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { shareText, totalOf } from "../../src/audit/approvalBook.ts";
 import type { FactsOf } from "../../src/audit/entry.ts";
 import type { Share } from "../../src/audit/entryTypes/approvals.ts";
-import { shownSchema } from "../../src/catalog/ownSchema.ts";
-import { traitsOf } from "../../src/catalog/techniques.ts";
 import { unlistedClusters } from "../../src/data/features/clusterColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
-import { type RegisteredDataset, trainerOf } from "../data/registered.ts";
+import type { RegisteredDataset } from "../data/registered.ts";
 import { namesText } from "../inbox/facts.ts";
-import { columnsRead } from "../inbox/jobRequests.ts";
+import { featureNamesOf } from "../jobs/admission/readColumns.ts";
 import type { Claim } from "../jobs/admission/standing.ts";
 
 export type Terms = FactsOf<"approval.granted">;
@@ -38,31 +35,9 @@ export function namedColumnsOf(dataset: Dataset): string[] {
 	];
 }
 
-function featureNamesOf(dataset: Dataset): string[] | undefined {
-	const { features } = dataset.description;
-	if (!("columns" in features) || trainerOf(dataset) !== undefined) return undefined;
-	return features.columns.map(({ name }) => name);
-}
-
-/** Returns the registered columns that a job reads here, including those behind its cohort and derived columns. */
-export function columnsNeeded(
-	{ spec, submitter }: Pick<Claim, "spec" | "submitter">,
-	dataset: Dataset,
-	self: PeerId,
-): Columns {
-	const { bringsRecords, code } = traitsOf(spec);
-	if (bringsRecords?.(self) === false) return [];
-
-	const { description } = dataset;
-	const columns = featureNamesOf(dataset);
-	if (columns === undefined || code !== undefined) return "all";
-	const schema = shownSchema(spec, { description, peer: self, submitted: submitter === self });
-	return columnsRead(spec, { description, columns }, schema);
-}
-
 /**
  * Returns each way in which a job on an approval's dataset is outside its terms.
- * @param columns from {@link columnsNeeded}
+ * @param columns those that the job reads
  * @param used by the approval's other jobs
  */
 export function missesOf(terms: Terms, claim: Claim, columns: Columns, used: Share): string[] {

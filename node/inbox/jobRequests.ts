@@ -10,10 +10,8 @@ import { describeParticipants, stateDisclosure } from "../../src/catalog/disclos
 import { shownSchema } from "../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
-import { derivationFacts, sourceColumnsOf } from "../../src/data/derivation/derivationText.ts";
-import { unlistedClusters } from "../../src/data/features/clusterColumns.ts";
+import { derivationFacts } from "../../src/data/derivation/derivationText.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
-import { caseless } from "../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { expiryMsOf } from "../../src/jobs/keys/waitingKeys.ts";
 import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
@@ -26,6 +24,7 @@ import { argumentsText } from "../../src/techniques/training/job/scriptArguments
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
 import type { RegisteredDataset } from "../data/registered.ts";
+import { columnsRead } from "../jobs/admission/readColumns.ts";
 import { columnMeanings } from "./columnMeanings.ts";
 import { factsOf, namesText, settingsText } from "./facts.ts";
 import { type BriefSetting, jobBrief, singleSpaced } from "./jobBrief.ts";
@@ -225,30 +224,6 @@ function privacyText(
 	const partly = exactStated(disclosure).length > 0 ? `partly ${EXACT_TEXT}; for the rest ` : "";
 	const extent = total ? "for the measurement and one training together" : "over all rounds";
 	return `${partly}epsilon ${epsilon}, delta ${delta.toExponential()} ${unitText(unitOf(promise))} ${extent} (${inWords(promise.mechanism)})`;
-}
-
-/**
- * Columns of this organization's file on which the job's result depends.
- * @param schema the one with which this organization reads the file
- */
-export function columnsRead(
-	spec: ResolvedSpecification,
-	{ description, columns = [] }: OwnColumns,
-	schema = spec.data.description,
-): string[] {
-	const { label, key } = description;
-	const traits = traitsOf(spec);
-	const all = [
-		...(label.kind === "none" ? [] : [label.column]),
-		...columns,
-		...(traits.readsClusters ? unlistedClusters(description) : []),
-	];
-	const used = traits.columns?.();
-	const named = (schema && sourceColumnsOf(schema, used)) ?? used;
-	const asked = new Set((named ?? all).map(caseless));
-	const usesKey = traits.comparesKeys === true || traits.alignment !== undefined;
-	// A job that joins columns across organizations also names the other organizations' columns.
-	return [...(usesKey ? keyColumnsOf({ key }) : []), ...all.filter((column) => asked.has(caseless(column)))];
 }
 
 /** The schema with which this organization reads its dataset in the job. */

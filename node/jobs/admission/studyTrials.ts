@@ -31,7 +31,6 @@ import {
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import type { LocalTrial } from "../../api/operations/inbox.ts";
-import { columnsNeeded } from "../../approvals/terms.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import { countChangedRows, differInFewRows, type RowSums } from "../../data/overlap/rowSums.ts";
@@ -39,6 +38,7 @@ import type { Logger } from "../../logging/logger.ts";
 import { pinnedIfPresent, rowsOf } from "./deliveries.ts";
 import { holdOf, type Outcome } from "./holdStates.ts";
 import { listSmallCohortWarnings, type ProposedJob } from "./minimumRecords.ts";
+import { columnsNeeded } from "./readColumns.ts";
 import type { StartingParameters } from "./startingParameters.ts";
 import { partsIn, type StudyNote, type StudyNotes } from "./studyNotes.ts";
 import { timeLimitsOf } from "./timeLimits.ts";

@@ -1,7 +1,8 @@
 /** What a job claims, reads and takes. */
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { claims, columnsNeeded, namedColumnsOf } from "#node/approvals/terms.ts";
+import { claims, namedColumnsOf } from "#node/approvals/terms.ts";
+import { columnsNeeded } from "#node/jobs/admission/readColumns.ts";
 import { shareOf } from "#node/jobs/admission/standing.ts";
 import { checkAnyJob, parseAnyJob, resolveSpecification } from "#src/catalog/specification.ts";
 import { catalog } from "#src/data/catalog.ts";
