@@ -14,7 +14,7 @@ import {
 } from "../../src/data/survey/repeatedRecords.ts";
 import { warnOfPersons } from "./describing/repeatedIds.ts";
 import { countCommonRows } from "./overlap/extract.ts";
-import { areNumberedAlike } from "./overlap/rowNumbers.ts";
+import { areNumberedAlike, countRenumberedRows } from "./overlap/rowNumbers.ts";
 import { DIGEST_RANGE, type Sketch } from "./overlap/sketch.ts";
 import { type RegisteredDataset, splitKind } from "./registered.ts";
 import { fileName } from "./sources/folders/shownPaths.ts";
@@ -95,7 +95,9 @@ export function equalRowsIn(earlier: Sketch, added: Sketch, isIdentified: boolea
 	const rate = threshold / DIGEST_RANGE;
 	const rows =
 		repetitionsAmong(samples, rate, isIdentified)[0]?.rows ?? countCommonRows(earlier, added, isIdentified);
-	return rows > 0 && !areNumberedAlike(earlier, added, rows * rate) ? rows : 0;
+	return rows > 0 && !areNumberedAlike(earlier, added, rows * rate)
+		? rows
+		: countRenumberedRows(earlier, added);
 }
 
 /** @param earlier the registration whose split the dataset continues */

@@ -61,25 +61,29 @@ export function estimateExtracted(
  */
 export function countCommonRows(one: Sketch, other: Sketch, hasIds: boolean): number {
 	const [small, large] = distinctRows(one) < distinctRows(other) ? [one, other] : [other, one];
-	const all = large.allDigests ?? new Float64Array();
-	const found = new Map<number, number>();
-	for (const [row, digest] of small.digests.entries()) if (small.counts[row] === 1) found.set(digest, 0);
-	for (const digest of all) if (found.has(digest)) found.set(digest, found.get(digest)! + 1);
-	const known = [...found.values()].filter((count) => count === 1).length;
-	if (known === 0) return 0;
+	const [own, all] = [small.allDigests ?? small.digests, large.allDigests ?? new Float64Array()];
+	const listed = new Set(own);
+	if (!all.some((digest) => listed.has(digest))) return 0;
 
+	const [ofSmall, ofLarge] = [countTwins(own), countTwins(all)];
+	const known = ofSmall.singles.intersection(ofLarge.singles).size;
 	// A new record equals a row that occurs once about as often as a row has exactly one twin (Good 1953). An event that
-	// never occurs in n trials may still have a probability of 3 / n.
-	const sorted = all.toSorted();
-	const twins = sorted.filter(
-		(digest, at) => digest === sorted[at + 1] && digest !== sorted[at - 1] && digest !== sorted[at + 2],
-	).length;
-	// The small table may have far fewer distinct values, as one ward does.
-	const ownTwins = small.counts.filter((count) => count === 2).length;
-	const ofSmall = (2 * ownTwins * all.length * rateOf(small)) / small.digests.length ** 2;
-	const isCertain = hasIds && twins + ownTwins === 0;
-	const chance = isCertain ? 0 : Math.max((2 * (twins + 3)) / all.length, ofSmall);
-	return boundChance(known, found.size, chance) < MAX_CHANCE_OF_ANY ? Math.round(known / rateOf(small)) : 0;
+	// never occurs in n trials may still have a probability of 3 / n. The small table may vary far less, as one ward does.
+	const chance = Math.max(
+		(2 * (ofLarge.twins + 3)) / all.length,
+		(2 * ofSmall.twins * all.length) / own.length ** 2,
+	);
+	const isCertain = hasIds && ofSmall.twins + ofLarge.twins === 0;
+	if (!isCertain && boundChance(known, own.length, chance) >= MAX_CHANCE_OF_ANY) return 0;
+	return Math.round(small.allDigests ? known : known / rateOf(small));
+}
+
+/** Returns the digests that occur once, and how many occur twice. */
+function countTwins(digests: Float64Array): { singles: Set<number>; twins: number } {
+	const counts = new Map<number, number>();
+	for (const digest of digests) counts.set(digest, (counts.get(digest) ?? 0) + 1);
+	const listWith = (count: number) => [...counts.keys().filter((digest) => counts.get(digest) === count)];
+	return { singles: new Set(listWith(1)), twins: listWith(2).length };
 }
 
 /** A new record equals an earlier one about as often as the earlier ones equal each other (Good 1953). */

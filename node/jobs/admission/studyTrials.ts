@@ -367,11 +367,11 @@ export class StudyTrials {
 		return { ...named, ...summarize(job, dataset) };
 	}
 
-	/** Whether accepted jobs have read these very records, in every column that the job reads. */
+	/** Whether jobs that were tried and accepted have read these very records, in every column that the job reads. */
 	#isChangeAccepted(job: Job, others: readonly Job[], now: SummedDataset): boolean {
 		const listColumns = ({ spec, proposal, self }: Job) =>
 			columnsNeeded({ spec, submitter: proposal.submitter }, now, self);
-		const accepted = others.filter(({ jobId, spec, agreement }) => {
+		const accepted = others.filter(isTried).filter(({ jobId, spec, agreement }) => {
 			const { rowSums } = this.#options.notes.of(jobId);
 			const isSame = rowSums && now.rowSums && countChangedRows(rowSums, now.rowSums) === 0;
 			return isSame && agreement.ownResponse !== undefined && spec.data.set === now.name;

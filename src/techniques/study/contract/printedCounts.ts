@@ -44,10 +44,11 @@ export interface CellCounts {
 		readonly by: string | undefined;
 		readonly group: string;
 		readonly column: string;
-		readonly level?: string;
 		readonly sources?: Sources;
 		readonly count: number | undefined;
 	}[];
+	/** Every count in its rows, by a key that is the same in any table. */
+	readonly counts: readonly { readonly key: string; readonly count: number }[];
 	/** The categories that have a hidden cell. */
 	readonly hiddenColumns: readonly string[];
 	/** The columns whose number of missing values is hidden. */
@@ -107,7 +108,7 @@ export interface Rules extends Bounds {
 	readonly setting: StudySetting;
 	/** Noisy counts need no hiding. */
 	readonly isPrivate: boolean;
-	/** The printed counts that are rounded in place of nearly equal ones: by the size of a group, or by the key of a cell. */
+	/** The printed counts that are rounded in place of nearly equal ones: by the key of a group or cell, and outside a table by the count. */
 	readonly anchors?: Readonly<Record<number | string, number>> | undefined;
 	/** What the answer gives as the result's `records`. */
 	readonly shownRecords?: number;

@@ -109,17 +109,6 @@ export function groupEvents({ groups, events: totals, cells }: PrintedCounts): K
 	];
 }
 
-/** Returns the count of each level in a table, in all and within each group. */
-export function listCells({ events, cells }: PrintedCounts): KeyedCount[] {
-	if (cells === undefined) return [];
-	return [
-		...events.flatMap(({ column, level, count }) => keyed(count, [column, level])),
-		...cells.levels.flatMap(({ column, level, by, group, count }) =>
-			keyed(count, [column, level, by, group]),
-		),
-	];
-}
-
 /** Returns a model's events, if its result counts them. */
 export function listModelEvents({
 	formula,

@@ -23,9 +23,7 @@ import {
 	groupSizes,
 	isNearDivision,
 	type KeyedCount,
-	listCells,
 	listModelEvents,
-	listOwnGroups,
 	shareSources,
 } from "./groupCounts.ts";
 import { exactly, findMiddle, minus, plus, rangeBeside, rangeText } from "./ranges.ts";
@@ -163,7 +161,7 @@ class PrintedTotals {
 					this.#tellsEvents(counts.events, total) ||
 					this.#tellsSubgroup(counts, total) ||
 					this.#tellsGroup(groupEvents(counts), total)));
-		const anchors = isRounded ? this.#findAnchors(flow, total) : undefined;
+		const anchors = isRounded ? this.#findAnchors(sizes, cells, total) : undefined;
 		if (!isRounded) this.#addGroups(sizes, total, { groups: counts.groups, divisions });
 		if (!isRounded && cells) this.#addTable(counts, cells, total);
 
@@ -196,17 +194,16 @@ class PrintedTotals {
 	}
 
 	/** Beside a printed count of 144, about 150 would show that the few further records are in that group. */
-	#findAnchors({ result, counts }: Flow, own: Total): Rules["anchors"] {
-		const anchor = (one: KeyedCount, name: number | string) => {
+	#findAnchors(sizes: readonly KeyedCount[], cells: CellCounts | undefined, own: Total): Rules["anchors"] {
+		const pairs = [...sizes, ...(cells?.counts ?? [])].flatMap((one) => {
 			const isNear = (printed: number) => Math.abs(printed - one.count) < this.#rules.setting.smallestCell;
-			const near = this.#listAlike(one, own).find(isNear) ?? one.count;
-			return roundPart(near, this.#rules) === roundPart(one.count, this.#rules) ? [] : [[name, near]];
-		};
-		const groups = counts.cells ? listOwnGroups(result, counts) : counts.groups;
-		return Object.fromEntries([
-			...groupSizes(result, { ...counts, groups }).flatMap((one) => anchor(one, one.count)),
-			...listCells(counts).flatMap((one) => anchor(one, one.key)),
-		]);
+			const near = this.#listAlike(one, own).find(isNear);
+			if (near === undefined) return [];
+			// Other results repeat a group's size without its name, as a curve does in its first number at risk.
+			const names = cells || near === one.count ? [one.key] : [one.key, one.count];
+			return names.map((name) => [name, near]);
+		});
+		return Object.fromEntries(pairs);
 	}
 
 	#addGroups(
@@ -264,7 +261,7 @@ class PrintedTotals {
 	}
 
 	#addTable(counts: PrintedCounts, cells: CellCounts, total: Total): void {
-		this.#addGroups([...groupEvents(counts), ...listCells(counts)], total);
+		this.#addGroups([...groupEvents(counts), ...cells.counts], total);
 		this.#present.push(...cells.present.map((one) => ({ total, ...one })));
 		this.#events.push(...counts.events.map((one) => ({ total, ...one })));
 	}

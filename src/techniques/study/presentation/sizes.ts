@@ -6,8 +6,14 @@ import type { Rules } from "./smallCells.ts";
 /** The fields that count a part of an analysis's records. */
 export const SIZE_FIELDS = ["records", "persons", "effectiveRecords", "count", "missing", "atRisk"];
 
-export function roundPart(count: number, { setting: { smallestCell }, anchors }: Rules): number {
-	return smallestCell * Math.round((anchors?.[count] ?? count) / smallestCell);
+/** @param key names the count's group, as in {@link Rules.anchors} */
+export function roundPart(
+	count: number,
+	{ setting: { smallestCell }, anchors = {} }: Rules,
+	key: unknown[] = [],
+): number {
+	const printed = anchors[JSON.stringify(key)] ?? anchors[count] ?? count;
+	return smallestCell * Math.round(printed / smallestCell);
 }
 
 /** Writes the size of a group or a site, which is approximate if the whole is bounded. */

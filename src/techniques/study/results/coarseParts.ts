@@ -40,9 +40,12 @@ export function coarsenParts(result: Pick<AnalysisResult, "records">, rules: Rul
 		if (key === "nullDeviance" && (rules.size || rules.events)) return undefined;
 		if (rules.size === undefined || value === null) return value;
 
-		if (key === "persons") return Math.min(roundPart(value, rules), totals.records);
-		if (SIZE_FIELDS.includes(key) && typeof value === "number")
-			return value === result.records ? totals.records : roundPart(value, rules);
+		if (key === "persons")
+			return Math.min(roundPart(value, rules, value === Object(result).persons ? [key] : []), totals.records);
+		if (SIZE_FIELDS.includes(key) && typeof value === "number") {
+			const group = key === "records" && "group" in this ? [Object(result).by, this.group] : [];
+			return value === result.records ? totals.records : roundPart(value, rules, group);
+		}
 		if (key === "pearson") return hidePearson(value, "site" in this);
 		// Those of Cochran's Q count sites.
 		if (key !== "degreesOfFreedom" || "q" in this || !hidesDegrees(result, rules)) return value;

@@ -12,9 +12,8 @@ import { comparison, testOfCounts } from "./exact/tests.ts";
 
 type CategoryRow = Extract<TableOneRow, { kind: "category" }>;
 
-/** It leaves the rounding of the counts to the gate, which does that for every result. */
-export function restateCategory(exact: CategoryRow, table: TableOne, rules: Rules): CategoryRow {
-	const row = anchorCounts(exact, table, rules);
+/** It leaves the counts as they are, because the gate rounds those of every result. */
+export function restateCategory(row: CategoryRow, table: TableOne, rules: Rules): CategoryRow {
 	const show = (count: number) => (count === table.records ? rules.shownRecords! : roundPart(count, rules));
 	const listCounts = ({ levels }: LevelSummary) =>
 		levels.map(({ count, withMissing }) => show(withMissing?.count ?? count ?? Number.NaN));
@@ -31,24 +30,6 @@ export function restateCategory(exact: CategoryRow, table: TableOne, rules: Rule
 		overall: restate(row.overall, table.records),
 		groups: row.groups.map((one, at) => restate(one, table.groups[at]!.records)),
 		...(!row.hasHidden && compareRounded(row.groups.map(listCounts), rules.setting.smallestCell)),
-	};
-}
-
-/** Replaces the counts that would round to other numbers than those of an earlier table. */
-function anchorCounts(row: CategoryRow, { by, groups }: TableOne, rules: Rules): CategoryRow {
-	const anchor = (summary: LevelSummary, ...within: (string | undefined)[]): LevelSummary => ({
-		...summary,
-		levels: summary.levels.map((one) => {
-			const printed = rules.anchors?.[JSON.stringify([row.column, one.level, ...within])];
-			if (printed === undefined) return one;
-			const count = roundPart(printed, { ...rules, anchors: undefined });
-			return one.withMissing ? { ...one, withMissing: { ...one.withMissing, count } } : { ...one, count };
-		}),
-	});
-	return {
-		...row,
-		overall: anchor(row.overall),
-		groups: row.groups.map((one, at) => anchor(one, by, groups[at]!.group)),
 	};
 }
 

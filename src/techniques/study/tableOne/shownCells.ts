@@ -16,6 +16,7 @@ import { decimalsOf } from "../presentation/numbers.ts";
 import { exactly, minus } from "../presentation/ranges.ts";
 import type { Rules } from "../presentation/smallCells.ts";
 import { roundBeyondOne, roundOutward, roundTest } from "../rounding.ts";
+import { anchorCounts, listCellCounts } from "./cellCounts.ts";
 import { withoutStoredMissing } from "./exact/fewMissing.ts";
 import { hideZeros } from "./hiddenZeros.ts";
 import { restateCategory } from "./roundedCategory.ts";
@@ -51,13 +52,14 @@ export function chooseDecimals(summaries: readonly NumberSummary[], { kind, isSk
 
 /** Rounds a row whose digits would give a bounded size, or totals from which those of nearly the same records subtract. */
 function roundRow(row: TableOneRow, table: TableOne, rules: Rules): TableOneRow {
-	if (row.kind === "category") return rules.size ? restateCategory(row, table, rules) : row;
 	if (row.kind === "withheld" || !rules.hasNearSets) return row;
-	return roundNumbers(row, table, rules.size !== undefined);
+	if (row.kind !== "category")
+		return anchorCounts(roundNumbers(row, table, rules.size !== undefined), table, rules);
+	return rules.size ? restateCategory(anchorCounts(row, table, rules), table, rules) : row;
 }
 
 /** Of n values, one moves a mean by about 1/n standard deviations, and the root of a test statistic by about 1/√n. */
-function roundNumbers(row: NumberRow, table: TableOne, hidesSize: boolean): TableOneRow {
+function roundNumbers(row: NumberRow, table: TableOne, hidesSize: boolean): NumberRow {
 	const summaries = [row.overall, ...row.groups];
 	// A person moves a mean by all of their records.
 	const share = (table.persons ?? table.records) / table.records;
@@ -94,10 +96,9 @@ function listCounts(table: TableOne, rules: Rules): PrintedCounts {
 	const numbers = rows.filter((row) => row.kind !== "withheld" && row.kind !== "category");
 	const levels = groups.flatMap(({ group }, at) => [
 		...categories.flatMap((row) =>
-			row.groups[at]!.levels.map(({ level, count, withMissing }) => ({
+			row.groups[at]!.levels.map(({ count, withMissing }) => ({
 				by,
 				group,
-				level,
 				column: row.column,
 				count: count ?? withMissing?.count,
 			})),
@@ -114,6 +115,7 @@ function listCounts(table: TableOne, rules: Rules): PrintedCounts {
 		cells: {
 			present: presentValues(table, rules),
 			levels,
+			counts: listCellCounts(table),
 			hiddenColumns: categories.flatMap(({ column, hasHidden }) => (hasHidden ? column : [])),
 			hiddenMissing: rows.flatMap((row) =>
 				row.kind !== "withheld" && row.overall.missing === null ? row.column : [],

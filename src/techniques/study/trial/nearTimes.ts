@@ -1,6 +1,6 @@
 /** Finds two analyses that count the events up to nearly the same time, with only a few events in between. */
 import { nameCutEvent } from "../contract/trialNames.ts";
-import { isBeyond } from "../survival/timeGrid.ts";
+import { isBeyond, isMultiple } from "../survival/timeGrid.ts";
 import type { Census } from "./census.ts";
 import type { Finding } from "./findings.ts";
 import type { Value } from "./parts.ts";
@@ -49,9 +49,10 @@ function* listPairs({ parts }: Census): Generator<Pair> {
 /** Adds the multiples of a time's step that lie around each end of the other. */
 function listEnds(time: Value, other: Value): End[] {
 	const step = time.key === other.key ? time.listed?.step : undefined;
-	const around = step
-		? other.ends!.flatMap((end) => [Math.floor(end / step) * step, Math.ceil(end / step) * step])
-		: [];
+	const around = other.ends!.flatMap((end) => {
+		if (step === undefined || isMultiple(end, step)) return [];
+		return [Math.floor(end / step) * step, Math.ceil(end / step) * step];
+	});
 	const horizon = time.part.values[1]?.cut?.horizon;
 	const ends = [...new Set([...time.ends!, ...around])].filter((end) => end > 0 && !isBeyond(end, horizon));
 	return ends.map((end) => ({ ...time, ends, end }));
@@ -74,7 +75,7 @@ function compare(pair: Pair, slice: Slice, { few }: Census): void {
 		if (!events[row] || !otherEvents[row]) return false;
 		const [time, otherTime] = [own.values[0]![row]!, its.values[0]![row]!];
 		if (isBeyond(time, one.end) === isBeyond(otherTime, other.end)) return false;
-		pair.isFar ||= Math.abs(one.end / time - other.end / otherTime) >= NEAR;
+		pair.isFar ||= one.key !== other.key && Math.abs(one.end / time - other.end / otherTime) >= NEAR;
 		return true;
 	};
 	slice.addUnits(pair.differing, isBetween, few);

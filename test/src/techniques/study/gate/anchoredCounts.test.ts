@@ -1,0 +1,63 @@
+/** A rounded result beside an exact one must not show where the one further patient is. */
+import { expect, it } from "vitest";
+import type { TableOne } from "#src/techniques/study/contract/answer.ts";
+import { generateCohort } from "./patients.ts";
+import { runInTurn } from "./showingNode.ts";
+
+/** Shows a Table 1 of the patients with a BMI, and then one with the only patient who has none. */
+async function showLater(sizes: readonly [number, number], arm: string, missingInEach = 0) {
+	const rows = ["control", "drug"].flatMap((own, at) =>
+		Array.from({ length: sizes[at]! }, (_, row) => ({
+			arm: own,
+			bmi: (20 + (row % 13)) as number | null,
+			smokes: row < missingInEach ? null : ["no", "yes"][row % 2]!,
+		})),
+	);
+	rows.push({ arm, bmi: null, smokes: "no" });
+	const table = Object.fromEntries(
+		(["arm", "bmi", "smokes"] as const).map((name) => [name, rows.map((row) => row[name])]),
+	);
+	const tableOne = { kind: "table_one", by: "arm", columns: ["smokes"] };
+	const [, later] = await runInTurn(table, [[{ ...tableOne, where: "bmi is not null" }], [tableOne]]);
+	expect(JSON.stringify(later!.answer)).not.toContain("anchors");
+	return later!.shown[0] as TableOne;
+}
+
+it("shows the same table for arms of 144 and 160", async () => {
+	expect(await showLater([144, 160], "control")).toEqual(await showLater([144, 160], "drug"));
+});
+
+it("shows the same sizes for arms of 144 and 145", async () => {
+	const listSizes = async (arm: string) =>
+		(await showLater([144, 145], arm)).groups.map((one) => one.records);
+	expect(await listSizes("control")).toEqual(await listSizes("drug"));
+});
+
+it("shows the same numbers of values if a column has missing ones", async () => {
+	const listCounts = async (arm: string) => {
+		const [row] = (await showLater([170, 190], arm, 26)).rows;
+		return row!.kind === "category" && row!.groups.map(({ count }) => count);
+	};
+	expect(await listCounts("control")).toEqual(await listCounts("drug"));
+});
+
+it("shows the same rounded categories, whichever levels the one further patient of a Table 1 has", async () => {
+	const cohort = generateCohort(1, { count: 1, died: 1 });
+	const names = Array.from({ length: 12 }, (_, at) => `c${at}`);
+	const columns = names.map(
+		(name, at) => [name, generateCohort(at + 2, { count: 0, died: 0 }).arm!] as const,
+	);
+	const levels = [...new Set(cohort.arm)];
+	const showWith = async (level: unknown, keys: object) => {
+		const planted = columns.map(([name, cells]) => [name, cells.with(1, level as never)]);
+		const table = { bmi: cohort.bmi!, arm: cohort.arm!, ...Object.fromEntries(planted) };
+		const tableOne = { kind: "table_one", columns: names, ...keys };
+		const [, later] = await runInTurn(table, [[{ ...tableOne, where: "bmi is not null" }], [tableOne]]);
+		return later!.shown;
+	};
+	for (const keys of [{}, { by: "arm" }]) {
+		const shown = await showWith(levels[0], keys);
+		expect(await showWith(levels[1], keys)).toEqual(shown);
+		expect(JSON.stringify(shown)).not.toContain("anchors");
+	}
+});
