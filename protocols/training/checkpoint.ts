@@ -1,6 +1,5 @@
 /** Checkpoints: a job's position after a round, and how a participant restores it from its journal. */
 
-import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import { equalBytes, toHex } from "../../crypto/encoding/cbor.ts";
 import { rememberName } from "../../crypto/primitives/blobName.ts";
 import { hashFields } from "../../crypto/primitives/hash.ts";
@@ -13,6 +12,7 @@ import {
 	type SelectionHistory,
 } from "../../src/techniques/training/selection/history.ts";
 import { type SumRecord, type SumValue, valueHash } from "../aggregation/index.ts";
+import type { Written } from "../aggregation/sum/sumOutput.ts";
 import type { Certificate } from "../decision/index.ts";
 import { type CertifiedResult, proofOf } from "./certified.ts";
 import type { TrainingJobOptions } from "./contract.ts";
@@ -171,13 +171,6 @@ export function voidResult(
 	};
 }
 
-/** This node's records of the decision on one round's sum. */
-interface SumRecords {
-	readonly records: readonly SumRecord[];
-	/** The secrets stored alongside the records, by iteration. */
-	readonly held: ReadonlyMap<number, ByteParts>;
-}
-
 export interface Restored {
 	/** The checkpoint after the last certified round. Its proof is undefined before the first. */
 	readonly certified: Checkpoint;
@@ -188,7 +181,7 @@ export interface Restored {
 	readonly head: Checkpoint;
 	/** The uncertified result that this node had continued from, if its state is missing. */
 	readonly lostHead: RoundResult | undefined;
-	readonly sums: Map<number, SumRecords>;
+	readonly sums: Map<number, Written>;
 	/** The rounds for which this node reveals no more shares. */
 	readonly closed: ReadonlySet<number>;
 	/** The rounds that the organization consented to after a lost sum. */
@@ -244,8 +237,8 @@ function contentsOf(writeAheads: readonly TrainingWriteAhead[]): RoundResult[] {
 function sumsIn(
 	writeAheads: readonly TrainingWriteAhead[],
 	blobs: ReadonlyMap<string, Uint8Array>,
-): Map<number, SumRecords> {
-	const sums = new Map<number, SumRecords>();
+): Map<number, Written> {
+	const sums = new Map<number, Written>();
 	for (const writeAhead of writeAheads) {
 		if (writeAhead.kind !== "sum") continue;
 		const { round, record, secrets } = writeAhead;
@@ -279,7 +272,7 @@ export function decisionIn(
 function certifiedIn(
 	writeAheads: readonly TrainingWriteAhead[],
 	computed: readonly RoundResult[],
-	sums: ReadonlyMap<number, SumRecords>,
+	sums: ReadonlyMap<number, Written>,
 ): CertifiedResult[] {
 	const found = writeAheads.flatMap((writeAhead): CertifiedResult[] => {
 		if (writeAhead.kind === "certified") return [writeAhead.result];

@@ -5,6 +5,8 @@ import { jsonObject, shortName } from "../../api/common.ts";
 import { COHORT_ERRORS, cohortParams, localAnswer, localRelease } from "../../api/data/queries.ts";
 import { defineMethod } from "../registry.ts";
 
+const QUERY_ERRORS = ["query.invalid", "query.unknown_column", "query.not_numeric", "query.not_categorical"];
+
 export const queryMethods = [
 	defineMethod({
 		name: "query.ask",
@@ -14,10 +16,7 @@ export const queryMethods = [
 		result: localAnswer,
 		errors: [
 			"data.not_found",
-			"query.invalid",
-			"query.unknown_column",
-			"query.not_numeric",
-			"query.not_categorical",
+			...QUERY_ERRORS,
 			"query.delta_too_small",
 			...COHORT_ERRORS,
 			"policy.epsilon",
@@ -39,10 +38,7 @@ export const queryMethods = [
 		result: localRelease,
 		errors: [
 			"data.not_found",
-			"query.invalid",
-			"query.unknown_column",
-			"query.not_numeric",
-			"query.not_categorical",
+			...QUERY_ERRORS,
 			"query.bad_domain",
 			...COHORT_ERRORS,
 			"policy.epsilon",

@@ -241,9 +241,9 @@ function readOutputs(field: Field, state: Uint8Array): Record<string, SharedVect
 	}
 }
 
-function interrupted(): AlthingError {
+export function interrupted(): AlthingError {
 	return new AlthingError(
 		"mpc.interrupted",
-		"the worker thread that held this party's shares was terminated, so the stage restarts",
+		"the worker thread that held this party's secrets was terminated, so the stage restarts",
 	);
 }

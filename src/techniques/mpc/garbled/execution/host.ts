@@ -2,8 +2,7 @@
  * Holds a garbled circuit party's state between turns, as ../../execution/host.ts does for secret sharing.
  */
 import { encodeCanonical } from "#crypto/encoding/cbor.ts";
-import { AlthingError } from "#crypto/error.ts";
-import type { ComputingHost, Turn } from "../../execution/host.ts";
+import { type ComputingHost, interrupted, type Turn } from "../../execution/host.ts";
 import type { Exchange } from "../../execution/openings.ts";
 import { EVALUATOR, type Garbler, type WrittenCircuit } from "../programCircuit.ts";
 import { evaluate } from "./evaluator.ts";
@@ -72,11 +71,4 @@ export class GarbledHost implements ComputingHost {
 		const { outputs, common } = step.value;
 		return { kind: "computed", state: joined([this.#context as Uint8Array, outputs]), common };
 	}
-}
-
-function interrupted(): AlthingError {
-	return new AlthingError(
-		"mpc.interrupted",
-		"the worker thread that held this party's labels was terminated, so the computation restarts",
-	);
 }
