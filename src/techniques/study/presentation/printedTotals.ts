@@ -195,9 +195,11 @@ class PrintedTotals {
 
 	/** Beside a printed count of 144, about 150 would show that the few further records are in that group. */
 	#findAnchors(sizes: readonly KeyedCount[], cells: CellCounts | undefined, own: Total): Rules["anchors"] {
+		const isNear = (one: number, other: number) => Math.abs(one - other) < this.#rules.setting.smallestCell;
+		// The counts of a cohort that differs by many records would bias the percentages.
+		const similar = this.#groups.filter(({ total }) => isNear(total.records, own.records));
 		const pairs = [...sizes, ...(cells?.counts ?? [])].flatMap((one) => {
-			const isNear = (printed: number) => Math.abs(printed - one.count) < this.#rules.setting.smallestCell;
-			const near = this.#listAlike(one, own).find(isNear);
+			const near = this.#listAlike(one, own, similar).find((printed) => isNear(printed, one.count));
 			if (near === undefined) return [];
 			// Other results repeat a group's size without its name, as a curve does in its first number at risk.
 			const names = cells || near === one.count ? [one.key] : [one.key, one.count];
@@ -254,8 +256,8 @@ class PrintedTotals {
 	}
 
 	/** Returns the printed counts of the same group, and of the same columns or their components. */
-	#listAlike({ key, sources }: Omit<KeyedCount, "count">, own: Total): number[] {
-		return this.#groups
+	#listAlike({ key, sources }: Omit<KeyedCount, "count">, own: Total, among = this.#groups): number[] {
+		return among
 			.flatMap(({ total, counts }) => (mayOverlap(total, own) ? (counts[key] ?? []) : []))
 			.flatMap((one) => (shareSources(one.sources, sources) ? one.count : []));
 	}

@@ -61,3 +61,16 @@ it("shows the same rounded categories, whichever levels the one further patient 
 		expect(JSON.stringify(shown)).not.toContain("anchors");
 	}
 });
+
+it("rounds its own counts if the earlier table has many more records", async () => {
+	const rows = Array.from({ length: 300 }, (_, row) => row);
+	// The subgroup loses 8 of the 40 smokers, and 52 others.
+	const table = {
+		smokes: rows.map((row) => (row < 40 ? "yes" : "no")),
+		bmi: rows.map((row) => (row >= 32 && row < 92 ? 40 : 20 + (row % 9))),
+	};
+	const tableOne = { kind: "table_one", columns: ["smokes"] };
+	const [, later] = await runInTurn(table, [[tableOne], [{ ...tableOne, where: "bmi < 40" }]]);
+	const [row] = (later!.shown[0] as TableOne).rows;
+	expect(row!.kind === "category" && row!.overall.levels.map(({ count }) => count)).toEqual([210, 30]);
+});
