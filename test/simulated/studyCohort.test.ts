@@ -50,7 +50,7 @@ it("warns only that node's approver, whose remedy works", async () => {
 	const path = join(few.directory, "delivery.csv");
 	await writeFile(
 		path,
-		["x,y", ...Array.from({ length: 60 }, (_, row) => [120 + row, (37 * row) % 89])].join("\n"),
+		["x,y", ...Array.from({ length: 60 }, (_, row) => [120 + row, 100 + ((37 * row) % 89)])].join("\n"),
 	);
 	await few.call("data.extend", { name: "patients", path, accept: true });
 	expect(await readRequest(few, filled)).not.toContain(WARNING);
